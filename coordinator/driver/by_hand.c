@@ -1,5 +1,6 @@
-/* The frame of the script. Its comments hold only names, which can't end a line; every other text
- * of the spec is quoted. */
+/* Writes the frame of the script for a move by hand (driver/by_hand.h), and lets each kind of
+ * target fill in its step. The script's comments contain only names from the spec, which can't
+ * contain a line break. Every other text from the spec is quoted for the shell. */
 #include "driver/by_hand.h"
 
 #include <inttypes.h>
@@ -48,16 +49,17 @@ void by_hand_assume(const struct by_hand *move, const char *role, const char *ex
 
 struct script_step {
     char name[STEP_NAME_SIZE];
-    uint32_t place;
+    uint32_t target_number;
 };
 
-/* In a failover's order. The latch comes before the records: it works when Route 53 refuses. */
+/* Lists the script's steps in the order of a failover, and returns their number. The latch comes
+ * before the records, because it works even while Route 53 refuses changes. */
 static uint32_t list_steps(const struct by_hand *move,
                            struct script_step steps[PLACE_OF_LATCH + 1]) {
     const struct spec_service *service = &move->spec->services[move->service];
     uint32_t count = 0;
     for (uint32_t c = 0; c < service->capacity_count; c++) {
-        steps[count].place = PLACE_OF_CAPACITY + c;
+        steps[count].target_number = PLACE_OF_CAPACITY + c;
         (void)snprintf(steps[count++].name, STEP_NAME_SIZE, "scale-%s", service->capacity[c].name);
     }
     if (spec_promotes(&service->mongo)) {
@@ -143,8 +145,8 @@ enum error_code by_hand_write(const struct by_hand *move, struct error *error) {
     buffer_append_text(move->script, "step() {\n  case $1 in\n");
     for (uint32_t i = 0; i < count; i++) {
         buffer_append_format(move->script, "  %s)\n", steps[i].name);
-        enum error_code code =
-            writers[spec_target_kind(service, steps[i].place)](move, steps[i].place, error);
+        enum error_code code = writers[spec_target_kind(service, steps[i].target_number)](
+            move, steps[i].target_number, error);
         if (code != ERROR_OK) {
             return code;
         }

@@ -1,6 +1,8 @@
-/* Helpers that several drivers share: fences, errors, and the wording of what capacity shows. */
+/* Helpers that several drivers share: checking a fence's text, classifying errors, and
+ * describing capacity for people. They are documented in driver/driver.h and driver/capacity.h. */
 #include "driver/capacity.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,12 +18,12 @@ bool driver_fence_is_valid(const char *fence) {
 }
 
 struct error driver_error_on_the_way(const struct error *error) {
-    struct error passing = *error;
+    struct error retryable = *error;
     if (error->code != ERROR_OK && error->code != ERROR_CANCELLED &&
         !error_retryable(error->code)) {
-        passing.code = ERROR_UNAVAILABLE;
+        retryable.code = ERROR_UNAVAILABLE;
     }
-    return passing;
+    return retryable;
 }
 
 uint32_t driver_count(int64_t number) {
@@ -29,6 +31,7 @@ uint32_t driver_count(int64_t number) {
 }
 
 void driver_copy_words(char *to, size_t size, const char *words) {
+    assert(size > 0);
     (void)snprintf(to, size, "%s", words);
     (void)text_make_line(text_clean(to));
 }

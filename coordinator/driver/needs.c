@@ -1,7 +1,8 @@
-/* The needs that belong to no kind of target (checks, runbooks, messages), and what the kinds
- * share. */
+/* Lists the needs that belong to no kind of target (checks, runbooks, backups and messages), and
+ * has the helpers that each kind's needs.c calls. See driver/needs.h. */
 #include "driver/needs.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +17,8 @@
 
 /* --- AWS --- */
 
-/* A node uses the partition of its own region; the nodes stand in the spec's regions. */
+/* Returns the AWS partition of the spec's first AWS region, or else the standard partition. A
+ * node uses the partition of its own region, and all nodes are in the spec's regions. */
 static const struct aws_partition *partition_of(const struct spec *spec) {
     const struct aws_partition *partition = NULL;
     for (uint32_t r = 0; r < spec->region_count && partition == NULL; r++) {
@@ -39,8 +41,9 @@ void needs_aws_host(const struct needs *needs, const char *api, const char *regi
     }
 }
 
-/* A node asks the STS of its own region first, and a spare region's when that one fails. */
-static void tell_sts(const struct needs *needs) {
+/* Lists the STS hosts. A node calls STS in its own region first, and in a spare region if that
+ * call fails. */
+static void list_sts_hosts(const struct needs *needs) {
     const struct spec *spec = needs->spec;
     const struct aws_partition *partition = partition_of(spec);
     bool any = false;
@@ -60,7 +63,7 @@ void needs_aws(const struct needs *needs, const struct aws_need *need) {
     if (need->role != NULL && need->role[0] != '\0') {
         needs->on_aws(needs->context,
                       &(struct aws_need){.actions = {"sts:AssumeRole"}, .resource = need->role});
-        tell_sts(needs);
+        list_sts_hosts(needs);
     }
     needs->on_aws(needs->context, need);
 }
@@ -80,9 +83,9 @@ static uint16_t port_of(const struct url *url) {
     return url->port;
 }
 
-/* Nothing, unless the text is a URL. */
-static void tell_url(const struct needs *needs, const char *text, const char *key,
-                     const char *words) {
+/* Lists the host of a URL. Does nothing if the text isn't a URL. */
+static void list_url_host(const struct needs *needs, const char *text, const char *key,
+                          const char *words) {
     struct url url;
     if (url_parse(text, &url) == NULL) {
         needs->on_host(needs->context, &(struct host_need){url.host, port_of(&url), key, words});
@@ -90,7 +93,7 @@ static void tell_url(const struct needs *needs, const char *text, const char *ke
 }
 
 void needs_route53_host(const struct needs *needs, const char *key) {
-    tell_url(needs, partition_of(needs->spec)->route53_url, key, "Route 53");
+    list_url_host(needs, partition_of(needs->spec)->route53_url, key, "Route 53");
 }
 
 void needs_secret(const struct needs *needs, const char *text, const char *key) {
@@ -113,6 +116,7 @@ void needs_file(const struct needs *needs, const char *name, const char *key) {
 void needs_each_capacity(const struct needs *needs, uint32_t service, enum target_kind kind,
                          void (*on_capacity)(const struct needs *needs, const char *settings,
                                              const char *region)) {
+    assert(service < needs->spec->service_count);
     const struct spec *spec = needs->spec;
     for (uint32_t c = 0; c < spec->services[service].capacity_count; c++) {
         const struct spec_capacity *capacity = &spec->services[service].capacity[c];
@@ -124,8 +128,9 @@ void needs_each_capacity(const struct needs *needs, uint32_t service, enum targe
     }
 }
 
-/* CloudWatch shows composite alarms only to a caller that may read all alarms. */
-static void tell_cloudwatch(const struct needs *needs, const struct spec_check *check) {
+/* The resource is "*", because CloudWatch shows composite alarms only to a caller that may read
+ * all alarms. */
+static void list_cloudwatch_needs(const struct needs *needs, const struct spec_check *check) {
     const struct spec *spec = needs->spec;
     needs_aws(needs, &(struct aws_need){check->source.role, check->source.external_id,
                                         .actions = {"cloudwatch:DescribeAlarms"}, .resource = "*"});
@@ -138,16 +143,16 @@ static void tell_cloudwatch(const struct needs *needs, const struct spec_check *
     }
 }
 
-static void tell_check(const struct needs *needs, const struct spec_check *check) {
+static void list_check_needs(const struct needs *needs, const struct spec_check *check) {
     char headers[HEADERS_SIZE];
     bool is_query = spec_check_is_source(check);
     if (check->type == CHECK_CLOUDWATCH) {
-        tell_cloudwatch(needs, check);
+        list_cloudwatch_needs(needs, check);
         return;
     }
     for (uint32_t r = 0; r < needs->spec->region_count; r++) {
-        tell_url(needs, check->url[r], is_query ? "prometheus" : "checks",
-                 is_query ? "Prometheus" : "health checks");
+        list_url_host(needs, check->url[r], is_query ? "prometheus" : "checks",
+                      is_query ? "Prometheus" : "health checks");
     }
     needs_file(needs, check->ca_file, "checks");
     needs_file(needs, check->cert_file, "checks");
@@ -159,15 +164,15 @@ static void tell_check(const struct needs *needs, const struct spec_check *check
     }
 }
 
-static void tell_runbook(const struct needs *needs, const struct spec_runbook *runbook) {
+static void list_runbook_needs(const struct needs *needs, const struct spec_runbook *runbook) {
     for (uint32_t i = 0; i < runbook->step_count; i++) {
         if (runbook->steps[i].kind == RUN_HTTP) {
-            tell_url(needs, runbook->steps[i].text, "runbooks", "a runbook's step `http`");
+            list_url_host(needs, runbook->steps[i].text, "runbooks", "a runbook's step `http`");
         }
     }
 }
 
-static void tell_backup(const struct needs *needs, const struct spec_backup *backup) {
+static void list_backup_needs(const struct needs *needs, const struct spec_backup *backup) {
     char arn[ARN_SIZE];
     char api[NAME_SIZE + 4];
     (void)snprintf(arn, sizeof arn, "arn:%s:s3:::%s", needs_partition(needs), backup->bucket);
@@ -178,7 +183,7 @@ static void tell_backup(const struct needs *needs, const struct spec_backup *bac
                    "backups", "listing backups");
 }
 
-static void tell_receiver(const struct needs *needs, const struct notify_receiver *receiver) {
+static void list_receiver_needs(const struct needs *needs, const struct notify_receiver *receiver) {
     const char *key = receiver_kind_text(receiver->kind);
     bool is_slack = receiver->kind == RECEIVER_SLACK;
     const char *hook = is_slack ? receiver->slack : receiver->webhook;
@@ -193,7 +198,7 @@ static void tell_receiver(const struct needs *needs, const struct notify_receive
         needs->on_host(needs->context,
                        &(struct host_need){NULL, is_slack ? HTTPS_PORT : 0, key, words});
     } else {
-        tell_url(needs, hook[0] != '\0' ? hook : receiver->server, key, "messages");
+        list_url_host(needs, hook[0] != '\0' ? hook : receiver->server, key, "messages");
     }
 }
 
@@ -201,18 +206,18 @@ void needs_tell(const struct needs *needs, const struct notify *notify) {
     for (uint32_t s = 0; s < needs->spec->service_count; s++) {
         const struct spec_service *service = &needs->spec->services[s];
         for (uint32_t c = 0; c < service->check_count; c++) {
-            tell_check(needs, &service->checks[c]);
+            list_check_needs(needs, &service->checks[c]);
         }
 #define X(number, NAME, word, ...) word##_needs(needs, s);
 #include "core/target_kinds.def"
         for (uint32_t i = 0; i < service->backup_count; i++) {
-            tell_backup(needs, &service->backups[i]);
+            list_backup_needs(needs, &service->backups[i]);
         }
         for (uint32_t i = 0; i < service->runbook_count; i++) {
-            tell_runbook(needs, &service->runbooks[i]);
+            list_runbook_needs(needs, &service->runbooks[i]);
         }
     }
     for (uint32_t i = 0; i < notify->receiver_count; i++) {
-        tell_receiver(needs, &notify->receivers[i]);
+        list_receiver_needs(needs, &notify->receivers[i]);
     }
 }

@@ -1,14 +1,16 @@
-/* Writes the latch's object with the AWS CLI. The object gets no fence, so Noctua will see that
- * somebody else has written it. */
+/* Writes the commands that put the latch's object with the AWS CLI, for the script of
+ * driver/by_hand.h. The object gets no fence, so Noctua will see that somebody else has written
+ * it. */
 #include "driver/by_hand.h"
 
 #include "latch_private.h"
 
-enum error_code latch_by_hand(const struct by_hand *move, uint32_t place, struct error *error) {
+enum error_code latch_by_hand(const struct by_hand *move, uint32_t target_number,
+                              struct error *error) {
     const struct spec_service *service = &move->spec->services[move->service];
     char key[LATCH_KEY_SIZE];
     char text[LATCH_TEXT_MAX];
-    (void)place, (void)error;
+    (void)target_number, (void)error;
     latch_key(move->cluster, service->name, key);
     latch_object_write(&(struct latch_object){.evicts = true},
                        move->spec->regions[service->home].name, service->name, text);

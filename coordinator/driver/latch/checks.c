@@ -12,11 +12,11 @@
 #include "aws/text.h"
 #include "aws/xml_document.h"
 
-#define PAGE_MAX 50 /* of 100 checks each */
+#define PAGE_MAX 50 /* the most parts of the listing that are read, with 100 checks each */
 #define REQUEST_TIMEOUT_MS 10000
 #define CONNECT_TIMEOUT_MS 5000
 
-/* --- what they should look like --- */
+/* --- the expected settings --- */
 
 void latch_reference(const char *cluster, const struct latch_target *target, bool proves,
                      char reference[LATCH_REFERENCE_SIZE]) {
@@ -42,19 +42,21 @@ void latch_wanted(const char *cluster, const struct latch_target *target,
     (void)TEXT_COPY(ret->host, target->bucket.fence_name);
 }
 
-/* An element that isn't there says `otherwise`. */
-static bool is_said(const struct xml_document *document, const struct xml_node *config,
-                    const char *element, const char *wanted, const char *otherwise) {
+/* Returns true if the element has the wanted value. A missing element has the value `otherwise`. */
+static bool setting_equals(const struct xml_document *document, const struct xml_node *config,
+                           const char *element, const char *wanted, const char *otherwise) {
     const char *there = xml_child_text(document, config, element);
     return text_equal(there == NULL ? otherwise : there, wanted);
 }
 
-/* The first element that is another one; "": all are as they were made. */
-static const char *find_wrong(const struct xml_document *document, const struct xml_node *config,
-                              const struct latch_wanted *wanted, bool proves) {
+/* Returns the name of the first setting that differs from what the script creates, or "" if all
+ * settings match. */
+static const char *find_wrong_setting(const struct xml_document *document,
+                                      const struct xml_node *config,
+                                      const struct latch_wanted *wanted, bool proves) {
     const struct {
         const char *element, *wanted, *otherwise;
-        bool of_move;
+        bool is_move_only;
     } rows[] = {
         {"Disabled", "false", "false", false},
         {"Type", proves ? "HTTPS" : "HTTPS_STR_MATCH", "", false},
@@ -64,24 +66,27 @@ static const char *find_wrong(const struct xml_document *document, const struct 
         {"Inverted", "true", "false", true},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        if (!(rows[i].of_move && proves) &&
-            !is_said(document, config, rows[i].element, rows[i].wanted, rows[i].otherwise)) {
+        if (!(rows[i].is_move_only && proves) &&
+            !setting_equals(document, config, rows[i].element, rows[i].wanted, rows[i].otherwise)) {
             return rows[i].element;
         }
     }
     return "";
 }
 
-/* --- answers --- */
+/* --- parsing replies --- */
 
-static void take_check(const struct xml_document *document, const struct xml_node *node,
-                       const struct latch_wanted *wanted, struct latch_checks *checks) {
+/* Stores a listed health check if it is one of the latch's two checks. Among several checks with
+ * the same prefix, the first with the right settings wins. */
+static void store_listed_check(const struct xml_document *document, const struct xml_node *node,
+                               const struct latch_wanted *wanted, struct latch_checks *checks) {
     const char *reference = xml_child_text(document, node, "CallerReference");
     const char *id = xml_child_text(document, node, "Id");
     if (reference == NULL || id == NULL) {
         return;
     }
-    /* Behind it there may be a number: that of a deleted check stays taken for days. */
+    /* Compare only the prefix. The script may append a number to the reference, because the
+     * reference of a deleted check can't be used again for days. */
     bool proves = text_starts_with(reference, wanted->proof);
     if (!proves && !text_starts_with(reference, wanted->move)) {
         return;
@@ -90,7 +95,7 @@ static void take_check(const struct xml_document *document, const struct xml_nod
     const struct xml_node *config = xml_child(document, node, "HealthCheckConfig");
     bool has_right_one = check->id[0] != '\0' && check->wrong[0] == '\0';
     if (!has_right_one && TEXT_COPY(check->id, id)) {
-        (void)TEXT_COPY(check->wrong, find_wrong(document, config, wanted, proves));
+        (void)TEXT_COPY(check->wrong, find_wrong_setting(document, config, wanted, proves));
     }
 }
 
@@ -110,7 +115,7 @@ enum error_code latch_take_list(const char *body, size_t size_bytes,
     } else {
         const struct xml_node *node = xml_first_child(&document, list);
         for (; node != NULL; node = xml_next(&document, node)) {
-            take_check(&document, node, wanted, checks);
+            store_listed_check(&document, node, wanted, checks);
         }
         (void)text_copy(next, LATCH_MARKER_SIZE, marker == NULL ? "" : marker);
     }
@@ -141,23 +146,24 @@ enum error_code latch_take_status(const char *body, size_t size_bytes, struct la
     return code;
 }
 
-/* --- questions --- */
+/* --- requests --- */
 
-struct question {
+struct checks_read {
     struct aws_client *aws;
     char role_arn[ARN_SIZE], external_id[REASON_SIZE];
     struct latch_wanted wanted;
     struct latch_checks checks;
-    struct latch_check *asked; /* whose status; NULL: the list */
+    /* The check whose status is being fetched; NULL during the listing. */
+    struct latch_check *current_check;
     char marker[LATCH_MARKER_SIZE];
     uint32_t pages;
     latch_checks_cb on_read;
     void *context;
 };
 
-static void end(struct question *q, const struct error *error) {
-    struct question ended = *q;
-    free(q);
+static void finish_checks_read(struct checks_read *reading, const struct error *error) {
+    struct checks_read ended = *reading;
+    free(reading);
     ended.on_read(ended.context, error, error == NULL ? &ended.checks : NULL);
 }
 
@@ -165,77 +171,82 @@ static void on_reply(void *context, const struct aws_reply *reply);
 
 static enum error_code write_request(void *context, struct aws_call_request *request,
                                      struct error *error) {
-    const struct question *q = context;
-    const struct aws_parameter parameters[] = {{"maxitems", "100"}, {"marker", q->marker}};
+    const struct checks_read *reading = context;
+    const struct aws_parameter parameters[] = {{"maxitems", "100"}, {"marker", reading->marker}};
     (void)error;
     request->service = &aws_route53;
     request->timeout_ms = REQUEST_TIMEOUT_MS;
     request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
-    if (q->asked != NULL) {
-        buffer_append_format(&request->path, "2013-04-01/healthcheck/%s/status", q->asked->id);
+    if (reading->current_check != NULL) {
+        buffer_append_format(&request->path, "2013-04-01/healthcheck/%s/status",
+                             reading->current_check->id);
     } else {
         buffer_append_text(&request->path, "2013-04-01/healthcheck?");
-        (void)aws_append_query(&request->path, parameters, q->marker[0] == '\0' ? 1 : 2);
+        (void)aws_append_query(&request->path, parameters, reading->marker[0] == '\0' ? 1 : 2);
     }
     return ERROR_OK;
 }
 
-static void send_request(struct question *q) {
-    aws_call(q->aws, q->role_arn, q->external_id, write_request, on_reply, q);
+static void send_request(struct checks_read *reading) {
+    aws_call(reading->aws, reading->role_arn, reading->external_id, write_request, on_reply,
+             reading);
 }
 
-/* The list, then the status of each check that there is. */
-static void ask_next(struct question *q) {
-    struct latch_checks *checks = &q->checks;
-    if (q->asked == NULL && q->marker[0] != '\0' && ++q->pages < PAGE_MAX) {
-        send_request(q);
+/* Sends the next request, or ends the read. The rest of the listing comes first, and then the
+ * status of each of the two checks that exists. */
+static void continue_checks_read(struct checks_read *reading) {
+    struct latch_checks *checks = &reading->checks;
+    if (reading->current_check == NULL && reading->marker[0] != '\0' &&
+        ++reading->pages < PAGE_MAX) {
+        send_request(reading);
         return;
     }
-    struct latch_check *next = q->asked == NULL             ? &checks->proof
-                               : q->asked == &checks->proof ? &checks->move
-                                                            : NULL;
+    struct latch_check *next = reading->current_check == NULL             ? &checks->proof
+                               : reading->current_check == &checks->proof ? &checks->move
+                                                                          : NULL;
     if (next == &checks->proof && next->id[0] == '\0') {
         next = &checks->move;
     }
     if (next == NULL || next->id[0] == '\0') {
-        end(q, NULL);
+        finish_checks_read(reading, NULL);
         return;
     }
-    q->asked = next;
-    send_request(q);
+    reading->current_check = next;
+    send_request(reading);
 }
 
 static void on_reply(void *context, const struct aws_reply *reply) {
-    struct question *q = context;
+    struct checks_read *reading = context;
     const struct http_response *http = reply->http;
     struct error error = reply->error;
     if (reply->outcome == AWS_NO_KEYS || reply->outcome == AWS_NOT_TRIED) {
-        end(q, &error);
+        finish_checks_read(reading, &error);
         return;
     }
-    if (error.code == ERROR_OK && q->asked == NULL) {
-        error.code = latch_take_list(http->body, http->body_size_bytes, &q->wanted, &q->checks,
-                                     q->marker, &error);
+    if (error.code == ERROR_OK && reading->current_check == NULL) {
+        error.code = latch_take_list(http->body, http->body_size_bytes, &reading->wanted,
+                                     &reading->checks, reading->marker, &error);
     } else if (error.code == ERROR_OK) {
-        error.code = latch_take_status(http->body, http->body_size_bytes, q->asked, &error);
+        error.code =
+            latch_take_status(http->body, http->body_size_bytes, reading->current_check, &error);
     }
     if (error.code != ERROR_OK) {
         (void)error_prefix(&error, "Route 53's health checks");
-        end(q, &error);
+        finish_checks_read(reading, &error);
         return;
     }
-    ask_next(q);
+    continue_checks_read(reading);
 }
 
 void latch_read_checks(struct driver *driver, const struct latch_target *target,
                        latch_checks_cb on_read, void *context) {
     struct latch *latch = (struct latch *)driver;
-    struct question *q = allocate_zeroed(sizeof *q);
-    q->aws = latch->aws;
-    (void)TEXT_COPY(q->role_arn, target->bucket.role);
-    (void)TEXT_COPY(q->external_id, target->bucket.external_id);
-    latch_wanted(latch->cluster, target, &q->wanted);
-    q->on_read = on_read;
-    q->context = context;
-    send_request(q);
+    struct checks_read *reading = allocate_zeroed(sizeof *reading);
+    reading->aws = latch->aws;
+    (void)TEXT_COPY(reading->role_arn, target->bucket.role);
+    (void)TEXT_COPY(reading->external_id, target->bucket.external_id);
+    latch_wanted(latch->cluster, target, &reading->wanted);
+    reading->on_read = on_read;
+    reading->context = context;
+    send_request(reading);
 }

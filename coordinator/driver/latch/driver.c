@@ -11,28 +11,30 @@
 
 #define REQUEST_TIMEOUT_MS 5000
 #define CONNECT_TIMEOUT_MS 2000
-#define ETAG_OF_NOTHING "\"00000000000000000000000000000000\"" /* no object has it */
+#define ETAG_OF_NOTHING "\"00000000000000000000000000000000\"" /* an ETag that no object has */
 
 struct operation {
     struct aws_client *aws;
     struct latch_target target;
     char key[LATCH_KEY_SIZE];
     char region[AWS_REGION_SIZE]; /* the bucket's */
-    bool puts;                    /* the request under way; else it reads */
-    /* What a change expects and wants; of a change of the fence alone, its text is read first. */
+    bool puts;                    /* true if the current request is a PUT, false if it is a GET */
+    /* For a change of only the fence: the expected and the wanted fence. Such a change first
+     * reads the object, to compare the fence and to keep the keyword. */
     bool expects_fence;
     char fence_before[DRIVER_FENCE_MAX], fence_after[DRIVER_FENCE_MAX];
-    char etag[HTTP_CLIENT_ETAG_SIZE]; /* "": creates the object */
+    /* The PUT's condition; "" if the PUT must create the object. */
+    char etag[HTTP_CLIENT_ETAG_SIZE];
     char condition_header[HTTP_CLIENT_ETAG_SIZE + 16];
     char text[LATCH_TEXT_MAX];
     uint64_t deadline_ms;
-    driver_read_cb on_read;     /* or */
-    driver_tested_cb on_tested; /* or */
+    driver_read_cb on_read;     /* exactly one of these three callbacks is set */
+    driver_tested_cb on_tested; /* set by test_write */
     driver_send_cb on_sent;
     void *context;
 };
 
-/* --- the end --- */
+/* --- ending an operation --- */
 
 static void end_read(struct operation *op, const struct error *error,
                      const struct driver_reading *reading) {
@@ -56,7 +58,7 @@ static void end_send(struct operation *op, const struct driver_sent *sent) {
     on_sent(context, sent);
 }
 
-/* Nothing that counts was sent. */
+/* Ends an operation of any kind that failed before a PUT was sent. */
 static void end_failed(struct operation *op, const struct error *error) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_NOT_SENT};
     if (op->on_read != NULL) {
@@ -93,7 +95,8 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     request->method = "PUT";
     request->headers[0] = "Content-Type: text/plain";
     request->headers[1] = op->condition_header;
-    /* Route 53's health checkers read anonymously, so they can't read what a KMS key encrypts. */
+    /* Route 53's health checkers read anonymously, so they couldn't read an object that is
+     * encrypted with a KMS key. */
     request->headers[2] = "X-Amz-Server-Side-Encryption: AES256";
     request->effect = true;
     request->deadline_boottime_ms = op->deadline_ms;
@@ -106,7 +109,7 @@ static void send_request(struct operation *op) {
              on_reply, op);
 }
 
-static void put(struct operation *op, const struct latch_object *object) {
+static void put_object(struct operation *op, const struct latch_object *object) {
     latch_object_write(object, op->target.home, op->target.service, op->text);
     op->puts = true;
     send_request(op);
@@ -114,7 +117,7 @@ static void put(struct operation *op, const struct latch_object *object) {
 
 /* --- replies --- */
 
-/* The error of a request that S3 has refused or has not answered. */
+/* Returns the error for a request that S3 has refused or has not answered. */
 static struct error describe_failure(const struct operation *op, const struct aws_reply *reply) {
     struct error error = reply->error;
     if (reply->outcome == AWS_UNANSWERED) {
@@ -122,14 +125,17 @@ static struct error describe_failure(const struct operation *op, const struct aw
     } else if (text_equal(reply->refusal.code, "PermanentRedirect")) {
         error.code = ERROR_INVALID; /* the bucket is in another region */
     } else if (error.code == ERROR_DENIED && reply->refusal.class != AWS_ERROR_DENIED) {
-        error.code = ERROR_UNAVAILABLE; /* keys get renewed and clocks get set, so this can pass */
+        /* Expired keys or a wrong clock may be corrected, so allow a retry. */
+        error.code = ERROR_UNAVAILABLE;
     }
     (void)error_prefix(&error, "S3, bucket %s", op->target.bucket.id);
     (void)text_clean(error.message);
     return error;
 }
 
-static void take_text(struct operation *op, const struct http_response *response) {
+/* Handles the reply to a GET, which may say that the object is missing. A read ends here. A
+ * change of only the fence checks the fence, and continues with its PUT. */
+static void handle_get_reply(struct operation *op, const struct http_response *response) {
     struct latch_object object = {.evicts = op->target.evicts};
     bool is_there = response->status == 200;
     if (is_there) {
@@ -160,13 +166,13 @@ static void take_text(struct operation *op, const struct http_response *response
         return;
     }
     memcpy(object.fence, op->fence_after, sizeof object.fence);
-    put(op, &object);
+    put_object(op, &object);
 }
 
 /* The test is a PUT with an ETag that no object has, so it changes nothing. A 412 response or
  * NoSuchKey proves that this node has permission to write. */
-static void judge_test(struct operation *op, const struct http_response *response, bool is_missing,
-                       const struct error *error) {
+static void handle_test_reply(struct operation *op, const struct http_response *response,
+                              bool is_missing, const struct error *error) {
     if (response->error.code != ERROR_OK || response->status >= 500) {
         end_test(op, error, NULL);
         return;
@@ -174,18 +180,19 @@ static void judge_test(struct operation *op, const struct http_response *respons
     end_test(op, NULL, response->status == 412 || is_missing ? NULL : error->message);
 }
 
-static void judge_put(struct operation *op, const struct http_response *response,
-                      const struct aws_error *refused, const struct error *error) {
+static void handle_put_reply(struct operation *op, const struct http_response *response,
+                             const struct aws_error *refused, const struct error *error) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_UNKNOWN};
     long status = response->status;
     if (response->error.code != ERROR_OK) {
         sent.reply = response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT;
     } else if (status == 200) {
         sent.reply = DRIVER_REPLY_ACCEPTED;
-        (void)TEXT_COPY(sent.change_id, "written"); /* S3 gives none, and a read is proof enough */
+        /* S3 has no change IDs, and a read is enough to prove the change. */
+        (void)TEXT_COPY(sent.change_id, "written");
     } else {
-        bool is_no = status == 412 || status == 404 || status == 403 || status == 409;
-        sent.reply = is_no ? DRIVER_REPLY_REFUSED : DRIVER_REPLY_UNKNOWN;
+        bool is_refusal = status == 412 || status == 404 || status == 403 || status == 409;
+        sent.reply = is_refusal ? DRIVER_REPLY_REFUSED : DRIVER_REPLY_UNKNOWN;
         sent.retry_later = status == 409 || status == 503 || refused->class == AWS_ERROR_THROTTLED;
     }
     (void)TEXT_COPY(sent.message, sent.reply == DRIVER_REPLY_ACCEPTED ? "" : error->message);
@@ -202,17 +209,17 @@ static void on_reply(void *context, const struct aws_reply *reply) {
         reply->outcome == AWS_SUCCEEDED ? reply->error : describe_failure(op, reply);
     bool is_missing = reply->http->status == 404 && text_equal(reply->refusal.code, "NoSuchKey");
     if (op->on_tested != NULL) {
-        judge_test(op, reply->http, is_missing, &error);
+        handle_test_reply(op, reply->http, is_missing, &error);
     } else if (op->puts) {
-        judge_put(op, reply->http, &reply->refusal, &error);
+        handle_put_reply(op, reply->http, &reply->refusal, &error);
     } else if (error.code == ERROR_OK || is_missing) {
-        take_text(op, reply->http);
+        handle_get_reply(op, reply->http);
     } else {
         end_failed(op, &error);
     }
 }
 
-/* --- the beginning --- */
+/* --- starting an operation --- */
 
 bool latch_find_region(const struct latch_target *target, char region[AWS_REGION_SIZE]) {
     size_t bucket = strlen(target->bucket.id);
@@ -225,31 +232,32 @@ bool latch_find_region(const struct latch_target *target, char region[AWS_REGION
     return length > 0 && length < AWS_REGION_SIZE;
 }
 
-static struct operation *begin(struct driver *base, const struct latch_target *target,
-                               void *context) {
+static struct operation *create_operation(struct driver *base, const struct latch_target *target,
+                                          void *context) {
     struct latch *latch = (struct latch *)base;
     struct operation *op = allocate_zeroed(sizeof *op);
     op->aws = latch->aws;
     latch_key(latch->cluster, target->service, op->key);
     op->target = *target;
     op->context = context;
-    bool is_right = latch_find_region(target, op->region); /* by the rules of specs */
-    assert(is_right);
-    (void)is_right;
+    /* A valid spec guarantees the form of the bucket's host. */
+    bool has_region = latch_find_region(target, op->region);
+    assert(has_region);
+    (void)has_region;
     return op;
 }
 
 static void read_object(struct driver *driver, const struct driver_target *target,
                         const char *change_id, driver_read_cb on_read, void *context) {
     (void)change_id;
-    struct operation *op = begin(driver, &target->latch, context);
+    struct operation *op = create_operation(driver, &target->latch, context);
     op->on_read = on_read;
     send_request(op);
 }
 
 static void send_change(struct driver *driver, const struct driver_target *target,
                         const struct driver_change *change, driver_send_cb on_sent, void *context) {
-    struct operation *op = begin(driver, &target->latch, context);
+    struct operation *op = create_operation(driver, &target->latch, context);
     const char *fence_after = change->fence_after == NULL ? "" : change->fence_after;
     op->on_sent = on_sent;
     op->deadline_ms = change->deadline_boottime_ms;
@@ -257,7 +265,7 @@ static void send_change(struct driver *driver, const struct driver_target *targe
         struct latch_object object = {.evicts = latch_state_evicts(change->state_after)};
         (void)TEXT_COPY(object.fence, fence_after);
         latch_state_etag(change->state_before, op->etag, sizeof op->etag);
-        put(op, &object);
+        put_object(op, &object);
         return;
     }
     op->expects_fence = change->fence_before != NULL;
@@ -269,18 +277,18 @@ static void send_change(struct driver *driver, const struct driver_target *targe
 static void test_write(struct driver *driver, const struct driver_target *target,
                        driver_tested_cb on_tested, void *context) {
     const struct latch_object object = {.evicts = false};
-    struct operation *op = begin(driver, &target->latch, context);
+    struct operation *op = create_operation(driver, &target->latch, context);
     op->on_tested = on_tested;
     (void)TEXT_COPY(op->etag, ETAG_OF_NOTHING);
-    put(op, &object);
+    put_object(op, &object);
 }
 
-static void prepare(struct driver *driver, const struct driver_target *target) {
+static void prefetch_bucket_keys(struct driver *driver, const struct driver_target *target) {
     aws_prefetch_keys(((struct latch *)driver)->aws, target->latch.bucket.role,
                       target->latch.bucket.external_id);
 }
 
-/* --- life --- */
+/* --- creating and closing the driver --- */
 
 static void close_driver(struct driver *driver, driver_closed_cb on_closed, void *context) {
     aws_client_close(((struct latch *)driver)->aws, on_closed, context);
@@ -292,7 +300,7 @@ enum error_code latch_create(const struct latch_options *options, struct driver 
     static const struct driver_ops ops = {.read = read_object,
                                           .send = send_change,
                                           .test_write = test_write,
-                                          .prepare = prepare,
+                                          .prepare = prefetch_bucket_keys,
                                           .close = close_driver};
     /* Refuse a wrong endpoint in the environment now, and not in the middle of a move. */
     char url[AWS_URL_SIZE];

@@ -1,4 +1,5 @@
-/* What a node needs for a service's latch. */
+/* Lists the IAM permissions and hosts that a node needs for a service's latch. needs_tell
+ * (driver/needs.h) calls this file for each service. */
 #include "driver/needs.h"
 
 #include <stdio.h>
@@ -14,7 +15,7 @@ void latch_needs(const struct needs *needs, uint32_t service) {
     needs_aws(needs,
               &(struct aws_need){bucket->role, bucket->external_id,
                                  .actions = {"s3:GetObject", "s3:PutObject"}, .resource = arn});
-    /* Without this right, S3 answers 403 for an object that isn't there yet. */
+    /* Without s3:ListBucket, S3 answers 403 instead of 404 for an object that doesn't exist yet. */
     (void)snprintf(arn, sizeof arn, "arn:%s:s3:::%s", needs_partition(needs), bucket->id);
     needs_aws(needs, &(struct aws_need){bucket->role, bucket->external_id,
                                         .actions = {"s3:ListBucket"}, .resource = arn});

@@ -1,8 +1,10 @@
-/* The latch's object: what it says, and its text. Route 53's checkers look for its word
- * ("EVICT-us-east-1": traffic leaves that region) anywhere in the text, so it is read here in the
- * same way, and nothing that a person has typed is ever written into it. Pure. */
+/* Reads and writes the text of a latch's object, and its state in a reading. Route 53's checkers
+ * search for the keyword anywhere in the text: "EVICT-us-east-1" makes traffic leave that
+ * region. So this file searches in the same way, and never writes free text from a person into
+ * the object, because such text could contain the keyword. All functions are pure. */
 #include "latch_private.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -68,6 +70,7 @@ bool latch_state_evicts(const struct driver_blob *state) {
 }
 
 void latch_state_etag(const struct driver_blob *state, char *etag, size_t size) {
+    assert(state->size_bytes <= DRIVER_STATE_MAX);
     const char *text = (const char *)state->bytes;
     const char *end = memchr(text, '\n', state->size_bytes);
     size_t from = end == NULL ? state->size_bytes : (size_t)(end - text) + 1;

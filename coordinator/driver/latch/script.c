@@ -1,5 +1,6 @@
-/* The script of `noctuactl dns prepare`. What it writes into the shell are names, which need no
- * quotes; records, which hold anything, stand in a document that the shell doesn't read. */
+/* Writes the script that `noctuactl dns prepare` prints to set a latch up (latch_write_script in
+ * driver/latch.h). Only names go into the shell's commands, and they need no quoting. Records
+ * may contain any text, so they go into a quoted here-document, which the shell doesn't expand. */
 #include "latch_private.h"
 
 #include "base/advice.h"

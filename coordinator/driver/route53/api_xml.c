@@ -1,3 +1,6 @@
+/* Writes change batches and parses Route 53's replies (api_xml.h). A change is checked for
+ * consistency here before it is sent; zone/record.c writes and parses the record sets
+ * themselves. */
 #include "api_xml.h"
 
 #include <stdio.h>
@@ -37,8 +40,9 @@ static enum error_code write_fence(struct buffer *body, const char *action,
     return code;
 }
 
-/* As it is written there, whatever that is, so that the DELETE matches. The form must say what the
- * change expects, and be of the fence's place: nothing else is deleted. */
+/* Writes the DELETE of the expected fence. If the change has a fence_form, the DELETE repeats
+ * those sets exactly, so that it matches the zone. The form must contain the expected fence, and
+ * only TXT or CNAME sets at the fence's name, so that nothing else can be deleted. */
 static enum error_code delete_fence(struct buffer *body, const struct zone_target *target,
                                     const struct driver_change *change, struct error *error) {
     const char *form = change->fence_form;
@@ -54,14 +58,15 @@ static enum error_code delete_fence(struct buffer *body, const struct zone_targe
     if (code != ERROR_OK) {
         return code;
     }
-    bool right = sets->count > 0 && zone_fence_read(sets, fence, again, error) == ERROR_OK &&
-                 strcmp(fence, change->fence_before) == 0;
-    for (uint32_t i = 0; i < sets->count && right; i++) {
+    bool is_expected_form = sets->count > 0 &&
+                            zone_fence_read(sets, fence, again, error) == ERROR_OK &&
+                            strcmp(fence, change->fence_before) == 0;
+    for (uint32_t i = 0; i < sets->count && is_expected_form; i++) {
         const struct zone_record *set = &sets->items[i];
-        right = zone_is_in_place_of_fence(set->type) &&
-                zone_record_is(set, name, set->type, set->set_identifier);
+        is_expected_form = zone_is_in_place_of_fence(set->type) &&
+                           zone_record_is(set, name, set->type, set->set_identifier);
     }
-    if (!right) {
+    if (!is_expected_form) {
         code = error_set(error, ERROR_INVALID, "the form of the fence is of another one");
     } else {
         write_items(body, "DELETE", sets);
@@ -78,14 +83,15 @@ static size_t value_characters(const struct zone_records *records) {
     return sum;
 }
 
-/* At most, before and after. */
+/* Returns an upper bound for the characters of the old and the new fence together. */
 static size_t fence_characters(const struct driver_change *change) {
     size_t form = change->fence_form == NULL ? 0 : strlen(change->fence_form);
     size_t usual = DRIVER_FENCE_MAX + 2;
     return usual + (form > usual ? form : usual);
 }
 
-/* Both lists hold the same places in the zone; neither is empty. */
+/* Checks that both lists have the same names, types and set identifiers, are not empty, don't
+ * include the fence, and fit into one batch. */
 static enum error_code check_states(const struct zone_records *before,
                                     const struct zone_records *after,
                                     const struct zone_target *target,
@@ -214,7 +220,8 @@ enum error_code route53_read_change_info(const char *body, size_t size_bytes,
     TEXT_COPY(info.id, id);
     info.insync = strcmp(status, "INSYNC") == 0;
     if (comment != NULL) {
-        (void)TEXT_COPY(info.comment, comment); /* for people: one too long is left out */
+        /* The comment is only for people, so it is dropped if it is too long. */
+        (void)TEXT_COPY(info.comment, comment);
     }
     *ret_info = info;
 

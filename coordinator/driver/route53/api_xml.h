@@ -1,6 +1,7 @@
-/* The bodies of Route 53's requests and replies. Pure.
- * Source: Route 53 API reference (2013-04-01), ChangeResourceRecordSets, ListResourceRecordSets,
- * GetChange; request elements in the order of its schema. */
+/* Writes the XML bodies of requests to Route 53 and parses its replies, for the rest of the
+ * driver. All functions are pure. Source: Route 53 API reference (2013-04-01),
+ * ChangeResourceRecordSets, ListResourceRecordSets, GetChange. The elements of a request follow
+ * the order of the API's schema. */
 #ifndef DRIVER_ROUTE53_API_XML_H
 #define DRIVER_ROUTE53_API_XML_H
 
@@ -13,12 +14,13 @@
 
 #define ROUTE53_API_VERSION "2013-04-01"
 #define ROUTE53_COMMENT_MAX 256            /* characters */
-#define ROUTE53_VALUE_CHARACTERS_MAX 32000 /* of all changes of a batch */
+#define ROUTE53_VALUE_CHARACTERS_MAX 32000 /* the limit for all values in one batch together */
 #define ROUTE53_REQUEST_SIZE_MAX ((size_t)256 * 1024)
 
-/* <ChangeResourceRecordSetsRequest>. All DELETEs come first, the fence's first of all: a batch is
- * validated in its order, and a pair of failover records can't swap roles otherwise. INVALID: the
- * change contradicts itself (and is never sent). */
+/* Writes a <ChangeResourceRecordSetsRequest>. All DELETEs come before the CREATEs, and the
+ * fence's DELETE is first. Route 53 validates a batch in order, so a pair of failover records
+ * couldn't swap roles otherwise. Fails with ERROR_INVALID if the change contradicts itself; such
+ * a change is never sent. */
 enum error_code route53_write_change(const struct zone_target *target,
                                      const struct driver_change *change, struct buffer *ret_body,
                                      struct error *error);
@@ -29,18 +31,18 @@ struct route53_change_info {
     char comment[ROUTE53_COMMENT_MAX * 4 + 1];
 };
 
-/* <ChangeResourceRecordSetsResponse>, <GetChangeResponse>. */
+/* Parses a <ChangeResourceRecordSetsResponse> or a <GetChangeResponse>. */
 enum error_code route53_read_change_info(const char *body, size_t size_bytes,
                                          struct route53_change_info *ret_info, struct error *error);
 
-/* One page of a listing; finish its document. */
+/* One part of a zone's listing. Free it with route53_page_finish. */
 struct route53_page {
     struct xml_document document;
     const struct xml_node *sets; /* <ResourceRecordSets> */
     bool truncated;
-    char next_name[ZONE_NAME_SIZE]; /* canonical; only when truncated */
+    char next_name[ZONE_NAME_SIZE]; /* canonical; set only if `truncated` */
     char next_type[8];
-    char next_identifier[513]; /* "": none */
+    char next_identifier[513]; /* "" if the next set has no identifier */
 };
 
 enum error_code route53_read_page(const char *body, size_t size_bytes,

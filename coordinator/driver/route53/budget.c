@@ -1,8 +1,9 @@
-/* How many requests an AWS account may still get. Route 53 counts all of an account's together,
- * whoever sends them, and refuses what is too much: a bucket of 50 requests that gets 10 a second.
- * Here each account has a little less, which all services and zones share; the rest is for the
- * account's other programs. Pure.
- * Source: Route 53 developer guide, "Throttling for Amazon Route 53 API requests". */
+/* Limits the rate of requests to each AWS account; driver.c consults it before every request.
+ * Route 53 counts all requests of an account together, whoever sends them, with a token bucket
+ * that holds 50 requests and gains 10 a second, and refuses the excess. The bucket here is a
+ * little smaller, to leave room for the account's other programs, and all services and zones
+ * share it. Pure. Source: Route 53 developer guide, "Throttling for Amazon Route 53 API
+ * requests". */
 #include "call.h"
 
 #include <string.h>
@@ -10,14 +11,15 @@
 #include "base/text.h"
 
 enum {
-    LEAST_PER_S = 2,   /* a move must get on, whoever else uses the account */
-    SLOW_MS = 10000,   /* after the last refusal */
-    REFUSED_MS = 1000, /* refusals so close to each other are one */
+    LEAST_PER_S = 2,   /* the lowest rate: a move must progress even if others use the account */
+    SLOW_MS = 10000,   /* how long the rate stays lowered after the last refusal */
+    REFUSED_MS = 1000, /* refusals within this time count as one */
     QUESTIONS_LEAVE_S = 2,
-    ONE = 1000,
+    ONE_REQUEST = 1000,
 };
 
-/* "arn:aws:iam::111122223333:role/dns": the fifth part. */
+/* Extracts the account's ID, which is the fifth field of an ARN such as
+ * "arn:aws:iam::111122223333:role/dns". */
 static void find_account_id(const char *role_arn, char id[16]) {
     const char *from = role_arn;
     for (int colons = 0; colons < 4 && from != NULL; colons++) {
@@ -29,7 +31,8 @@ static void find_account_id(const char *role_arn, char id[16]) {
     memcpy(id, from == NULL ? "" : from, length < 16 ? length : 15);
 }
 
-/* The one that was used longest ago makes room: it has saved up everything again. */
+/* Returns the entry of the role's account. A new account replaces the least recently used entry,
+ * whose bucket has normally filled up again, so that nothing is lost. */
 static struct route53_account *find_account(struct route53_budget *budget, const char *role_arn,
                                             uint64_t now_ms) {
     char id[16];
@@ -45,34 +48,37 @@ static struct route53_account *find_account(struct route53_budget *budget, const
     *oldest = (struct route53_account){
         .filled_ms = now_ms,
         .requests_per_s = ROUTE53_REQUESTS_PER_S,
-        .millirequests = (uint64_t)ROUTE53_REQUESTS_PER_S * ROUTE53_BURST_S * ONE,
+        .millirequests = (uint64_t)ROUTE53_REQUESTS_PER_S * ROUTE53_BURST_S * ONE_REQUEST,
     };
     memcpy(oldest->id, id, sizeof id);
     return oldest;
 }
 
-static struct route53_account *fill(struct route53_budget *budget, const char *role_arn,
-                                    uint64_t now_ms) {
+static struct route53_account *refill_account(struct route53_budget *budget, const char *role_arn,
+                                              uint64_t now_ms) {
     struct route53_account *account = find_account(budget, role_arn, now_ms);
     if (now_ms - account->refused_ms >= SLOW_MS) {
         account->requests_per_s = ROUTE53_REQUESTS_PER_S;
     }
-    uint64_t most = (uint64_t)account->requests_per_s * ROUTE53_BURST_S * ONE;
+    uint64_t most = (uint64_t)account->requests_per_s * ROUTE53_BURST_S * ONE_REQUEST;
     account->millirequests += (now_ms - account->filled_ms) * account->requests_per_s;
     account->millirequests = account->millirequests < most ? account->millirequests : most;
     account->filled_ms = now_ms;
     return account;
 }
 
-static uint64_t needed(const struct route53_account *account, enum route53_need need) {
+/* Returns the millirequests that the bucket must hold before a request may be sent. A request of
+ * the lowest priority must leave QUESTIONS_LEAVE_S seconds' worth for the others. */
+static uint64_t required_millirequests(const struct route53_account *account,
+                                       enum route53_need need) {
     uint32_t left = need == ROUTE53_QUESTION ? account->requests_per_s * QUESTIONS_LEAVE_S : 0;
-    return (uint64_t)(1 + left) * ONE;
+    return (uint64_t)(1 + left) * ONE_REQUEST;
 }
 
 uint64_t route53_budget_wait_ms(struct route53_budget *budget, const char *role_arn,
                                 enum route53_need need, uint64_t now_ms) {
-    const struct route53_account *account = fill(budget, role_arn, now_ms);
-    uint64_t least = needed(account, need);
+    const struct route53_account *account = refill_account(budget, role_arn, now_ms);
+    uint64_t least = required_millirequests(account, need);
     return account->millirequests >= least
                ? 0
                : (least - account->millirequests - 1) / account->requests_per_s + 1;
@@ -80,18 +86,19 @@ uint64_t route53_budget_wait_ms(struct route53_budget *budget, const char *role_
 
 bool route53_budget_take(struct route53_budget *budget, const char *role_arn,
                          enum route53_need need, uint64_t now_ms) {
-    struct route53_account *account = fill(budget, role_arn, now_ms);
-    if (account->millirequests < needed(account, need)) {
+    struct route53_account *account = refill_account(budget, role_arn, now_ms);
+    if (account->millirequests < required_millirequests(account, need)) {
         return false;
     }
-    account->millirequests -= ONE;
+    account->millirequests -= ONE_REQUEST;
     return true;
 }
 
-/* The first time it may be that the leader before has just used everything up: then the usual rate
- * is right, and only the burst is gone. */
+/* A first refusal only empties the bucket. It may just mean that the previous leader has used up
+ * the burst, and then the usual rate is still right. A further refusal within SLOW_MS halves the
+ * rate. */
 void route53_budget_refused(struct route53_budget *budget, const char *role_arn, uint64_t now_ms) {
-    struct route53_account *account = fill(budget, role_arn, now_ms);
+    struct route53_account *account = refill_account(budget, role_arn, now_ms);
     uint64_t since_ms = account->refused_ms == 0 ? SLOW_MS : now_ms - account->refused_ms;
     account->millirequests = 0;
     if (since_ms < REFUSED_MS) {

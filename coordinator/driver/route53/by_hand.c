@@ -1,8 +1,10 @@
-/* Changes a zone's records with the AWS CLI. A JMESPath query turns the zone's listing into a batch
- * that deletes each record set as it is, and creates it with the move's change. So health checks
- * and a latch's pairs stay, and the batch fails if somebody changes a record meanwhile. */
+/* Writes the commands that change a zone's records with the AWS CLI, for the script of
+ * driver/by_hand.h. A JMESPath query turns the zone's listing into a batch that deletes each
+ * record set as it is, and creates it again with the move's change. This preserves health checks
+ * and a latch's pairs, and the batch fails if somebody changes a record in the meantime. */
 #include "driver/by_hand.h"
 
+#include <assert.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +15,7 @@
 
 #define WEIGHT_OF_ACTIVE 100
 
-/* A JSON value as a literal of JMESPath. Takes the value over. */
+/* Appends a JSON value as a JMESPath literal, and releases the value. */
 static void write_literal(struct buffer *script, json_t *value) {
     char *text = json_dumps(value, JSON_ENCODE_ANY);
     script->failed = script->failed || text == NULL;
@@ -26,7 +28,8 @@ static void write_literal(struct buffer *script, json_t *value) {
     json_decref(value);
 }
 
-/* set_identifier "": every set of that name and type. */
+/* Appends a filter that selects record sets. If set_identifier is "", it selects every set with
+ * that name and type. */
 static void write_filter(struct buffer *script, const char *name, const char *type,
                          const char *set_identifier) {
     buffer_append_text(script, "  ResourceRecordSets[?Name==");
@@ -62,7 +65,8 @@ static enum error_code write_values(struct buffer *script, const struct spec_rec
     struct zone_record wanted = {.value_count = 0};
     (void)TEXT_COPY(wanted.name, record->name);
     (void)TEXT_COPY(wanted.type, record->type);
-    enum error_code code = zone_record_set_values(&wanted, "?", error); /* to be replaced */
+    /* zone_record_say needs a record with a value, so start with a placeholder. */
+    enum error_code code = zone_record_set_values(&wanted, "?", error);
     code = code == ERROR_OK ? zone_record_say(&wanted, text, error) : code;
     if (code == ERROR_OK) {
         json_t *values = json_array();
@@ -79,7 +83,8 @@ static enum error_code write_values(struct buffer *script, const struct spec_rec
     return code;
 }
 
-/* What the move changes in the record's set of that region, as an object to merge. */
+/* Appends the fields that the move changes in the record's set for `region`, as an object that
+ * the query merges into the set. */
 static enum error_code write_change(const struct by_hand *move, const struct spec_record *record,
                                     uint32_t region, struct error *error) {
     bool is_active = region == move->to;
@@ -96,8 +101,9 @@ static enum error_code write_change(const struct by_hand *move, const struct spe
     return ERROR_OK;
 }
 
-/* A record that is missing puts a sentence into the batch; the AWS CLI shows it, and sends
- * nothing. */
+/* Appends the query's DELETE or CREATE items for a record. If the zone lacks the record, the
+ * query puts an error sentence into the batch instead. The AWS CLI then rejects the batch, shows
+ * that sentence, and sends nothing. */
 static enum error_code write_record(const struct by_hand *move, const struct spec_record *record,
                                     bool creates, struct error *error) {
     char name[ZONE_NAME_SIZE];
@@ -128,9 +134,11 @@ static enum error_code write_record(const struct by_hand *move, const struct spe
     return code;
 }
 
-enum error_code route53_by_hand(const struct by_hand *move, uint32_t place, struct error *error) {
+enum error_code route53_by_hand(const struct by_hand *move, uint32_t target_number,
+                                struct error *error) {
+    assert(target_number < move->spec->services[move->service].zone_count);
     const struct spec_service *service = &move->spec->services[move->service];
-    const struct spec_zone *zone = &service->zones[place];
+    const struct spec_zone *zone = &service->zones[target_number];
     enum error_code code = ERROR_OK;
     by_hand_set(move, "zone", zone->id);
     by_hand_assume(move, zone->role, zone->external_id);
@@ -139,7 +147,7 @@ enum error_code route53_by_hand(const struct by_hand *move, uint32_t place, stru
                        "    cat >\"$work/query\" <<'END'\n{Changes: [\n");
     for (int creates = 0; creates <= 1; creates++) {
         for (uint32_t i = 0; i < service->record_count && code == ERROR_OK; i++) {
-            if (service->records[i].zone == place) {
+            if (service->records[i].zone == target_number) {
                 code = write_record(move, &service->records[i], creates == 1, error);
             }
         }

@@ -1,5 +1,7 @@
-/* What the driver remembers of a call while it lasts. driver.c decides whose turn it is;
- * request.c sends a call's next request, and knows what the answer means. */
+/* Private declarations of the Route 53 driver. A "call" is one read, change or GET that a caller
+ * has requested; it may take several HTTP requests. driver.c queues the calls and decides which
+ * goes next, budget.c limits the rate of requests, and request.c sends a call's next request and
+ * handles the reply. */
 #ifndef DRIVER_ROUTE53_CALL_H
 #define DRIVER_ROUTE53_CALL_H
 
@@ -13,46 +15,51 @@
 /* --- budget.c --- */
 
 #define ROUTE53_REQUESTS_PER_S 8
-#define ROUTE53_BURST_S 5 /* so long may be saved up: 40 requests */
+#define ROUTE53_BURST_S 5 /* the budget saves up at most this many seconds: 40 requests */
 #define ROUTE53_ACCOUNT_MAX 32
 
-/* What a request is for, the most urgent first. */
+/* The purpose of a request, which sets its priority. The most urgent purpose comes first. */
 enum route53_need {
     ROUTE53_CHANGE,
     ROUTE53_READING,
-    ROUTE53_QUESTION, /* whether a change is in sync: leaves something for the others */
+    /* Polling a change's status, or a plain GET. These requests leave a reserve in the budget
+     * for changes and readings. */
+    ROUTE53_QUESTION,
     ROUTE53_NEED_COUNT
 };
 
 struct route53_account {
-    char id[16];             /* "": the node's own */
-    uint64_t filled_ms;      /* 0: the place is free */
-    uint64_t refused_ms;     /* when Route 53 last found it too much; 0: never */
-    uint32_t requests_per_s; /* as much as it lets us have lately */
+    char id[16];             /* "" for the node's own account */
+    uint64_t filled_ms;      /* when the budget was last refilled; 0 if this entry is unused */
+    uint64_t refused_ms;     /* when Route 53 last throttled a request; 0 if it never has */
+    uint32_t requests_per_s; /* the current refill rate, which falls after throttling */
     uint64_t millirequests;
 };
 
-/* All zero: nothing was used yet. Times are of CLOCK_BOOTTIME. */
+/* A token bucket for each AWS account. A zeroed struct is a budget from which nothing has been
+ * used. Times are CLOCK_BOOTTIME. */
 struct route53_budget {
     struct route53_account accounts[ROUTE53_ACCOUNT_MAX];
 };
 
-/* Takes a request out of the budget of the role's account ("": the node's own identity). False:
- * there is none now. */
+/* Takes one request from the budget of the role's account, or of the node's own account if
+ * role_arn is "". Returns false if the budget doesn't allow a request now. */
 bool route53_budget_take(struct route53_budget *budget, const char *role_arn,
                          enum route53_need need, uint64_t now_ms);
-/* In how many milliseconds there will be one; 0: now. */
+/* Returns the milliseconds until route53_budget_take can succeed, or 0 if it can now. */
 uint64_t route53_budget_wait_ms(struct route53_budget *budget, const char *role_arn,
                                 enum route53_need need, uint64_t now_ms);
-/* Route 53 refused a request as one too many: others use the account as well, or it has lower
- * limits. What was saved up is gone; if that isn't enough, all go slower for a while. */
+/* Records that Route 53 has throttled a request, because other programs use the account too or
+ * the account has lower limits. This empties the account's budget. If the throttling continues,
+ * it also lowers the account's rate for a while. */
 void route53_budget_refused(struct route53_budget *budget, const char *role_arn, uint64_t now_ms);
 
 /* --- calls --- */
 
 #define ROUTE53_PATH_SIZE 128
 
-/* error: NULL with status 200; body: NULL otherwise. Neither outlives the call. */
+/* After status 200, `error` is NULL. Otherwise `body` is NULL. Both are valid only during the
+ * call. */
 typedef void (*route53_get_cb)(void *context, const struct error *error, const struct buffer *body);
 
 enum route53_call_kind { CALL_READ, CALL_SEND, CALL_GET };
@@ -60,37 +67,39 @@ enum route53_call_state { CALL_WAITING, CALL_BUSY, CALL_OVER };
 
 struct route53_call {
     struct route53 *owner;
-    struct route53_call *next; /* in the order of their coming */
+    struct route53_call *next; /* the queue, in order of arrival */
     enum route53_call_kind kind;
     enum route53_call_state state;
     struct zone_target target;
     uint64_t not_before_ms, deadline_ms; /* CLOCK_BOOTTIME */
-    struct error end;                    /* of one that is over, or came in vain */
+    struct error end; /* the call's result, or the reason why it was rejected on arrival */
     void *context;
 
     driver_read_cb on_read;
-    char change_id[DRIVER_CHANGE_ID_MAX]; /* "": nothing (more) to ask about a change */
+    /* The change whose status is still to be fetched, or "". */
+    char change_id[DRIVER_CHANGE_ID_MAX];
     enum driver_sync sync;
-    bool asks_for_sync; /* came with a change */
+    bool asks_for_sync; /* the caller passed a change_id */
     struct route53_reader *reader;
-    const struct route53_call
-        *listing;               /* whose request brings its next page: another's, or its own */
-    struct route53_query query; /* of its own */
-    bool saw_beginning;         /* a page from the zone's beginning wasn't enough */
+    /* The call whose request fetches this call's next part of the listing. It may be this
+     * call itself. */
+    const struct route53_call *listing;
+    struct route53_query query; /* the query of the listing request that this call sends */
+    bool saw_beginning; /* the call has already received the first part of the zone's listing */
     uint32_t backoffs;
 
     route53_get_cb on_got;
     char path[ROUTE53_PATH_SIZE];
 
     driver_send_cb on_sent;
-    struct buffer body; /* of a change, or of the reply to a GET */
+    struct buffer body; /* the request of a change, or the reply to a GET */
     struct driver_sent sent;
 };
 
 struct route53 {
     struct zone_driver base;
     struct route53_options options;
-    struct aws_client *aws; /* NULL once it has begun to close */
+    struct aws_client *aws; /* NULL once the client has begun to close */
     uv_timer_t timer;
     struct route53_call *first;
     uint32_t call_count;
@@ -100,17 +109,19 @@ struct route53 {
     void *close_context;
 };
 
-/* driver.c: one GET of a path below the API's version, with the zone's role. It waits behind
- * changes and readings, and isn't repeated when it is throttled. */
+/* Queues one GET of a path below the API's version, using the zone's role. The GET waits behind
+ * changes and readings, and isn't retried if it is throttled. Defined in driver.c. */
 void route53_get(struct route53 *route53, const struct zone_target *zone, const char *path,
                  route53_get_cb on_got, void *context);
 
-/* driver.c: the request is over. The call goes back into the line for its next one ... */
+/* Makes a call whose request has finished wait for its next request, at least delay_ms. Defined
+ * in driver.c. */
 void route53_call_again(struct route53_call *call, uint64_t delay_ms);
-/* ... or ends: with a reading, with what became of a change (`sent`), or with an error. */
+/* Ends a call. If `error` is ERROR_OK, the callback gets the reading, the GET's body or the
+ * change's result (`sent`). Otherwise it gets the error. Defined in driver.c. */
 void route53_call_end(struct route53_call *call, const struct error *error);
 
-/* request.c: sends what the call needs next. */
+/* Sends the call's next request. Defined in request.c. */
 void route53_call_request(struct route53_call *call);
 
 extern const struct zone_ops route53_zone_ops; /* in_force.c */
@@ -119,7 +130,7 @@ static inline uint64_t route53_now_ms(const struct route53 *route53) {
     return clock_boottime_ms(route53->options.clock);
 }
 
-/* Without the prefix that some tools show. */
+/* Returns the zone's ID without the prefix "/hostedzone/" that some tools show. */
 const char *route53_zone_id(const struct zone_target *target);
 bool route53_is_same_zone(const struct route53_call *a, const struct route53_call *b);
 

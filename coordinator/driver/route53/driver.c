@@ -1,7 +1,8 @@
-/* The driver itself: calls wait in line for their account's budget, send one HTTP request, and what
- * comes back either ends them or puts them in line again. Of a zone one change is under way at a
- * time, since Route 53 refuses a second one; and one listing, which serves all who waited for one
- * when it was sent. */
+/* The queue of the Route 53 driver (driver/route53.h). A call waits until its account's budget
+ * allows a request, and then sends one HTTP request (request.c). The reply either ends the call
+ * or makes it wait for another turn. Each zone has at most one change in flight, because Route
+ * 53 refuses a second change. It also has at most one listing request in flight, which is shared
+ * by the reads that were waiting when it was sent. */
 #include "driver/route53.h"
 
 #include <assert.h>
@@ -16,16 +17,16 @@
 #include "api_xml.h"
 
 enum {
-    CALL_MAX = 256, /* waiting and under way */
+    CALL_MAX = 256, /* counts both waiting and running calls */
     REQUEST_TIMEOUT_MS = 15000,
     READ_TIMEOUT_MS = 60000,
     ZONE_ID_MAX = 32,
 };
 
-static void schedule(struct route53 *route53);
+static void run_queue(struct route53 *route53);
 
 static void on_timer(uv_timer_t *timer) {
-    schedule(timer->data);
+    run_queue(timer->data);
 }
 
 static void schedule_soon(struct route53 *route53) {
@@ -35,16 +36,17 @@ static void schedule_soon(struct route53 *route53) {
 /* --- the end of a call ---------------------------------------------------------------------- */
 
 static void call_free(struct route53_call *call) {
+    assert(call->owner->call_count > 0);
     call->owner->call_count--;
     route53_reader_destroy(call->reader);
     buffer_finish(&call->body);
     free(call);
 }
 
-/* It is out of the line already. */
-static void tell_end(struct route53_call *call) {
+/* Calls the call's callback, and frees the call. The call must already be out of the queue. */
+static void deliver_result(struct route53_call *call) {
     if (call->kind == CALL_SEND) {
-        if (call->end.code != ERROR_OK) { /* before a byte of it left */
+        if (call->end.code != ERROR_OK) { /* the call failed before anything was sent */
             call->sent.reply = DRIVER_REPLY_NOT_SENT;
             (void)snprintf(call->sent.message, sizeof call->sent.message, "%s", call->end.message);
         }
@@ -62,7 +64,8 @@ static void tell_end(struct route53_call *call) {
     call_free(call);
 }
 
-/* Told when the line is looked at next: who is told may change the line. */
+/* The callback doesn't fire here but in the next run of run_queue(), because a callback may
+ * modify the queue that our caller is walking. */
 void route53_call_end(struct route53_call *call, const struct error *error) {
     call->state = CALL_OVER;
     call->end = *error;
@@ -75,7 +78,7 @@ void route53_call_again(struct route53_call *call, uint64_t delay_ms) {
     schedule_soon(call->owner);
 }
 
-/* --- the line ------------------------------------------------------------------------------- */
+/* --- the queue --- */
 
 static enum route53_need need_of(const struct route53_call *call) {
     return call->kind == CALL_SEND                         ? ROUTE53_CHANGE
@@ -83,7 +86,8 @@ static enum route53_need need_of(const struct route53_call *call) {
                                                            : ROUTE53_READING;
 }
 
-/* One change and one listing at a time; whether a change is in sync can be asked any time. */
+/* Returns true if the call must wait for another request to the same zone. A zone has at most
+ * one change and one listing in flight. GetChange and plain GETs never wait for the zone. */
 static bool zone_is_busy(const struct route53_call *other) {
     if (other->kind == CALL_GET || (other->kind == CALL_READ && other->change_id[0] != '\0')) {
         return false;
@@ -97,7 +101,8 @@ static bool zone_is_busy(const struct route53_call *other) {
     return false;
 }
 
-/* A call that ends without its turn: what came wrong, or too late. */
+/* Returns true if a waiting call must end without its turn: it was rejected on arrival, the
+ * driver is closing, or its deadline has passed. The reason is left in call->end. */
 static bool ends_early(struct route53_call *call) {
     if (call->end.code != ERROR_OK) {
         return true;
@@ -110,8 +115,8 @@ static bool ends_early(struct route53_call *call) {
     return call->end.code != ERROR_OK;
 }
 
-/* Takes one that is over out of the line; NULL: there is none. */
-static struct route53_call *take_over(struct route53 *route53) {
+/* Removes the first finished call from the queue and returns it. Returns NULL if there is none. */
+static struct route53_call *dequeue_finished_call(struct route53 *route53) {
     struct route53_call **at = &route53->first;
     while (*at != NULL && (*at)->state != CALL_OVER &&
            ((*at)->state != CALL_WAITING || !ends_early(*at))) {
@@ -124,11 +129,12 @@ static struct route53_call *take_over(struct route53 *route53) {
     return call;
 }
 
-/* What is told of an end may add calls, or close. */
-static void end_what_is_over(struct route53 *route53) {
+/* Runs the callbacks of all finished calls. Each search starts at the head of the queue again,
+ * because a callback may add calls or close the driver. */
+static void deliver_finished_calls(struct route53 *route53) {
     struct route53_call *call;
-    while ((call = take_over(route53)) != NULL) {
-        tell_end(call);
+    while ((call = dequeue_finished_call(route53)) != NULL) {
+        deliver_result(call);
     }
 }
 
@@ -136,7 +142,8 @@ static bool can_start(const struct route53_call *call, uint64_t now) {
     return call->state == CALL_WAITING && now >= call->not_before_ms && !zone_is_busy(call);
 }
 
-/* The first in line of the most urgent that its account can afford. */
+/* Returns the most urgent call that can start and that its account's budget allows, and charges
+ * the budget. Among equally urgent calls the oldest wins. Returns NULL if no call can start. */
 static struct route53_call *find_startable(struct route53 *route53) {
     uint64_t now = route53_now_ms(route53);
     for (enum route53_need need = 0; need < ROUTE53_NEED_COUNT; need++) {
@@ -150,14 +157,15 @@ static struct route53_call *find_startable(struct route53 *route53) {
     return NULL;
 }
 
-static void set_alarm(struct route53 *route53) {
+/* Sets the timer for the earliest moment at which a waiting call can start or times out. */
+static void arm_timer(struct route53 *route53) {
     uint64_t now = route53_now_ms(route53), soonest = UINT64_MAX;
     for (const struct route53_call *call = route53->first; call != NULL; call = call->next) {
         if (call->state != CALL_WAITING) {
             continue;
         }
         uint64_t due = call->not_before_ms > now ? call->not_before_ms : call->deadline_ms;
-        if (can_start(call, now)) { /* but for its budget */
+        if (can_start(call, now)) { /* only the budget holds this call back */
             due = now + route53_budget_wait_ms(&route53->budget, call->target.spec.role,
                                                need_of(call), now);
         }
@@ -172,9 +180,9 @@ static void set_alarm(struct route53 *route53) {
 
 static void begin_close(struct route53 *route53);
 
-static void schedule(struct route53 *route53) {
+static void run_queue(struct route53 *route53) {
     struct route53_call *call;
-    end_what_is_over(route53);
+    deliver_finished_calls(route53);
     if (route53->closing) {
         begin_close(route53);
         return;
@@ -183,9 +191,11 @@ static void schedule(struct route53 *route53) {
         call->state = CALL_BUSY;
         route53_call_request(call);
     }
-    set_alarm(route53);
+    arm_timer(route53);
 }
 
+/* Appends a call to the queue. An invalid or excess call is queued too, with its error in
+ * call->end, so that its callback fires later and not from inside the caller. */
 static struct route53_call *add_call(struct route53 *route53, enum route53_call_kind kind,
                                      const struct zone_target *target, void *context) {
     struct route53_call *call = calloc(1, sizeof *call);
@@ -258,7 +268,7 @@ static void route53_prepare(struct driver *driver, const struct driver_target *t
     (void)zone_servers_learn(driver, &target->zone);
 }
 
-/* --- life ----------------------------------------------------------------------------------- */
+/* --- creating and closing the driver --- */
 
 static void on_timer_closed(uv_handle_t *handle) {
     struct route53 *route53 = handle->data;
@@ -274,7 +284,7 @@ static void on_timer_closed(uv_handle_t *handle) {
 
 static void on_client_closed(void *context) {
     struct route53 *route53 = context;
-    end_what_is_over(route53);
+    deliver_finished_calls(route53);
     uv_close((uv_handle_t *)&route53->timer, on_timer_closed);
 }
 
@@ -321,7 +331,7 @@ enum error_code route53_create(const struct route53_options *options, struct dri
         route53->options.read_timeout_ms = READ_TIMEOUT_MS;
     }
     route53->aws = aws_client_create(options->aws);
-    /* Behind another endpoint there may be a stand-in, whose name servers nobody runs. */
+    /* Another endpoint may be a simulation of Route 53, whose zones have no real name servers. */
     zone_lookup_init(&route53->base.lookup, options->loop, options->name_server,
                      text_equal(endpoint, partition->route53_url));
     uv_timer_init(options->loop, &route53->timer);

@@ -1,8 +1,8 @@
-/* The zone_ops of Route 53 (driver/zone.h): the name servers of a zone, and whether Route 53
- * takes a record set for healthy. Its API tells what each checker saw; the check's
- * settings say what follows from that. Source: Route 53 API reference, GetHealthCheck and
- * GetHealthCheckStatus; developer guide, "How Route 53 determines whether a health check is
- * healthy". */
+/* The zone_ops of Route 53 (driver/zone.h): fetches a zone's name servers, and finds out whether
+ * Route 53 considers a record set healthy. The API only says what each checker saw, so this file
+ * derives the result from those observations and the check's settings. Source: Route 53 API
+ * reference, GetHealthCheck and GetHealthCheckStatus; developer guide, "How Route 53 determines
+ * whether a health check is healthy". */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,14 +15,16 @@
 
 #define HEALTHY_ABOVE_PERCENT 18
 
-/* Every private zone names four reserved servers of this form, which answer nobody. Source: Route
- * 53 developer guide, "Considerations when working with a private hosted zone". */
+/* Every private zone lists four reserved name servers, including this one, which answer no
+ * queries. Source: Route 53 developer guide, "Considerations when working with a private hosted
+ * zone". */
 #define PRIVATE_SERVER "ns-0.awsdns-00.com"
 
 /* --- name servers --- */
 
-/* A listing begins with the zone's own name, so its first NS record is no delegation. */
-static void take_servers(const struct route53_page *page, struct zone_servers *zone) {
+/* Stores the servers of the listing's first NS record. A listing begins with the zone's own
+ * name, so that record is the zone's own and not the delegation of a subdomain. */
+static void store_name_servers(const struct route53_page *page, struct zone_servers *zone) {
     const struct xml_document *document = &page->document;
     const struct xml_node *set = xml_first_child(document, page->sets);
     for (; set != NULL; set = xml_next(document, set)) {
@@ -50,13 +52,13 @@ static void on_listed(void *context, const struct error *error, const struct buf
     if (error != NULL) {
         problem = *error;
     } else if (route53_read_page(body->data, body->size_bytes, &page, &problem) == ERROR_OK) {
-        take_servers(&page, zone);
+        store_name_servers(&page, zone);
         route53_page_finish(&page);
     }
     (void)TEXT_COPY(zone->trouble, zone->count == 0 ? problem.message : "");
 }
 
-/* The servers come from the zone's NS record, which needs no right beyond that to list records. */
+/* Reads the servers from the zone's NS record, which needs only the permission to list records. */
 static void read_name_servers(struct driver *driver, const struct zone_target *zone,
                               struct zone_servers *ret) {
     char path[ROUTE53_PATH_SIZE];
@@ -76,14 +78,17 @@ struct check_reading {
     char id[ZONE_CHECK_ID_SIZE];
 };
 
-static void end(struct check_reading *reading, enum set_check_result result, const char *what) {
+static void finish_check_read(struct check_reading *reading, enum set_check_result result,
+                              const char *what) {
     struct set_check check = {.result = result};
     (void)snprintf(check.words, sizeof check.words, "health check %.40s %.200s", reading->id, what);
     reading->on_read(reading->context, NULL, &check);
     free(reading);
 }
 
-static void fail(struct check_reading *reading, const struct error *error) {
+/* Passes a temporary error or a cancellation to the callback as an error. Any other error
+ * becomes the result SET_CHECK_UNREAD. */
+static void fail_check_read(struct check_reading *reading, const struct error *error) {
     char what[REASON_SIZE];
     if (error_retryable(error->code) || error->code == ERROR_CANCELLED) {
         reading->on_read(reading->context, error, NULL);
@@ -94,15 +99,16 @@ static void fail(struct check_reading *reading, const struct error *error) {
                    error->code == ERROR_DENIED
                        ? "allow route53:GetHealthCheck and route53:GetHealthCheckStatus"
                        : error->message);
-    end(reading, SET_CHECK_UNREAD, what);
+    finish_check_read(reading, SET_CHECK_UNREAD, what);
 }
 
-static void judge(struct check_reading *reading, bool is_up, const char *why) {
+/* Ends the read with the check's result. `is_up` is the status before Inverted is applied. */
+static void finish_with_health(struct check_reading *reading, bool is_up, const char *why) {
     bool passes = is_up != reading->is_inverted;
     char what[REASON_SIZE];
     (void)snprintf(what, sizeof what, "%s (%s%s)", passes ? "passes" : "fails", why,
                    reading->is_inverted ? ", inverted" : "");
-    end(reading, passes ? SET_CHECK_PASSES : SET_CHECK_FAILS, what);
+    finish_check_read(reading, passes ? SET_CHECK_PASSES : SET_CHECK_FAILS, what);
 }
 
 static void on_status(void *context, const struct error *error, const struct buffer *body) {
@@ -112,55 +118,59 @@ static void on_status(void *context, const struct error *error, const struct buf
     char why[64];
     if (error != NULL ||
         latch_take_status(body->data, body->size_bytes, &seen, &problem) != ERROR_OK) {
-        fail(reading, error != NULL ? error : &problem);
+        fail_check_read(reading, error != NULL ? error : &problem);
     } else if (seen.reports == 0) {
-        end(reading, SET_CHECK_UNREAD, "has no report of a checker yet");
+        finish_check_read(reading, SET_CHECK_UNREAD, "has no report of a checker yet");
     } else {
         (void)snprintf(why, sizeof why, "%" PRIu32 " of %" PRIu32 " checkers succeed",
                        seen.successes, seen.reports);
-        judge(reading, seen.successes * 100 > seen.reports * HEALTHY_ABOVE_PERCENT, why);
+        finish_with_health(reading, seen.successes * 100 > seen.reports * HEALTHY_ABOVE_PERCENT,
+                           why);
     }
 }
 
-static void get(struct check_reading *reading, const char *suffix, route53_get_cb on_got) {
+static void request_health_check(struct check_reading *reading, const char *suffix,
+                                 route53_get_cb on_got) {
     static const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
     char path[ROUTE53_PATH_SIZE];
     if (reading->route53->closing) {
-        fail(reading, &cancelled);
+        fail_check_read(reading, &cancelled);
         return;
     }
     (void)snprintf(path, sizeof path, "healthcheck/%s%s", reading->id, suffix);
     route53_get(reading->route53, &reading->zone, path, on_got, reading);
 }
 
-static bool is_set(const struct xml_document *document, const struct xml_node *config,
-                   const char *name) {
+static bool is_setting_true(const struct xml_document *document, const struct xml_node *config,
+                            const char *name) {
     const char *text = xml_child_text(document, config, name);
     return text != NULL && text_equal(text, "true");
 }
 
+/* Handles the reply to GetHealthCheck. Route 53 treats a disabled check as healthy. Only HTTP,
+ * HTTPS and TCP checks have checkers whose status can be read. */
 static void on_settings(void *context, const struct error *error, const struct buffer *body) {
     struct check_reading *reading = context;
     struct xml_document document;
     struct error problem;
     char what[REASON_SIZE];
     if (error != NULL || xml_parse(body->data, body->size_bytes, &document, &problem) != ERROR_OK) {
-        fail(reading, error != NULL ? error : &problem);
+        fail_check_read(reading, error != NULL ? error : &problem);
         return;
     }
     const struct xml_node *config = xml_child(
         &document, xml_child(&document, xml_root(&document), "HealthCheck"), "HealthCheckConfig");
     const char *type = xml_child_text(&document, config, "Type");
-    reading->is_inverted = is_set(&document, config, "Inverted");
+    reading->is_inverted = is_setting_true(&document, config, "Inverted");
     if (type == NULL) {
-        end(reading, SET_CHECK_UNREAD, "can't be read: the reply has no settings");
-    } else if (is_set(&document, config, "Disabled")) {
-        judge(reading, true, "disabled");
+        finish_check_read(reading, SET_CHECK_UNREAD, "can't be read: the reply has no settings");
+    } else if (is_setting_true(&document, config, "Disabled")) {
+        finish_with_health(reading, true, "disabled");
     } else if (text_starts_with(type, "HTTP") || text_equal(type, "TCP")) {
-        get(reading, "/status", on_status);
+        request_health_check(reading, "/status", on_status);
     } else {
         (void)snprintf(what, sizeof what, "is not verified: its type is %.40s", type);
-        end(reading, SET_CHECK_OPAQUE, what);
+        finish_check_read(reading, SET_CHECK_OPAQUE, what);
     }
     xml_finish(&document);
 }
@@ -173,7 +183,7 @@ static void read_check(struct driver *driver, const struct zone_target *zone, co
     reading->context = context;
     reading->zone = *zone;
     (void)TEXT_COPY(reading->id, check_id);
-    get(reading, "", on_settings);
+    request_health_check(reading, "", on_settings);
 }
 
 const struct zone_ops route53_zone_ops = {.name_servers = read_name_servers,

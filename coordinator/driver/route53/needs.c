@@ -1,9 +1,11 @@
-/* What a node needs for a service's zones. */
+/* Lists the IAM permissions and hosts that a node needs for a service's Route 53 zones.
+ * needs_tell (driver/needs.h) calls this file for each service. */
 #include "driver/needs.h"
 
 #include <stdio.h>
 
-/* Only weighted and failover record sets go by their health checks. */
+/* Only weighted and failover record sets depend on their health checks, so simple records need
+ * no permission to read checks. */
 static void need_health_checks(const struct needs *needs, const struct spec_service *spec) {
     char arn[ARN_SIZE];
     (void)snprintf(arn, sizeof arn, "arn:%s:route53:::healthcheck/*", needs_partition(needs));

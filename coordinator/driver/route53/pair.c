@@ -1,5 +1,6 @@
-/* A failover pair in place of each simple record, for the latch: changes that people make, since
- * they need a health check. */
+/* Writes the change batch that replaces each simple record with a failover pair, for the latch.
+ * Noctua doesn't send this batch. It is part of the script that an admin runs (latch/script.c),
+ * because the pairs need a health check that the script creates. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,15 +15,15 @@ static void set_text(json_t *object, const char *key, const char *text) {
     }
 }
 
-/* The keys in the order of the API's schema, which is that of the request. role: "" of a simple
- * one. */
+/* Returns a record set as JSON, with its keys in the order of the API's schema, which is also
+ * their order in the request. `role` is "PRIMARY", "SECONDARY", or "" for the simple record. */
 static json_t *record_json(const struct zone_record *record, const char *role,
                            const char *health_check_id) {
     json_t *object = json_object();
     char identifier[12];
     text_copy(identifier, sizeof identifier, role);
     for (char *at = identifier; *at != '\0'; at++) {
-        *at = (char)(*at | 0x20); /* "primary" */
+        *at = (char)(*at | 0x20); /* the identifier is the role in lower case, such as "primary" */
     }
     set_text(object, "Name", record->name);
     set_text(object, "Type", record->type);
@@ -32,7 +33,8 @@ static json_t *record_json(const struct zone_record *record, const char *role,
         json_t *alias = json_object();
         set_text(alias, "HostedZoneId", record->alias_zone);
         set_text(alias, "DNSName", record->alias_name);
-        /* True would move traffic by the load balancer's health, before the database moves. */
+        /* A pair must not evaluate the health of its alias. Route 53 would then move traffic
+         * when the load balancer fails, before the database has moved. */
         bool evaluates = role[0] == '\0' && text_equal(record->alias_health, "true");
         (void)json_object_set_new(alias, "EvaluateTargetHealth", json_boolean(evaluates));
         (void)json_object_set_new(object, "AliasTarget", alias);
@@ -46,7 +48,8 @@ static json_t *record_json(const struct zone_record *record, const char *role,
                                   json_integer((json_int_t)strtoul(record->ttl, NULL, 10)));
         (void)json_object_set_new(object, "ResourceRecords", values);
     }
-    /* The second one has none: with an unhealthy one, Route 53 would go back to the first. */
+    /* The SECONDARY set gets no health check. If such a check failed, Route 53 would go back to
+     * the PRIMARY set. */
     set_text(object, "HealthCheckId",
              text_equal(role, "SECONDARY") ? ""
              : text_equal(role, "PRIMARY") ? health_check_id

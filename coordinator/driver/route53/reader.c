@@ -1,3 +1,6 @@
+/* Builds a consistent reading from the parts of a zone's listing (reader.h). A "pass" collects
+ * all record sets at the wanted names, and ends in a snapshot. Problems with the records, such
+ * as a missing or unsupported set, don't fail the read: they become the reading's obstacle. */
 #include "reader.h"
 
 #include <assert.h>
@@ -8,22 +11,27 @@
 #include "aws/text.h"
 #include "base/text.h"
 
-enum { NAME_COUNT_MAX = DRIVER_RECORD_MAX + 1 }; /* the records' and the fence's */
+/* One name for each record, and the fence's name. */
+enum { NAME_COUNT_MAX = DRIVER_RECORD_MAX + 1 };
 
 struct wanted_name {
     char text[ZONE_NAME_SIZE];
-    bool done; /* in this pass: all of its sets were seen */
+    bool done; /* this pass has seen all sets with this name */
 };
 
 struct wanted_record {
-    uint32_t name; /* place in names */
-    bool found;    /* in this pass */
+    uint32_t name; /* index in the reader's `names` */
+    bool found;    /* this pass has found the record */
     struct zone_record record;
-    bool is_half, has_second; /* a failover pair stands in place of a simple record */
+    /* The spec's simple record is a failover pair in the zone, and `second` holds the pair's
+     * other set. */
+    bool is_half, has_second;
     struct zone_record second;
-    bool ttl_is_shared;     /* in this pass: there are weighted sets of it that nobody wants */
-    bool traffic_is_shared; /* ... and one has a weight above 0 */
-    char instead[96];       /* "a weighted record, set blue": what has its name, in this pass */
+    /* This pass saw other sets of this name and type that the target doesn't list. */
+    bool ttl_is_shared;
+    bool traffic_is_shared; /* one of those other sets has a weight above 0 */
+    /* What this pass found at the record's name instead, such as "a weighted record, set blue". */
+    char instead[96];
 };
 
 struct snapshot {
@@ -40,12 +48,14 @@ struct route53_reader {
     uint32_t name_count;
     struct wanted_record records[DRIVER_RECORD_MAX];
     uint32_t record_count;
-    uint32_t fence_name;         /* place in names */
-    struct zone_records *fences; /* in this pass: whatever stands in the fence's place */
-    struct error refused;        /* in this pass: a set that no change could write back */
-    bool continued;              /* of one name there was a part, and this brings the next: */
+    uint32_t fence_name; /* index in `names` */
+    /* The TXT and CNAME sets that this pass found at the fence's name. */
+    struct zone_records *fences;
+    /* An obstacle that this pass found, such as a set that can't be written back. */
+    struct error refused;
+    bool continued; /* a name's sets were cut off, and `continuation` fetches the rest */
     struct route53_query continuation;
-    uint32_t pages, passes; /* that were of use to this pass; finished ones */
+    uint32_t pages, passes; /* the parts that this pass has used, and the finished passes */
     struct snapshot now, before;
     char summary[256];
 };
@@ -58,14 +68,14 @@ static const char *wanted_identifier(const struct route53_reader *reader, uint32
     return reader->target->records[i].set_identifier;
 }
 
-/* The order of a listing is by labels from the right; only used to begin where one page is likely
- * to hold everything. */
+/* Approximates the order of a listing, which compares labels from the right. The order only
+ * chooses where a query starts, so that one reply is likely to hold all wanted names. */
 static int compare_names(const char *a, const char *b) {
     size_t left = strlen(a), right = strlen(b);
     while (left > 0 && right > 0) {
         unsigned char x = (unsigned char)a[--left], y = (unsigned char)b[--right];
         if (x != y) {
-            /* Inside a label the first difference from the left would count; near enough. */
+            /* Within a label, Route 53 compares from the left. The difference is harmless here. */
             return x == '.' ? -1 : y == '.' ? 1 : x < y ? -1 : 1;
         }
     }
@@ -73,7 +83,7 @@ static int compare_names(const char *a, const char *b) {
 }
 
 static enum error_code add_name(struct route53_reader *reader, const char *name,
-                                uint32_t *ret_place, struct error *error) {
+                                uint32_t *ret_index, struct error *error) {
     char canonical[ZONE_NAME_SIZE];
     enum error_code code = zone_name_canonicalize(name, canonical, error);
     if (code != ERROR_OK) {
@@ -87,11 +97,12 @@ static enum error_code add_name(struct route53_reader *reader, const char *name,
         memcpy(reader->names[at].text, canonical, sizeof canonical);
         reader->name_count++;
     }
-    *ret_place = at;
+    *ret_index = at;
     return ERROR_OK;
 }
 
 static enum error_code add_record(struct route53_reader *reader, struct error *error) {
+    assert(reader->record_count < DRIVER_RECORD_MAX);
     uint32_t i = reader->record_count;
     uint32_t at = 0;
     enum error_code code = add_name(reader, reader->target->records[i].name, &at, error);
@@ -201,7 +212,8 @@ void route53_reader_next(const struct route53_reader *reader, struct route53_que
     memcpy(ret_query->name, reader->names[first].text, sizeof ret_query->name);
 }
 
-/* One that can't be written back stands against every change, and hides nothing else. */
+/* Parses a set, and says in *ret_read whether that succeeded. A set that couldn't be written
+ * back becomes an obstacle to every change, but isn't an error, so the rest is still read. */
 static enum error_code read_set(struct route53_reader *reader, const struct route53_page *page,
                                 const struct xml_node *set, struct zone_record *ret_record,
                                 bool *ret_read, struct error *error) {
@@ -215,8 +227,9 @@ static enum error_code read_set(struct route53_reader *reader, const struct rout
     return code == ERROR_OK ? code : error_set(error, code, "%s", refused.message);
 }
 
-static enum error_code take_fence(struct route53_reader *reader, const struct route53_page *page,
-                                  const struct xml_node *set, struct error *error) {
+static enum error_code store_fence_set(struct route53_reader *reader,
+                                       const struct route53_page *page, const struct xml_node *set,
+                                       struct error *error) {
     struct zone_records *fences = reader->fences;
     bool read = false;
     if (fences->count == DRIVER_RECORD_MAX) {
@@ -230,7 +243,8 @@ static enum error_code take_fence(struct route53_reader *reader, const struct ro
     return code;
 }
 
-/* How Route 53 chooses among the sets of one name, by the element that says so. */
+/* Route 53's routing policies, which choose among the sets of one name. Each policy is
+ * recognized by an XML element of the set. */
 static const struct routing {
     const char *element, *kind;
     bool supported;
@@ -265,9 +279,10 @@ static enum error_code refuse_routing(struct route53_reader *reader, uint32_t na
     return ERROR_OK;
 }
 
-/* The set has the name of a wanted record, and isn't it. */
-static void note_instead(struct wanted_record *wanted, const char *type,
-                         const struct routing *routing, const char *identifier) {
+/* Remembers a set that has a wanted record's name but isn't that record, for the message that
+ * says that the record is missing. */
+static void note_other_set(struct wanted_record *wanted, const char *type,
+                           const struct routing *routing, const char *identifier) {
     bool is_cname = strcmp(type, "CNAME") == 0;
     if (wanted->instead[0] == '\0') {
         (void)snprintf(wanted->instead, sizeof wanted->instead, "%s %s%s%.40s", routing->kind,
@@ -277,10 +292,10 @@ static void note_instead(struct wanted_record *wanted, const char *type,
     }
 }
 
-/* One record of a pair, whichever comes first. */
-static enum error_code take_half(struct route53_reader *reader, const struct route53_page *page,
-                                 const struct xml_node *set, struct wanted_record *wanted,
-                                 struct error *error) {
+/* Stores one set of a failover pair. The two sets may be listed in either order. */
+static enum error_code store_pair_set(struct route53_reader *reader,
+                                      const struct route53_page *page, const struct xml_node *set,
+                                      struct wanted_record *wanted, struct error *error) {
     if (!wanted->found) {
         wanted->is_half = true;
         return read_set(reader, page, set, &wanted->record, &wanted->found, error);
@@ -290,13 +305,15 @@ static enum error_code take_half(struct route53_reader *reader, const struct rou
                : read_set(reader, page, set, &wanted->second, &wanted->has_second, error);
 }
 
-/* Keeps the set if it is a wanted one. `name`: place in names. */
-static enum error_code take_set(struct route53_reader *reader, const struct route53_page *page,
-                                const struct xml_node *set, uint32_t name, struct error *error) {
+/* Stores the set if it is the fence or a wanted record. Otherwise notes how the set affects the
+ * wanted records of its name. `name` is an index in reader->names. */
+static enum error_code store_set(struct route53_reader *reader, const struct route53_page *page,
+                                 const struct xml_node *set, uint32_t name, struct error *error) {
+    assert(name < reader->name_count);
     const char *type = xml_child_text(&page->document, set, "Type");
     const char *identifier = xml_child_text(&page->document, set, "SetIdentifier");
     if (name == reader->fence_name && type != NULL && zone_is_in_place_of_fence(type)) {
-        return take_fence(reader, page, set, error);
+        return store_fence_set(reader, page, set, error);
     }
     identifier = identifier == NULL ? "" : identifier;
     const struct routing *routing = find_routing(page, set);
@@ -311,12 +328,12 @@ static enum error_code take_set(struct route53_reader *reader, const struct rout
         }
         if (of_type && wanted_identifier(reader, i)[0] == '\0' &&
             xml_child(&page->document, set, "Failover") != NULL) {
-            note_instead(wanted, type, routing, identifier);
-            return take_half(reader, page, set, wanted, error);
+            note_other_set(wanted, type, routing, identifier);
+            return store_pair_set(reader, page, set, wanted, error);
         }
         if (!of_type || strcmp(wanted_identifier(reader, i), identifier) != 0) {
             if (of_type || strcmp(type, "CNAME") == 0) {
-                note_instead(wanted, type, routing, identifier);
+                note_other_set(wanted, type, routing, identifier);
             }
             continue;
         }
@@ -339,12 +356,12 @@ static enum error_code take_set(struct route53_reader *reader, const struct rout
     return ERROR_OK;
 }
 
-/* How much of a name's sets a page has. */
+/* How many of a name's sets one part of a listing contains. */
 enum coverage {
-    COVERS_NOTHING, /* ... that can be used alone */
-    COVERS_PART,    /* from the first on, or from where the reader was; more follow */
-    COVERS_REST,    /* from where the reader was */
-    COVERS_ALL,     /* all of them, or it shows that there is none */
+    COVERS_NOTHING, /* no sets, or only a fragment that the reader can't use */
+    COVERS_PART,    /* the first sets, or the next sets of a continuation; more follow */
+    COVERS_REST,    /* the remaining sets of a continuation */
+    COVERS_ALL,     /* all sets, or proof that the name has none */
 };
 
 static bool is_same_query(const struct route53_query *a, const struct route53_query *b) {
@@ -352,6 +369,8 @@ static bool is_same_query(const struct route53_query *a, const struct route53_qu
            strcmp(a->identifier, b->identifier) == 0;
 }
 
+/* `listed` says whether this part of the listing has a set with the name. A query with a type
+ * starts in the middle of a name's sets, and is useful only as this reader's continuation. */
 static enum coverage find_coverage(const struct route53_reader *reader, uint32_t name,
                                    const struct route53_query *query,
                                    const struct route53_page *page, bool listed) {
@@ -371,7 +390,8 @@ static enum coverage find_coverage(const struct route53_reader *reader, uint32_t
     return listed || asked || whole_zone ? COVERS_ALL : COVERS_NOTHING;
 }
 
-/* The place of a set's name; name_count: nobody wants it. */
+/* Finds the index of the set's name in reader->names. The index is name_count if the name isn't
+ * wanted. */
 static enum error_code find_name(const struct route53_reader *reader,
                                  const struct route53_page *page, const struct xml_node *set,
                                  uint32_t *ret_name, struct error *error) {
@@ -408,16 +428,16 @@ static enum error_code find_coverages(const struct route53_reader *reader,
     return ERROR_OK;
 }
 
-static enum error_code take_sets(struct route53_reader *reader, const struct route53_page *page,
-                                 const enum coverage coverages[NAME_COUNT_MAX],
-                                 struct error *error) {
+static enum error_code store_sets(struct route53_reader *reader, const struct route53_page *page,
+                                  const enum coverage coverages[NAME_COUNT_MAX],
+                                  struct error *error) {
     const struct xml_node *set = xml_first_child(&page->document, page->sets);
     for (; set != NULL; set = xml_next(&page->document, set)) {
         uint32_t name = 0;
         enum error_code code = find_name(reader, page, set, &name, error);
         if (code == ERROR_OK && name < reader->name_count && !reader->names[name].done &&
             coverages[name] != COVERS_NOTHING) {
-            code = take_set(reader, page, set, name, error);
+            code = store_set(reader, page, set, name, error);
         }
         if (code != ERROR_OK) {
             return code;
@@ -426,7 +446,8 @@ static enum error_code take_sets(struct route53_reader *reader, const struct rou
     return ERROR_OK;
 }
 
-/* Makes room for what a page has of the names that aren't done yet. False: it has nothing. */
+/* Prepares the unfinished names that this part of the listing covers. Returns false if it covers
+ * none of them, and so is of no use. */
 static bool prepare_names(struct route53_reader *reader, const struct route53_query *query,
                           const enum coverage coverages[NAME_COUNT_MAX]) {
     bool of_use = false;
@@ -437,14 +458,15 @@ static bool prepare_names(struct route53_reader *reader, const struct route53_qu
         bool goes_on = reader->continued && is_same_query(query, &reader->continuation) &&
                        strcmp(query->name, reader->names[i].text) == 0;
         if (!goes_on) {
-            drop_records(reader, i); /* a part that another page had of it */
+            drop_records(reader, i); /* discard the fragment that an earlier part supplied */
         }
         of_use = true;
     }
     return of_use;
 }
 
-/* Which names are through, now that this page is in. */
+/* Marks the names that this part of the listing has completed. If a name's sets were cut off,
+ * remembers the query that continues them. */
 static void mark_done(struct route53_reader *reader, const struct route53_page *page,
                       const enum coverage coverages[NAME_COUNT_MAX]) {
     for (uint32_t i = 0; i < reader->name_count; i++) {
@@ -475,7 +497,7 @@ static void describe_missing(struct route53_reader *reader, uint32_t i) {
         is_other ? "make the spec and the zone agree" : "create it there");
 }
 
-/* The fence is known whatever the records are. */
+/* Puts the fence into the snapshot. The fence is read even if the records have an obstacle. */
 static enum error_code take_fence_snapshot(struct route53_reader *reader, struct error *error) {
     struct snapshot *now = &reader->now;
     struct error refused = {ERROR_OK, ""};
@@ -539,7 +561,7 @@ static enum error_code take_snapshot(struct route53_reader *reader, struct error
     return code;
 }
 
-static bool is_same(const struct snapshot *a, const struct snapshot *b) {
+static bool is_same_snapshot(const struct snapshot *a, const struct snapshot *b) {
     return a->fence_present == b->fence_present && strcmp(a->fence_form, b->fence_form) == 0 &&
            strcmp(a->obstacle, b->obstacle) == 0 && a->state.size_bytes == b->state.size_bytes &&
            memcmp(a->state.bytes, b->state.bytes, a->state.size_bytes) == 0;
@@ -558,14 +580,16 @@ static void begin_pass(struct route53_reader *reader) {
     reader->refused = (struct error){ERROR_OK, ""};
 }
 
+/* Ends a pass. The reading is complete if the pass used a single part of the listing, or found
+ * the same as the previous pass. Otherwise another pass begins. */
 static enum error_code end_pass(struct route53_reader *reader, bool *ret_done,
                                 struct error *error) {
     enum error_code code = take_snapshot(reader, error);
     if (code != ERROR_OK) {
         return code;
     }
-    bool done =
-        reader->pages == 1 || (reader->passes > 0 && is_same(&reader->now, &reader->before));
+    bool done = reader->pages == 1 ||
+                (reader->passes > 0 && is_same_snapshot(&reader->now, &reader->before));
     reader->passes++;
     if (!done && reader->passes == ROUTE53_PASS_MAX) {
         return error_set(error, ERROR_UNAVAILABLE,
@@ -592,12 +616,13 @@ enum error_code route53_reader_take(struct route53_reader *reader,
         whole += coverages[i] == COVERS_ALL;
     }
     if (whole == reader->name_count) {
-        begin_pass(reader); /* one page, one moment: it needs no other */
+        /* This part shows all names at one moment, so discard what earlier parts supplied. */
+        begin_pass(reader);
     }
     if (code != ERROR_OK || !prepare_names(reader, query, coverages)) {
         return code;
     }
-    code = take_sets(reader, page, coverages, error);
+    code = store_sets(reader, page, coverages, error);
     if (code != ERROR_OK) {
         return code;
     }

@@ -1,5 +1,7 @@
-/* The requests of the Route 53 driver. When driver.c gives a call its turn, this file writes the
- * call's next request. The reply then either ends the call or puts it back in line. */
+/* The HTTP requests of the Route 53 driver. When driver.c gives a call its turn, this file
+ * writes the call's next request. The reply then either ends the call or makes it wait for
+ * another turn. */
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -10,7 +12,7 @@
 enum {
     CONNECT_TIMEOUT_MS = 5000,
     BACKOFF_FIRST_MS = 250,
-    BACKOFF_COUNT_MAX = 5, /* of one request: then its caller is told why it takes so long */
+    BACKOFF_COUNT_MAX = 5, /* after this many retries of a request, the caller gets the error */
 };
 
 /* --- replies -------------------------------------------------------------------------------- */
@@ -21,7 +23,7 @@ static struct error describe_refusal(const struct route53_call *call,
     if (reply->refusal.class != AWS_ERROR_SKEWED) {
         return error;
     }
-    /* A wrong clock can be corrected, so unlike a lack of permission it is worth another try. */
+    /* A wrong clock can be corrected, so this refusal is retryable, unlike a missing permission. */
     error.code = ERROR_UNAVAILABLE;
     if (reply->http->has_date) {
         uint64_t ours = clock_wall_ms(call->owner->options.clock);
@@ -34,7 +36,7 @@ static struct error describe_refusal(const struct route53_call *call,
     return error;
 }
 
-/* Slows the account's further requests down if Route 53 has throttled this one. */
+/* Slows down the account's further requests if Route 53 has throttled this request. */
 static void heed_throttling(const struct route53_call *call, const struct aws_error *refusal) {
     struct route53 *owner = call->owner;
     if (refusal->class == AWS_ERROR_THROTTLED) {
@@ -46,6 +48,8 @@ static bool is_worth_waiting(const struct aws_error *refusal) {
     return refusal->class == AWS_ERROR_THROTTLED || refusal->class == AWS_ERROR_BUSY;
 }
 
+/* Handles the reply to a change. Only a recognized 4xx error counts as REFUSED. After any other
+ * failure of a request that was sent, the change may still have been applied. */
 static void on_sent_reply(void *context, const struct aws_reply *reply) {
     static const struct error none = {ERROR_OK, ""};
     struct route53_call *call = context;
@@ -90,7 +94,8 @@ static void give_up_read(struct route53_call *call, const struct aws_reply *repl
     }
 }
 
-/* A read that Route 53 has put off is repeated after a pause, which doubles each time. */
+/* Retries a read that Route 53 refused as throttled or busy, after a random pause whose limit
+ * doubles each time. Any other failure ends the read. */
 static void retry_or_give_up_read(struct route53_call *call, const struct aws_reply *reply) {
     if (reply->outcome == AWS_REFUSED && is_worth_waiting(&reply->refusal)) {
         heed_throttling(call, &reply->refusal);
@@ -106,7 +111,8 @@ static void retry_or_give_up_read(struct route53_call *call, const struct aws_re
     give_up_read(call, reply);
 }
 
-static void on_change_reply(void *context, const struct aws_reply *reply) {
+/* Handles the reply to GetChange. The read then continues with the zone's listing. */
+static void on_get_change_reply(void *context, const struct aws_reply *reply) {
     struct route53_call *call = context;
     const struct http_response *http = reply->http;
     struct route53_change_info info = {.insync = false};
@@ -128,7 +134,8 @@ static void on_change_reply(void *context, const struct aws_reply *reply) {
     route53_call_again(call, 0);
 }
 
-/* Health checks have a limit of their own, so their Throttling must not slow changes down. */
+/* Handles the reply to a plain GET. Throttling isn't passed to the budget: health checks have a
+ * rate limit of their own, and exceeding it must not slow down changes. */
 static void on_get_reply(void *context, const struct aws_reply *reply) {
     struct route53_call *call = context;
     struct error error = reply->error;
@@ -144,8 +151,8 @@ static void on_get_reply(void *context, const struct aws_reply *reply) {
     route53_call_end(call, &error);
 }
 
-static void take_page(struct route53_call *call, const struct route53_query *query,
-                      const struct route53_page *page) {
+static void feed_listing_part(struct route53_call *call, const struct route53_query *query,
+                              const struct route53_page *page) {
     struct error error = {ERROR_OK, ""};
     bool done = false;
     call->backoffs = 0;
@@ -159,22 +166,23 @@ static void take_page(struct route53_call *call, const struct route53_query *que
     }
 }
 
+/* Passes one part of a listing, or the failure, to every call that shares the request. */
 static void on_list_reply(void *context, const struct aws_reply *reply) {
-    const struct route53_call *asked = context;
-    struct route53 *owner = asked->owner;
-    const struct route53_query query = asked->query;
+    const struct route53_call *sending_call = context;
+    struct route53 *owner = sending_call->owner;
+    const struct route53_query query = sending_call->query;
     const struct http_response *http = reply->http;
     struct error error = reply->error;
     struct route53_page page;
     bool has_page = reply->outcome == AWS_SUCCEEDED &&
                     route53_read_page(http->body, http->body_size_bytes, &page, &error) == ERROR_OK;
     for (struct route53_call *call = owner->first; call != NULL; call = call->next) {
-        if (call->listing != asked) {
+        if (call->listing != sending_call) {
             continue;
         }
         call->listing = NULL;
         if (has_page) {
-            take_page(call, &query, &page);
+            feed_listing_part(call, &query, &page);
         } else if (reply->outcome == AWS_SUCCEEDED) {
             end_read_with_error(call, driver_error_on_the_way(&error));
         } else {
@@ -203,28 +211,30 @@ static bool waits_for_listing(const struct route53_call *call) {
            call->change_id[0] == '\0';
 }
 
-/* All who wait for a listing of this zone, with the same rights, take part in this one: it begins
- * after each of them has asked. Several begin at the zone's beginning, where a small one fits into
- * the page. Returns how long it may take: the longest of their times. */
-static uint64_t share_listing(struct route53_call *asks) {
-    uint64_t deadline_ms = asks->deadline_ms;
-    bool all_new = !asks->saw_beginning;
+/* Lets every call that waits for a listing of this zone, with the same role, share the request
+ * of `sender`. This is safe because the request starts after each of those calls was made. A
+ * shared request starts at the beginning of the zone, since a small zone fits into one reply,
+ * unless one of the calls has already seen that part. Returns the latest deadline among the
+ * calls. */
+static uint64_t share_listing(struct route53_call *sender) {
+    uint64_t deadline_ms = sender->deadline_ms;
+    bool all_new = !sender->saw_beginning;
     uint32_t others = 0;
-    for (struct route53_call *call = asks->owner->first; call != NULL; call = call->next) {
-        if (waits_for_listing(call) && route53_is_same_zone(call, asks) &&
-            text_equal(call->target.spec.role, asks->target.spec.role) &&
-            text_equal(call->target.spec.external_id, asks->target.spec.external_id)) {
+    for (struct route53_call *call = sender->owner->first; call != NULL; call = call->next) {
+        if (waits_for_listing(call) && route53_is_same_zone(call, sender) &&
+            text_equal(call->target.spec.role, sender->target.spec.role) &&
+            text_equal(call->target.spec.external_id, sender->target.spec.external_id)) {
             call->state = CALL_BUSY;
-            call->listing = asks;
+            call->listing = sender;
             others++;
             all_new = all_new && !call->saw_beginning;
             deadline_ms = call->deadline_ms > deadline_ms ? call->deadline_ms : deadline_ms;
         }
     }
     if (others > 0 && all_new) {
-        memset(&asks->query, 0, sizeof asks->query);
+        memset(&sender->query, 0, sizeof sender->query);
     } else {
-        route53_reader_next(asks->reader, &asks->query);
+        route53_reader_next(sender->reader, &sender->query);
     }
     return deadline_ms;
 }
@@ -285,13 +295,14 @@ static enum error_code write_request(void *context, struct aws_call_request *req
 }
 
 void route53_call_request(struct route53_call *call) {
+    assert(call->state == CALL_BUSY);
     aws_reply_cb on_reply = on_list_reply;
     if (call->kind == CALL_SEND) {
         on_reply = on_sent_reply;
     } else if (call->kind == CALL_GET) {
         on_reply = on_get_reply;
     } else if (call->change_id[0] != '\0') {
-        on_reply = on_change_reply;
+        on_reply = on_get_change_reply;
     } else {
         call->listing = call;
     }

@@ -1,6 +1,7 @@
-/* Asks a zone's name server for a record, and finds the region that the answer belongs to. The
- * answer for an alias has the addresses of its target, so each region's target is looked up, too.
- */
+/* Queries a zone's name server for a record, and finds the region that the answer belongs to
+ * (driver/zone.h). The answer for an alias contains only addresses, so this file also resolves
+ * the name that the alias has for each region, and compares the addresses. All kinds of zone
+ * share this code. */
 #include "driver/zone.h"
 
 #include <arpa/inet.h>
@@ -15,7 +16,7 @@
 #include "name_query.h"
 
 #define DNS_PORT 53
-#define TRY_MAX 3 /* a datagram may get lost, or a server fail */
+#define TRY_MAX 3 /* a datagram may get lost, or a server may fail */
 
 struct zone_asking {
     struct name_query *query;
@@ -26,8 +27,8 @@ struct zone_asking {
     struct spec_record record;
     struct name_values answer;
     uint32_t active, tries;
-    uint32_t region;              /* whose alias target is being looked up */
-    uint32_t matches[REGION_MAX]; /* values of the answer that are the region's */
+    uint32_t region;              /* the region whose alias name is being resolved */
+    uint32_t matches[REGION_MAX]; /* how many values of the answer belong to each region */
     char regions[REGION_MAX][NAME_SIZE];
 };
 
@@ -109,7 +110,8 @@ bool zone_can_ask(struct driver *driver, const struct zone_target *zone,
     return !found->is_private && found->count > 0;
 }
 
-static void end(struct zone_asking *asking, enum answers_result result, const char *what) {
+static void finish_asking(struct zone_asking *asking, enum answers_result result,
+                          const char *what) {
     struct dns_answers answers = {.result = result,
                                   .may_be_cached = asking->lookup.address[0] != '\0'};
     zone_answered_cb on_answered = asking->on_answered;
@@ -121,20 +123,21 @@ static void end(struct zone_asking *asking, enum answers_result result, const ch
     on_answered(context, &answers);
 }
 
-/* --- whose answer it is --- */
+/* --- matching the answer with a region --- */
 
-/* `value` is as people write it: with capitals, a last dot, or a longer form of an address. */
+/* Returns true if the answer contains `value`. The value may be spelled as people write it: with
+ * capitals, a trailing dot, or a longer form of an address. */
 static bool is_in_answer(const struct zone_asking *asking, const char *value, size_t length) {
     int family = text_equal(asking->record.type, "AAAA") ? AF_INET6 : AF_INET;
     struct in6_addr address;
-    char usual[DNS_NAME_SIZE];
+    char normalized[DNS_NAME_SIZE];
     length -= length > 0 && value[length - 1] == '.';
-    (void)snprintf(usual, sizeof usual, "%.*s", (int)length, value);
-    if (inet_pton(family, usual, &address) == 1) {
-        (void)inet_ntop(family, &address, usual, sizeof usual);
+    (void)snprintf(normalized, sizeof normalized, "%.*s", (int)length, value);
+    if (inet_pton(family, normalized, &address) == 1) {
+        (void)inet_ntop(family, &address, normalized, sizeof normalized);
     }
     for (uint32_t i = 0; i < asking->answer.count; i++) {
-        if (strcasecmp(asking->answer.items[i], usual) == 0) {
+        if (strcasecmp(asking->answer.items[i], normalized) == 0) {
             return true;
         }
     }
@@ -151,8 +154,10 @@ static void count_values(struct zone_asking *asking) {
     }
 }
 
-/* Regions may share values: the one with the most counts, and the active one among equals. */
-static void conclude(struct zone_asking *asking) {
+/* Ends the query with the region that matches the most values. Regions may share values, and the
+ * active region wins a tie. */
+static void finish_with_best_region(struct zone_asking *asking) {
+    assert(asking->active < REGION_MAX);
     uint32_t best = asking->active;
     char what[REASON_SIZE];
     for (uint32_t r = 0; r < REGION_MAX; r++) {
@@ -161,105 +166,113 @@ static void conclude(struct zone_asking *asking) {
     if (asking->matches[best] == 0) {
         (void)snprintf(what, sizeof what, "leads to %.80s, which belongs to no region of the spec",
                        asking->answer.items[0]);
-        end(asking, ANSWERS_UNVERIFIED, what);
+        finish_asking(asking, ANSWERS_UNVERIFIED, what);
         return;
     }
     (void)snprintf(what, sizeof what, "leads to %s (%.80s)", asking->regions[best],
                    asking->answer.items[0]);
-    end(asking, best == asking->active ? ANSWERS_RIGHT : ANSWERS_ELSEWHERE, what);
+    finish_asking(asking, best == asking->active ? ANSWERS_RIGHT : ANSWERS_ELSEWHERE, what);
 }
 
-static void look_up_target(struct zone_asking *asking);
+static void resolve_next_alias(struct zone_asking *asking);
 
-static void on_target(void *context, const struct error *error, const struct name_values *values) {
+static void on_alias_resolved(void *context, const struct error *error,
+                              const struct name_values *values) {
     struct zone_asking *asking = context;
     char what[REASON_SIZE];
-    /* Without the active region's addresses, a shared one would count for another region. */
+    /* Give up if the active region's addresses are unknown. Otherwise an address that it shares
+     * with another region would count for that other region. */
     if (error != NULL && error->code != ERROR_NOT_FOUND && asking->region == asking->active) {
         (void)snprintf(what, sizeof what, "is an alias whose target can't be looked up: %.100s",
                        error->message);
-        end(asking, ANSWERS_UNVERIFIED, what);
+        finish_asking(asking, ANSWERS_UNVERIFIED, what);
         return;
     }
     for (uint32_t i = 0; error == NULL && i < values->count; i++) {
-        /* A load balancer answers with some of its addresses, so their number says nothing. */
+        /* A load balancer answers with only some of its addresses, so the number of matches
+         * means nothing. Count at most one match. */
         asking->matches[asking->region] |=
             is_in_answer(asking, values->items[i], strlen(values->items[i]));
     }
     asking->region++;
-    look_up_target(asking);
+    resolve_next_alias(asking);
 }
 
-static void look_up_target(struct zone_asking *asking) {
+/* Resolves the alias name of the next region that has one. After the last region, ends the
+ * query. */
+static void resolve_next_alias(struct zone_asking *asking) {
     const struct spec_record *record = &asking->record;
     while (asking->region < REGION_MAX && record->value[asking->region].text[0] == '\0') {
         asking->region++;
     }
     if (asking->region == REGION_MAX) {
-        conclude(asking);
+        finish_with_best_region(asking);
         return;
     }
-    asking->query =
-        name_query_start(asking->lookup.loop, asking->lookup.address,
-                         record->value[asking->region].text, record->type, on_target, asking);
+    asking->query = name_query_start(asking->lookup.loop, asking->lookup.address,
+                                     record->value[asking->region].text, record->type,
+                                     on_alias_resolved, asking);
 }
 
-/* --- the question --- */
+/* --- querying the record --- */
 
 static void try_server(struct zone_asking *asking);
 
-static void try_again(struct zone_asking *asking, const struct error *error) {
+static void retry_query(struct zone_asking *asking, const struct error *error) {
     char what[REASON_SIZE];
     if (++asking->tries < TRY_MAX) {
         try_server(asking);
         return;
     }
     (void)snprintf(what, sizeof what, "gets no answer from a name server: %.100s", error->message);
-    end(asking, ANSWERS_UNVERIFIED, what);
+    finish_asking(asking, ANSWERS_UNVERIFIED, what);
 }
 
 static void on_answer(void *context, const struct error *error, const struct name_values *values) {
     struct zone_asking *asking = context;
     if (error != NULL && error->code == ERROR_NOT_FOUND) {
-        end(asking, ANSWERS_UNVERIFIED, "has no value at the name server");
+        finish_asking(asking, ANSWERS_UNVERIFIED, "has no value at the name server");
     } else if (error != NULL) {
-        try_again(asking, error);
+        retry_query(asking, error);
     } else if (asking->record.kind == RECORD_ALIAS) {
         asking->answer = *values;
-        look_up_target(asking);
+        resolve_next_alias(asking);
     } else {
         asking->answer = *values;
         count_values(asking);
-        conclude(asking);
+        finish_with_best_region(asking);
     }
 }
 
-static void ask_server(struct zone_asking *asking, const char *address) {
+static void query_record(struct zone_asking *asking, const char *address) {
     asking->query = name_query_start(asking->lookup.loop, address, asking->record.name,
                                      asking->record.type, on_answer, asking);
 }
 
-static void on_server(void *context, const struct error *error, const struct name_values *values) {
+static void on_server_resolved(void *context, const struct error *error,
+                               const struct name_values *values) {
     struct zone_asking *asking = context;
     char address[ZONE_ADDRESS_SIZE];
     if (error != NULL) {
-        try_again(asking, error);
+        retry_query(asking, error);
         return;
     }
     (void)snprintf(address, sizeof address, "%.15s:%u", values->items[0],
                    (unsigned)asking->lookup.port);
-    ask_server(asking, address);
+    query_record(asking, address);
 }
 
+/* Queries the configured name server, or else resolves the name of the zone's next server in
+ * order to query that server. */
 static void try_server(struct zone_asking *asking) {
     const struct zone_servers *zone = &asking->zone;
     if (zone->count == 0) {
-        ask_server(asking, asking->lookup.address);
+        query_record(asking, asking->lookup.address);
         return;
     }
     const char *name = zone->names[(zone->turn + asking->tries) % zone->count];
-    asking->query =
-        name_query_start(asking->lookup.loop, asking->lookup.address, name, "A", on_server, asking);
+    asking->query = name_query_start(asking->lookup.loop, asking->lookup.address, name, "A",
+                                     on_server_resolved, asking);
 }
 
 struct zone_asking *zone_ask(struct driver *driver, const struct spec *spec, uint32_t service,

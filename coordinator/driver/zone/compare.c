@@ -1,4 +1,6 @@
-/* Compares a zone as it was read with what the spec wants there (driver/zone_records.h). */
+/* Compares a zone as it was read with what the spec wants there (driver/zone_records.h). This
+ * file turns the spec's records into wanted values, and desired.c applies those values to the
+ * reading. */
 #include "driver/zone_records.h"
 
 #include <assert.h>
@@ -10,11 +12,11 @@
 #include "base/text.h"
 #include "record.h"
 
-/* The record sets of one spec record: a simple one has one, a weighted or failover one has a set
- * for each region. */
+/* One record set of a record in the spec. A simple record has one set, and a weighted or
+ * failover record has a set for each region. */
 struct record_set {
     const struct spec_record *record;
-    uint32_t region; /* NONE_INDEX: simple */
+    uint32_t region; /* NONE_INDEX for a simple record */
 };
 
 _Static_assert(ZONE_SET_MAX <= DRIVER_RECORD_MAX, "one batch holds a zone of a service");
@@ -23,7 +25,7 @@ static uint32_t sets_of_zone(const struct state *state, uint32_t service, uint32
                              struct record_set sets[DRIVER_RECORD_MAX]) {
     const struct spec_service *spec = &state->spec.services[service];
     uint32_t count = 0;
-    /* A committed spec holds no more. */
+    /* A spec with more sets in one zone is never committed. */
     assert(spec_record_set_count(&state->spec, service, zone) <= DRIVER_RECORD_MAX);
     for (uint32_t i = 0; i < spec->record_count; i++) {
         const struct spec_record *record = &spec->records[i];
@@ -88,15 +90,17 @@ static uint32_t active_of(const struct zone_view *view) {
     return view->state->services[view->service].active;
 }
 
-/* False: the values can't be compared with the records. */
+/* Sets a bit in *ret_records for each record that differs from its value. Returns false if the
+ * values can't be compared with the records. */
 static bool find_differing(const struct zone_view *view, const struct zone_value *values,
                            uint32_t count, uint32_t *ret_records) {
     return zone_differing(view->target, &view->reading->state, values, count, ret_records, NULL) ==
            ERROR_OK;
 }
 
-/* What the zone's records are set to once `region` serves; returns how many. The TTL is the spec's
- * of those in with_ttl (bits of their places), of the others as it is. */
+/* Fills in the values that the zone's records should have when `region` is active, and returns
+ * their number. Record i gets the spec's TTL if bit i of with_ttl is set, and otherwise keeps
+ * its TTL. */
 static uint32_t values_of_zone(const struct zone_view *view, uint32_t region, uint32_t with_ttl,
                                struct zone_value values[DRIVER_RECORD_MAX]) {
     struct record_set sets[DRIVER_RECORD_MAX];
@@ -113,7 +117,7 @@ static uint32_t values_of_zone(const struct zone_view *view, uint32_t region, ui
     return count;
 }
 
-/* The second record of each pair gets the value of the latch's region. */
+/* Gives the SECONDARY set of each pair the value of the latch's region. */
 static void arm_values(const struct zone_view *view, struct zone_value values[DRIVER_RECORD_MAX]) {
     struct record_set sets[DRIVER_RECORD_MAX];
     uint32_t count = sets_of_zone(view->state, view->service, view->zone, sets);
@@ -134,7 +138,8 @@ bool zone_is_armed(const struct zone_view *view) {
     return find_differing(view, values, count, &differing) && differing == 0;
 }
 
-/* Bits of the record sets that differ from what `region` wants; all bits if that can't be told. */
+/* Returns a bit for each record set that differs from what `region` wants. Returns all bits if
+ * the sets can't be compared. */
 static uint32_t sets_unlike(const struct zone_view *view, uint32_t region) {
     struct zone_value values[DRIVER_RECORD_MAX];
     uint32_t differing = 0;
@@ -177,7 +182,8 @@ static enum error_code records_desired(const struct zone_view *view, uint32_t re
         (void)snprintf(diff, diff_size, "%s", whole_diff);
         for (char *at = diff; *at != '\0'; at++) {
             if (*at == '\n') {
-                *at = at[1] == '\0' ? (char)'\0' : (char)';'; /* one line, for history */
+                /* The history needs the diff on one line. */
+                *at = at[1] == '\0' ? (char)'\0' : (char)';';
             }
             if (*at == '\0') {
                 break;
@@ -238,16 +244,17 @@ void zone_describe_ttl(const struct zone_view *view, char *text, size_t size) {
     }
 }
 
-/* Place of a weighted or failover set whose value isn't the one of its region in the spec;
- * target->record_count: all are. */
-static uint32_t find_other_set(const struct zone_view *view) {
+/* Returns the index of the first weighted or failover set whose value differs from its region's
+ * value in the spec. Returns target->record_count if there is no such set. */
+static uint32_t find_set_with_wrong_value(const struct zone_view *view) {
     struct record_set sets[DRIVER_RECORD_MAX];
     struct zone_value values[DRIVER_RECORD_MAX];
     uint32_t count = values_of_zone(view, active_of(view), 0, values);
     uint32_t differing = 0, first = 0;
     (void)sets_of_zone(view->state, view->service, view->zone, sets);
     for (uint32_t i = 0; i < count; i++) {
-        if (sets[i].region != NONE_INDEX) { /* as if it were a simple one of its own region */
+        /* Compare the set's value as if it were a simple record of its own region. */
+        if (sets[i].region != NONE_INDEX) {
             const struct spec_record_value *wanted = &sets[i].record->value[sets[i].region];
             values[i].action = action_of_kind(sets[i].record->kind);
             (void)TEXT_COPY(values[i].text, wanted->text);
@@ -255,7 +262,8 @@ static uint32_t find_other_set(const struct zone_view *view) {
         }
     }
     if (!find_differing(view, values, count, &differing)) {
-        return count; /* an alias beside values, say: no spec has words for both */
+        /* For example, one set is an alias and another has values, which no spec can express. */
+        return count;
     }
     while (first < count && ((differing >> first & 1) == 0 || sets[first].region == NONE_INDEX)) {
         first++;
@@ -264,7 +272,7 @@ static uint32_t find_other_set(const struct zone_view *view) {
 }
 
 void zone_describe_sets(const struct zone_view *view, char *text, size_t size) {
-    uint32_t other = find_other_set(view);
+    uint32_t other = find_set_with_wrong_value(view);
     uint32_t shared = 0;
     while (shared < view->target->record_count &&
            (view->reading->zone.traffic_is_shared >> shared & 1) == 0) {
@@ -290,8 +298,9 @@ uint32_t zone_points_only_to(const struct zone_view *view) {
     uint32_t active = active_of(view);
     uint32_t wrong = sets_unlike(view, active);
     uint32_t found = NONE_INDEX, found_count = 0;
-    /* A weighted or failover set with another value doesn't lead to the region that it names. */
-    if (wrong == 0 || find_other_set(view) < view->target->record_count) {
+    /* A weighted or failover set whose value differs from the spec doesn't lead to the region
+     * that it is named after. */
+    if (wrong == 0 || find_set_with_wrong_value(view) < view->target->record_count) {
         return NONE_INDEX;
     }
     for (uint32_t r = 0; r < view->state->spec.region_count; r++) {
@@ -306,13 +315,13 @@ uint32_t zone_points_only_to(const struct zone_view *view) {
 
 /* --- record sets with a health check --- */
 
-/* The ID becomes part of a URL. */
+/* Checks the characters of a health check's ID, because the ID becomes part of a URL. */
 static bool is_check_id(const char *text) {
     static const char allowed[] = "-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
     return text[0] != '\0' && text[strspn(text, allowed)] == '\0';
 }
 
-/* The set's record and region in the spec. */
+/* Finds the spec's record and region that a weighted or failover set belongs to. */
 static bool find_in_spec(const struct spec_service *service, const struct zone_record *set,
                          struct zone_checked_set *ret) {
     char name[ZONE_NAME_SIZE];

@@ -1,4 +1,6 @@
-/* The wanted state of a move: what was read, with only what the move changes replaced. */
+/* Builds the state that a move wants in a zone: the records as they were read, with only the
+ * parts that the move changes replaced. This file also recognizes the latch's failover pairs.
+ * compare.c supplies the wanted values from the spec. See driver/zone_records.h. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,15 +24,18 @@ struct plan {
     const struct zone_target *target;
     const struct zone_value *values;
     struct zone_records *before, *after;
-    uint32_t place[DRIVER_RECORD_MAX];  /* of target->records[i] in before and after */
-    uint32_t second[DRIVER_RECORD_MAX]; /* likewise the other one of its pair; NONE_INDEX: none */
+    uint32_t
+        position[DRIVER_RECORD_MAX]; /* the index of target->records[i] in `before` and `after` */
+    /* The index of its SECONDARY set if the record is a pair, or else NONE_INDEX. */
+    uint32_t second[DRIVER_RECORD_MAX];
     struct error *error;
 };
 
-/* Place of a key's record among those as read; half: of that half of a pair, else "". NONE_INDEX:
- * it isn't there. */
-static uint32_t find_place(const struct plan *plan, const struct driver_record_key *key,
-                           const char *name, const char *half) {
+/* Returns the index of the key's record among the records as read, or NONE_INDEX if it is
+ * missing. `name` is the key's canonical name. `half` is "PRIMARY" or "SECONDARY" to find that
+ * set of a failover pair, or "" to match the key's set identifier. */
+static uint32_t find_record_position(const struct plan *plan, const struct driver_record_key *key,
+                                     const char *name, const char *half) {
     for (uint32_t at = 0; at < plan->before->count; at++) {
         const struct zone_record *record = &plan->before->items[at];
         bool of_pair = half[0] != '\0';
@@ -43,7 +48,9 @@ static uint32_t find_place(const struct plan *plan, const struct driver_record_k
     return NONE_INDEX;
 }
 
-static enum error_code find_places(struct plan *plan) {
+/* Matches each of the target's records with a record as read, or with a failover pair that
+ * stands for a simple record. Fails unless every record as read is matched exactly once. */
+static enum error_code match_records(struct plan *plan) {
     bool taken[DRIVER_RECORD_MAX] = {false};
     uint32_t pair_count = 0;
     for (uint32_t i = 0; i < plan->target->record_count; i++) {
@@ -53,12 +60,12 @@ static enum error_code find_places(struct plan *plan) {
         if (code != ERROR_OK) {
             return code;
         }
-        uint32_t at = find_place(plan, key, name, "");
+        uint32_t at = find_record_position(plan, key, name, "");
         plan->second[i] = NONE_INDEX;
         if (at == NONE_INDEX && key->set_identifier[0] == '\0') {
-            plan->second[i] = find_place(plan, key, name, "SECONDARY");
-            at =
-                plan->second[i] == NONE_INDEX ? NONE_INDEX : find_place(plan, key, name, "PRIMARY");
+            plan->second[i] = find_record_position(plan, key, name, "SECONDARY");
+            at = plan->second[i] == NONE_INDEX ? NONE_INDEX
+                                               : find_record_position(plan, key, name, "PRIMARY");
             pair_count++;
         }
         if (at == NONE_INDEX) {
@@ -70,7 +77,7 @@ static enum error_code find_places(struct plan *plan) {
                              key->type, key->set_identifier);
         }
         taken[at] = true;
-        plan->place[i] = at;
+        plan->position[i] = at;
     }
     if (plan->before->count != plan->target->record_count + pair_count) {
         return error_set(plan->error, ERROR_INVALID, "the state as read holds %u records, not %u",
@@ -79,8 +86,8 @@ static enum error_code find_places(struct plan *plan) {
     return ERROR_OK;
 }
 
-static enum error_code refuse(struct plan *plan, const struct zone_record *record,
-                              const char *why) {
+static enum error_code refuse_record(struct plan *plan, const struct zone_record *record,
+                                     const char *why) {
     return error_set(plan->error, ERROR_INVALID, "record %.150s %s %.50s %s", record->name,
                      record->type, record->set_identifier, why);
 }
@@ -88,7 +95,8 @@ static enum error_code refuse(struct plan *plan, const struct zone_record *recor
 static enum error_code set_alias(struct plan *plan, const struct zone_value *value,
                                  struct zone_record *record) {
     if (record->alias_zone[0] == '\0') {
-        return refuse(plan, record, "is no alias: give `values` or `cname`, or make it one first");
+        return refuse_record(plan, record,
+                             "is no alias: give `values` or `cname`, or make it one first");
     }
     char name[ZONE_NAME_SIZE];
     enum error_code code = zone_name_canonicalize(value->text, name, plan->error);
@@ -101,12 +109,12 @@ static enum error_code set_alias(struct plan *plan, const struct zone_value *val
                          "the hosted zone of %.150s is not known here: give its `zone_id`", name);
     }
     if (!aws_is_id(zone_id, sizeof record->alias_zone - 1)) {
-        return refuse(plan, record, "would get a zone_id that is none");
+        return refuse_record(plan, record, "would get a zone_id that is none");
     }
     TEXT_COPY(record->alias_zone, zone_id);
-    char there[ZONE_NAME_SIZE];
-    if (zone_name_canonicalize(record->alias_name, there, NULL) != ERROR_OK ||
-        strcmp(there, name) != 0) {
+    char current_name[ZONE_NAME_SIZE];
+    if (zone_name_canonicalize(record->alias_name, current_name, NULL) != ERROR_OK ||
+        strcmp(current_name, name) != 0) {
         TEXT_COPY(record->alias_name, name);
     }
     return ERROR_OK;
@@ -115,20 +123,21 @@ static enum error_code set_alias(struct plan *plan, const struct zone_value *val
 static enum error_code set_values(struct plan *plan, const struct zone_value *value,
                                   struct zone_record *record) {
     if (record->value_count == 0) {
-        return refuse(plan, record, "is an alias: give `alias`, or make it a plain one first");
+        return refuse_record(plan, record,
+                             "is an alias: give `alias`, or make it a plain one first");
     }
     enum error_code code = zone_record_say(record, value->text, plan->error);
     if (code == ERROR_OK && strcmp(record->type, "CNAME") == 0 && record->value_count != 1) {
-        code = refuse(plan, record, "can have one target only");
+        code = refuse_record(plan, record, "can have one target only");
     }
     return code;
 }
 
-/* An alias has none of its own. */
+/* Sets the TTL if the value names one. An alias has no TTL of its own, and stays as it is. */
 static enum error_code set_ttl(struct plan *plan, const struct zone_value *value,
                                struct zone_record *record) {
     if (value->ttl_s > TTL_MAX_S) {
-        return refuse(plan, record, "would get a TTL that is out of range");
+        return refuse_record(plan, record, "would get a TTL that is out of range");
     }
     if (value->ttl_s != 0 && record->value_count > 0) {
         (void)snprintf(record->ttl, sizeof record->ttl, "%u", value->ttl_s);
@@ -136,10 +145,11 @@ static enum error_code set_ttl(struct plan *plan, const struct zone_value *value
     return ERROR_OK;
 }
 
-/* The sets of one name and type, of which `first` is the first in the target. */
+/* Returns true if two of the target's records have the same name and type. Such records form a
+ * group, of which `first` is the first in the target. */
 static bool same_group(const struct plan *plan, uint32_t first, uint32_t other) {
-    const struct zone_record *a = &plan->before->items[plan->place[first]];
-    const struct zone_record *b = &plan->before->items[plan->place[other]];
+    const struct zone_record *a = &plan->before->items[plan->position[first]];
+    const struct zone_record *b = &plan->before->items[plan->position[other]];
     return strcmp(a->name, b->name) == 0 && strcmp(a->type, b->type) == 0;
 }
 
@@ -152,33 +162,35 @@ static bool is_first_of_group(const struct plan *plan, uint32_t i) {
     return true;
 }
 
-/* All traffic to the chosen set: the highest weight of the group, as read; the others 0. */
+/* Sends all of a group's traffic to the chosen set. That set gets the highest weight that was
+ * read in the group, and the other sets get 0. */
 static enum error_code set_weights(struct plan *plan, uint32_t first) {
-    const struct zone_record *head = &plan->before->items[plan->place[first]];
+    const struct zone_record *head = &plan->before->items[plan->position[first]];
     uint64_t highest = 0;
     uint32_t chosen_count = 0;
     for (uint32_t i = first; i < plan->target->record_count; i++) {
         if (!same_group(plan, first, i)) {
             continue;
         }
-        const struct zone_record *record = &plan->before->items[plan->place[i]];
+        const struct zone_record *record = &plan->before->items[plan->position[i]];
         uint64_t weight;
         if (plan->values[i].action != ZONE_WEIGHTED ||
             !text_to_u64(record->weight, 0, WEIGHT_MAX, &weight)) {
-            return refuse(plan, record, "is not weighted like the others of its name");
+            return refuse_record(plan, record, "is not weighted like the others of its name");
         }
         highest = weight > highest ? weight : highest;
         chosen_count += plan->values[i].chosen;
     }
     if (chosen_count != 1) {
-        return refuse(plan, head, "needs exactly one weighted set that gets the traffic");
+        return refuse_record(plan, head, "needs exactly one weighted set that gets the traffic");
     }
     if (highest == 0) {
-        highest = WEIGHT_WHEN_ALL_ARE_ZERO; /* all zero means: all alike */
+        /* If all weights are 0, Route 53 spreads the traffic evenly. */
+        highest = WEIGHT_WHEN_ALL_ARE_ZERO;
     }
     for (uint32_t i = first; i < plan->target->record_count; i++) {
         if (same_group(plan, first, i)) {
-            struct zone_record *record = &plan->after->items[plan->place[i]];
+            struct zone_record *record = &plan->after->items[plan->position[i]];
             (void)snprintf(record->weight, sizeof record->weight, "%u",
                            plan->values[i].chosen ? (unsigned)highest : 0);
         }
@@ -187,39 +199,40 @@ static enum error_code set_weights(struct plan *plan, uint32_t first) {
 }
 
 static enum error_code set_failover(struct plan *plan, uint32_t first) {
-    const struct zone_record *head = &plan->before->items[plan->place[first]];
+    const struct zone_record *head = &plan->before->items[plan->position[first]];
     uint32_t primary_count = 0, secondary_count = 0, chosen_count = 0;
     for (uint32_t i = first; i < plan->target->record_count; i++) {
         if (!same_group(plan, first, i)) {
             continue;
         }
-        const struct zone_record *record = &plan->before->items[plan->place[i]];
+        const struct zone_record *record = &plan->before->items[plan->position[i]];
         if (plan->values[i].action != ZONE_FAILOVER) {
-            return refuse(plan, record, "is not a failover set like the others of its name");
+            return refuse_record(plan, record, "is not a failover set like the others of its name");
         }
         primary_count += strcmp(record->failover, "PRIMARY") == 0;
         secondary_count += strcmp(record->failover, "SECONDARY") == 0;
         chosen_count += plan->values[i].chosen;
-        struct zone_record *after = &plan->after->items[plan->place[i]];
+        struct zone_record *after = &plan->after->items[plan->position[i]];
         TEXT_COPY(after->failover, plan->values[i].chosen ? "PRIMARY" : "SECONDARY");
     }
     if (primary_count != 1 || secondary_count != 1 || chosen_count != 1) {
-        return refuse(plan, head,
-                      "needs exactly one PRIMARY and one SECONDARY set, of which one is chosen");
+        return refuse_record(
+            plan, head, "needs exactly one PRIMARY and one SECONDARY set, of which one is chosen");
     }
     return ERROR_OK;
 }
 
-/* Of what a change would create. */
+/* Checks that Route 53 would accept each PRIMARY set that the change creates. */
 static enum error_code check_primaries(struct plan *plan) {
     assert(plan->after != NULL);
     for (uint32_t i = 0; i < plan->after->count; i++) {
         const struct zone_record *record = &plan->after->items[i];
         if (strcmp(record->failover, "PRIMARY") == 0 && record->value_count > 0 &&
             record->health_check_id[0] == '\0') {
-            return refuse(plan, record,
-                          "has no health check, and Route 53 takes no PRIMARY with values without "
-                          "one: give it one");
+            return refuse_record(
+                plan, record,
+                "has no health check, and Route 53 takes no PRIMARY with values without "
+                "one: give it one");
         }
     }
     return ERROR_OK;
@@ -232,7 +245,7 @@ static enum error_code set_record(struct plan *plan, uint32_t i, const struct zo
         return set_alias(plan, value, record);
     case ZONE_CNAME:
         if (strcmp(record->type, "CNAME") != 0) {
-            return refuse(plan, record, "is no CNAME");
+            return refuse_record(plan, record, "is no CNAME");
         }
         return set_values(plan, value, record);
     case ZONE_VALUES:
@@ -245,17 +258,18 @@ static enum error_code set_record(struct plan *plan, uint32_t i, const struct zo
     return error_set(plan->error, ERROR_INVALID, "unknown action %d", (int)value->action);
 }
 
-/* The record, and the other half of its pair, if it is one. */
-static enum error_code set_both(struct plan *plan, uint32_t i) {
+/* Applies values[i] to its record, and also to the SECONDARY set if the record is a pair. */
+static enum error_code set_record_and_secondary(struct plan *plan, uint32_t i) {
+    assert(i < plan->target->record_count);
     struct zone_value value = plan->values[i];
-    struct zone_record *record = &plan->after->items[plan->place[i]];
+    struct zone_record *record = &plan->after->items[plan->position[i]];
     enum error_code code = set_record(plan, i, &value, record);
     code = code == ERROR_OK ? set_ttl(plan, &value, record) : code;
     if (code != ERROR_OK || (plan->second[i] == NONE_INDEX && value.second == NULL)) {
         return code;
     }
     if (plan->second[i] == NONE_INDEX) {
-        return refuse(plan, record, "isn't a failover pair yet");
+        return refuse_record(plan, record, "isn't a failover pair yet");
     }
     if (value.second != NULL) {
         (void)TEXT_COPY(value.text, value.second->text);
@@ -266,8 +280,9 @@ static enum error_code set_both(struct plan *plan, uint32_t i) {
     return code == ERROR_OK ? set_ttl(plan, &value, record) : code;
 }
 
-/* Where two texts are told from: long ones shortly before they differ, since messages are cut. */
-static size_t first_to_tell(const char *was, const char *is) {
+/* Returns the offset from which a diff shows both texts. Messages are truncated, so texts with a
+ * long common prefix are shown from shortly before their first difference. */
+static size_t diff_start_offset(const char *was, const char *is) {
     size_t same = 0;
     while (was[same] != '\0' && was[same] == is[same]) {
         same++;
@@ -275,22 +290,23 @@ static size_t first_to_tell(const char *was, const char *is) {
     return same > DIFF_SAME_MAX ? same - DIFF_SAME_KEPT : 0;
 }
 
-/* "weight 0 -> 100"; nothing when it stays. */
+/* Appends a change such as "weight 0 -> 100", or nothing if the two texts are equal. */
 static void append_change(struct buffer *changes, const char *what, const char *was,
                           const char *is) {
     if (strcmp(was, is) == 0) {
         return;
     }
-    size_t from = first_to_tell(was, is);
+    size_t from = diff_start_offset(was, is);
     const char *left_out = from > 0 ? "..." : "";
     buffer_append_format(changes, "%s%s%s%s -> %s%s", changes->size_bytes > 0 ? ", " : "", what,
                          left_out, was + from, left_out, is + from);
 }
 
-/* What changes of the record at this place; nothing when nothing does. */
-static void append_diff(const struct plan *plan, uint32_t place, struct buffer *diff) {
-    const struct zone_record *was = &plan->before->items[place];
-    const struct zone_record *is = &plan->after->items[place];
+/* Appends a line that describes how the record at this index changes, or nothing if it doesn't. */
+static void append_diff(const struct plan *plan, uint32_t position, struct buffer *diff) {
+    assert(position < plan->before->count && position < plan->after->count);
+    const struct zone_record *was = &plan->before->items[position];
+    const struct zone_record *is = &plan->after->items[position];
     struct buffer before, after, changes;
     buffer_init(&before, 0);
     buffer_init(&after, 0);
@@ -330,7 +346,8 @@ static void finish_plan(struct plan *plan) {
     zone_records_destroy(plan->after);
 }
 
-/* Finished by the caller, whatever comes of it. */
+/* Fills plan->before with the records as read, and plan->after with the wanted records. The
+ * caller must call finish_plan, also after a failure. */
 static enum error_code make_plan(struct plan *plan, const struct driver_blob *as_read,
                                  uint32_t value_count) {
     const struct zone_target *target = plan->target;
@@ -346,10 +363,10 @@ static enum error_code make_plan(struct plan *plan, const struct driver_blob *as
     if (plan->after == NULL) {
         return error_set(plan->error, ERROR_NO_MEMORY, "out of memory");
     }
-    code = find_places(plan);
+    code = match_records(plan);
     code = code == ERROR_OK ? copy_records(plan) : code;
     for (uint32_t i = 0; i < target->record_count && code == ERROR_OK; i++) {
-        code = set_both(plan, i);
+        code = set_record_and_secondary(plan, i);
     }
     return code;
 }
@@ -391,7 +408,7 @@ enum error_code zone_differing(const struct zone_target *target, const struct dr
         struct buffer text;
         assert(plan.before != NULL && plan.after != NULL);
         buffer_init(&text, 0);
-        append_diff(&plan, plan.place[i], &text);
+        append_diff(&plan, plan.position[i], &text);
         if (plan.second[i] != NONE_INDEX) {
             append_diff(&plan, plan.second[i], &text);
         }
@@ -415,8 +432,8 @@ enum error_code zone_other_ttl(const struct zone_target *target, const struct dr
     for (uint32_t i = 0; i < target->record_count && code == ERROR_OK; i++) {
         uint64_t ttl_s;
         assert(plan.before != NULL && plan.after != NULL);
-        const char *was = plan.before->items[plan.place[i]].ttl;
-        if (strcmp(was, plan.after->items[plan.place[i]].ttl) != 0 &&
+        const char *was = plan.before->items[plan.position[i]].ttl;
+        if (strcmp(was, plan.after->items[plan.position[i]].ttl) != 0 &&
             text_to_u64(was, 0, TTL_MAX_S, &ttl_s) && ttl_s >= longest) {
             longest = ttl_s;
             record = i;
@@ -430,13 +447,16 @@ enum error_code zone_other_ttl(const struct zone_target *target, const struct dr
     return code;
 }
 
-static bool follows(const struct zone_record *record, const char *health_check_id) {
+/* Returns true if only the given health check affects this set of a pair: the PRIMARY set has
+ * that check, the SECONDARY set has none, and neither evaluates the health of an alias. */
+static bool follows_health_check(const struct zone_record *record, const char *health_check_id) {
     bool is_first = strcmp(record->failover, "PRIMARY") == 0;
     return strcmp(record->health_check_id, is_first ? health_check_id : "") == 0 &&
            strcmp(record->alias_health, "true") != 0;
 }
 
-/* health_check_id NULL: whichever decides. */
+/* Returns true if there are records, and all belong to failover pairs that follow the health
+ * check. If health_check_id is NULL, the health checks don't matter. */
 static bool all_are_pairs(const struct driver_blob *as_read, const char *health_check_id) {
     struct zone_records *records = NULL;
     if (zone_records_from_blob(as_read, &records, NULL) != ERROR_OK) {
@@ -446,7 +466,7 @@ static bool all_are_pairs(const struct driver_blob *as_read, const char *health_
     for (uint32_t i = 0; i < records->count; i++) {
         const struct zone_record *record = &records->items[i];
         all = all && record->failover[0] != '\0' &&
-              (health_check_id == NULL || follows(record, health_check_id));
+              (health_check_id == NULL || follows_health_check(record, health_check_id));
     }
     zone_records_destroy(records);
     return all;

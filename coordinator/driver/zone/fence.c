@@ -1,6 +1,8 @@
-/* The fence's record set. It is written in one form and read in any: whoever goes over a zone (a
- * new TTL for all records, a tool that marks them, a console that splits texts) changes how a fence
- * is written, not what it says. The change that replaces it deletes it as it is. */
+/* Writes and reads the TXT record set that holds a zone's fence (record.h). The fence is always
+ * written in one form, but is recognized in any form, because people and tools edit zones: they
+ * set a new TTL on all records, add markers, or split texts. Such edits change the fence's
+ * spelling but not its meaning. The change that replaces the fence deletes it exactly as it was
+ * found. */
 #include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
@@ -35,14 +37,15 @@ enum error_code zone_fence_make(const char *fence_name, const char *fence,
     return ERROR_OK;
 }
 
-/* Beside a CNAME nothing else may have the name. */
+/* A CNAME counts too, because DNS allows no other record at a CNAME's name. */
 bool zone_is_in_place_of_fence(const char *type) {
     return strcmp(type, "TXT") == 0 || strcmp(type, "CNAME") == 0;
 }
 
-/* Names of groups and services have no capitals. What no fence
- * may hold becomes a colon, which is in none of ours. */
-static void read_text(const char *value, char text[DRIVER_FENCE_MAX]) {
+/* Decodes a TXT value into fence characters. Letters become lower case, because names of groups
+ * and services have no capitals. A byte that no fence may contain becomes a colon, which never
+ * occurs in a fence that Noctua writes. */
+static void decode_fence_text(const char *value, char text[DRIVER_FENCE_MAX]) {
     size_t length = 0;
     bool quoted = false;
     unsigned char byte;
@@ -59,7 +62,7 @@ static void read_text(const char *value, char text[DRIVER_FENCE_MAX]) {
     text[length] = '\0';
 }
 
-/* Of whichever group. */
+/* Returns true if the text is a well-formed fence of any group. */
 static bool is_fence(const char *text) {
     char group[NAME_SIZE];
     struct fence fence;
@@ -73,18 +76,19 @@ static bool is_fence(const char *text) {
     return fence_parse(text, group, &fence);
 }
 
-/* What all sets at the name say. */
+/* Collects the values of all sets at the fence's name. `fence` is the last fence among them, and
+ * `all` has every value, each after a colon. */
 struct reading {
     char fence[DRIVER_FENCE_MAX];
     uint32_t fence_count;
     struct buffer all;
 };
 
-static void read_set(const struct zone_record *record, struct reading *reading) {
+static void collect_fence_values(const struct zone_record *record, struct reading *reading) {
     for (const char *value = zone_record_value(record, NULL); value != NULL;
          value = zone_record_value(record, value)) {
         char text[DRIVER_FENCE_MAX];
-        read_text(value, text);
+        decode_fence_text(value, text);
         buffer_append_format(&reading->all, ":%s", text);
         if (strcmp(record->type, "TXT") == 0 && is_fence(text)) {
             memcpy(reading->fence, text, sizeof text);
@@ -108,7 +112,7 @@ enum error_code zone_fence_read(struct zone_records *sets, char ret_fence[DRIVER
     }
     buffer_init(&reading.all, 0);
     for (uint32_t i = 0; i < sets->count; i++) {
-        read_set(&sets->items[i], &reading);
+        collect_fence_values(&sets->items[i], &reading);
     }
     memset(ret_form, 0, DRIVER_FENCE_FORM_MAX);
     memcpy(ret_form, form.bytes, form.size_bytes);

@@ -1,6 +1,8 @@
+/* Runs a c-ares query on a libuv loop (name_query.h). Each socket of c-ares gets a poll handle,
+ * and a timer drives the timeouts and delivers the result. */
 #include "name_query.h"
 
-/* The successors of ares_query and its parsers are newer than Debian 12's c-ares. */
+/* The replacements for ares_query and its parsers don't exist in Debian 12's c-ares. */
 #define CARES_NO_DEPRECATED
 #include <ares.h>
 #include <arpa/inet.h>
@@ -23,7 +25,8 @@ struct watched_socket {
 
 struct name_query {
     uv_timer_t timer;
-    ares_channel channel; /* its own: a channel has one list of servers */
+    /* Each query has its own channel, because a channel has only one list of servers. */
+    ares_channel channel;
     struct watched_socket *sockets;
     name_query_cb on_reply;
     void *context;
@@ -38,12 +41,14 @@ static void free_data(uv_handle_t *handle) {
 
 static void on_ready(uv_poll_t *poll, int status, int events) {
     const struct watched_socket *socket = poll->data;
-    bool reads = status < 0 || (events & UV_READABLE) != 0; /* a read tells c-ares the error */
+    /* After a poll error, let c-ares read the socket so that it sees the error. */
+    bool reads = status < 0 || (events & UV_READABLE) != 0;
     ares_process_fd(socket->query->channel, reads ? socket->fd : ARES_SOCKET_BAD,
                     (events & UV_WRITABLE) != 0 ? socket->fd : ARES_SOCKET_BAD);
 }
 
-/* A socket that can't be watched gets no reply, and the query times out. */
+/* c-ares calls this to say which events it wants on a socket. If the socket can't be polled, the
+ * reply is never read, and the query times out. */
 static void on_socket(void *context, ares_socket_t fd, int reads, int writes) {
     struct name_query *query = context;
     int events = (reads != 0 ? UV_READABLE : 0) | (writes != 0 ? UV_WRITABLE : 0);
@@ -99,7 +104,7 @@ static void on_timer(uv_timer_t *timer) {
         ares_process_fd(query->channel, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
         return;
     }
-    name_query_cancel(query); /* frees it in a later turn of the loop */
+    name_query_cancel(query); /* the query is freed only in a later turn of the loop */
     if (query->status == ARES_SUCCESS) {
         query->on_reply(query->context, NULL, &query->values);
         return;
@@ -110,7 +115,8 @@ static void on_timer(uv_timer_t *timer) {
     query->on_reply(query->context, &error, NULL);
 }
 
-/* The timer ends the query: c-ares can't be destroyed from inside its own callback. */
+/* Stores the result and lets the timer end the query, because a c-ares channel can't be
+ * destroyed from inside its own callback. */
 static void end_soon(struct name_query *query, int status) {
     query->is_over = true;
     query->status = status;
@@ -132,7 +138,8 @@ struct name_query *name_query_start(uv_loop_t *loop, const char *server, const c
                                     const char *type, name_query_cb on_reply, void *context) {
     struct name_query *query = allocate_zeroed(sizeof *query);
     struct ares_options options = {
-        .flags = server[0] == '\0' ? 0 : ARES_FLAG_NOCHECKRESP, /* tells a refusal as it is */
+        /* With NOCHECKRESP, a server's refusal reaches us with its own status. */
+        .flags = server[0] == '\0' ? 0 : ARES_FLAG_NOCHECKRESP,
         .timeout = TIMEOUT_MS,
         .tries = 1,
         .sock_state_cb = on_socket,

@@ -1,4 +1,5 @@
-/* One DNS query that doesn't stop the loop: c-ares on libuv. Nothing is cached. */
+/* Sends one DNS query without blocking the loop, using c-ares on libuv. Nothing is cached.
+ * answers.c uses these queries to find out where a record leads. */
 #ifndef DRIVER_NAME_QUERY_H
 #define DRIVER_NAME_QUERY_H
 
@@ -8,26 +9,27 @@
 #include "base/error.h"
 #include "core/limits.h"
 
-#define NAME_VALUE_MAX 16 /* of a reply; further ones are dropped */
+#define NAME_VALUE_MAX 16 /* further values in a reply are dropped */
 
-/* Addresses as inet_ntop(3) writes them, or the target of a CNAME. */
+/* Addresses as inet_ntop(3) writes them, or the name that a CNAME points to. */
 struct name_values {
     uint32_t count;
     char items[NAME_VALUE_MAX][DNS_NAME_SIZE];
 };
 
-/* error: NULL when there are values. ERROR_NOT_FOUND: the server says that there are none. Neither
- * argument outlives the call. */
+/* `error` is NULL if there are values, and ERROR_NOT_FOUND if the server says that there are
+ * none. Both arguments are valid only during the call. */
 typedef void (*name_query_cb)(void *context, const struct error *error,
                               const struct name_values *values);
 
 struct name_query;
 
-/* server: "IP:port"; "": the resolvers of this machine. type: "A", "AAAA" or "CNAME".
- * Calls back once within seconds, never from inside this call; then the query is gone. */
+/* Starts a query. `server` is "IP:port", or "" for this machine's resolvers. `type` is "A",
+ * "AAAA" or "CNAME". The callback fires once, within seconds, and never from inside this call.
+ * The query then frees itself. */
 struct name_query *name_query_start(uv_loop_t *loop, const char *server, const char *name,
                                     const char *type, name_query_cb on_reply, void *context);
-/* Ends a query that hasn't called back, without its callback. */
+/* Cancels a query whose callback hasn't fired yet. The callback will not fire. */
 void name_query_cancel(struct name_query *query);
 
 #endif

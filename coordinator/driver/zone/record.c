@@ -1,3 +1,5 @@
+/* Parses, writes, copies and describes a single record set, and canonicalizes DNS names
+ * (record.h). The XML comes from Route 53's replies or from a stored state. */
 #include "record.h"
 
 #include <assert.h>
@@ -9,8 +11,9 @@
 
 #include "base/text.h"
 
-/* The elements with plain text, in the order in which a request must have them. `parent`: the
- * element around it. ResourceRecords stands between TTL and AliasTarget. */
+/* An XML element that holds plain text. `parent` is the enclosing element, or NULL directly
+ * inside the set. field_table lists the elements in the order that a request must have;
+ * ResourceRecords goes between TTL and AliasTarget. */
 struct field {
     const char *parent, *element;
     size_t offset, size;
@@ -48,7 +51,7 @@ static const char *field_text_const(const struct zone_record *record, const stru
     return (const char *)record + field->offset;
 }
 
-/* A name while it is written: no memory of its own, so that it can't fail for want of it. */
+/* A name that is being built. The buffer has a fixed size, so that no allocation can fail. */
 struct name_writer {
     char text[ZONE_NAME_SIZE];
     size_t length;
@@ -56,7 +59,8 @@ struct name_writer {
 };
 
 static void write_name(struct name_writer *name, const char *text, size_t length) {
-    size_t room = sizeof name->text - 2 - name->length; /* behind it the last dot and the NUL */
+    /* Leave room for the trailing dot and the NUL. */
+    size_t room = sizeof name->text - 2 - name->length;
     name->full = name->full || length > room;
     if (!name->full) {
         memcpy(name->text + name->length, text, length);
@@ -123,24 +127,25 @@ static int compare_texts(const void *a, const void *b) {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* once: a repeated one is left out. */
-static enum error_code sort_values(struct zone_record *record, bool once, struct error *error) {
-    const char *places[ZONE_VALUE_COUNT_MAX];
+/* Sorts the record's values. With drop_duplicates, repeated values are removed. */
+static enum error_code sort_values(struct zone_record *record, bool drop_duplicates,
+                                   struct error *error) {
+    const char *value_texts[ZONE_VALUE_COUNT_MAX];
     uint32_t count = 0;
     for (const char *v = zone_record_value(record, NULL); v != NULL;
          v = zone_record_value(record, v)) {
         assert(count < ZONE_VALUE_COUNT_MAX);
-        places[count++] = v;
+        value_texts[count++] = v;
     }
     assert(count == record->value_count);
-    qsort(places, count, sizeof places[0], compare_texts);
+    qsort(value_texts, count, sizeof value_texts[0], compare_texts);
     struct buffer sorted;
     buffer_init(&sorted, record->values.limit_bytes);
     for (uint32_t i = 0; i < count; i++) {
-        if (once && i > 0 && strcmp(places[i], places[i - 1]) == 0) {
+        if (drop_duplicates && i > 0 && strcmp(value_texts[i], value_texts[i - 1]) == 0) {
             record->value_count--;
         } else {
-            buffer_append(&sorted, places[i], strlen(places[i]) + 1);
+            buffer_append(&sorted, value_texts[i], strlen(value_texts[i]) + 1);
         }
     }
     if (sorted.failed) {
@@ -223,7 +228,8 @@ static bool is_group(const char *element) {
     return strcmp(element, "GeoLocation") == 0 || strcmp(element, "AliasTarget") == 0;
 }
 
-/* The children of a ResourceRecordSet, or of one of its groups. */
+/* Parses the children of a ResourceRecordSet or, if `group` isn't NULL, of its GeoLocation or
+ * AliasTarget element. */
 static enum error_code read_fields(const struct xml_document *document,
                                    const struct xml_node *parent, const char *group,
                                    struct zone_record *record, struct error *error) {
@@ -298,7 +304,7 @@ static void write_values(const struct zone_record *record, struct buffer *buffer
 
 bool zone_record_write(const struct zone_record *record, struct buffer *buffer) {
     buffer_append_text(buffer, "<ResourceRecordSet>");
-    const char *group = NULL; /* open now */
+    const char *group = NULL; /* the enclosing element that is open now, if any */
     for (size_t i = 0; i < ARRAY_LENGTH(field_table); i++) {
         const struct field *field = &field_table[i];
         if (group != NULL && (field->parent == NULL || strcmp(field->parent, group) != 0)) {
@@ -345,7 +351,8 @@ void zone_record_describe_value(const struct zone_record *record, struct buffer 
         buffer_append_format(buffer, "alias %.*s", length_without_dot(record->alias_name),
                              record->alias_name);
     }
-    /* A TXT value may be several strings. */
+    /* Separate TXT values with commas, because one value may be several strings with spaces
+     * between. */
     const char *between = strcmp(record->type, "TXT") == 0 ? ", " : " ";
     for (const char *v = zone_record_value(record, NULL); v != NULL;
          v = zone_record_value(record, v)) {

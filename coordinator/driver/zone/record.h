@@ -1,8 +1,9 @@
-/* Resource record sets as Route 53 lists them, kept word for word: a DELETE has to match the stored
- * set exactly, so nothing is converted to numbers and back. A list of them has one canonical form
- * (a blob), which is also their XML: elements in the API's order, sets by name, type and
- * identifier, values sorted (their order means nothing to Route 53). Pure. Source: Route 53 API
- * reference, ResourceRecordSet; developer guide, "DNS domain name format". */
+/* Resource record sets as Route 53 lists them, for the code in zone/ and route53/. All fields
+ * stay text and are never converted to numbers and back, because a DELETE must match the stored
+ * set exactly. A list of sets has one canonical form, a blob, which is also its XML: elements
+ * are in the API's order, sets are sorted by name, type and identifier, and values are sorted,
+ * since Route 53 ignores their order. All functions are pure. Source: Route 53 API reference,
+ * ResourceRecordSet; developer guide, "DNS domain name format". */
 #ifndef DRIVER_ZONE_RECORD_H
 #define DRIVER_ZONE_RECORD_H
 
@@ -14,13 +15,14 @@
 #include "driver/driver.h"
 #include "aws/xml_document.h"
 
-#define ZONE_NAME_SIZE 1025 /* with its NUL; each byte may be an escape of four */
+/* Includes the NUL; each byte of a name may be a four-character escape. */
+#define ZONE_NAME_SIZE 1025
 #define ZONE_VALUE_COUNT_MAX 400
 #define ZONE_FENCE_TTL "60"
 
-/* Each text "": the element is not there. */
+/* One record set. An empty string means that the set lacks that element. */
 struct zone_record {
-    char name[ZONE_NAME_SIZE]; /* as read; canonical in what is made here */
+    char name[ZONE_NAME_SIZE]; /* as read; canonical in sets that Noctua creates */
     char type[8];
     char set_identifier[513]; /* 128 characters of UTF-8 */
     char weight[8];
@@ -42,67 +44,78 @@ struct zone_records {
     uint32_t count;
 };
 
-/* The next byte of a name; \ooo is one. */
+/* Returns the next byte of a name, and advances *at. An octal escape \ooo counts as one byte. */
 unsigned char zone_next_byte(const char **at);
-/* ... of a TXT value's strings, joined as those who look them up do; \" is one, too. False: that
- * was all. `quoted` is false at first. */
+/* Reads the next byte of a TXT value, whose strings are joined as a DNS client joins them. An
+ * escape such as \" counts as one byte. Returns false at the end of the value. *quoted must be
+ * false before the first call. */
 bool zone_next_of_text(const char **at, bool *quoted, unsigned char *ret_byte);
 
-/* Lower case, one dot at the end, every byte but [a-z0-9-_.] as \ooo. INVALID when it is empty, too
- * long, or has an empty label. */
+/* Writes the canonical form of a name: lower case, with one trailing dot, and with every byte
+ * outside [a-z0-9-_.] as \ooo. Fails with ERROR_INVALID if the name is empty, is too long, or
+ * has an empty label. */
 enum error_code zone_name_canonicalize(const char *text, char to[ZONE_NAME_SIZE],
                                        struct error *error);
 
 void zone_record_finish(struct zone_record *record);
-/* Copies the values too. The old content of `to` is not freed. NO_MEMORY. */
+/* Makes a deep copy, without freeing the old content of `to`. Fails with ERROR_NO_MEMORY. */
 enum error_code zone_record_copy(const struct zone_record *from, struct zone_record *to,
                                  struct error *error);
-/* Replaces the values by `text`, one a line; empty lines are skipped, repeated ones left out.
- * INVALID when none is left. */
+/* Replaces the record's values with the lines of `text`, skipping empty and repeated lines.
+ * Fails with ERROR_INVALID if no value is left. */
 enum error_code zone_record_set_values(struct zone_record *record, const char *text,
                                        struct error *error);
-/* The same, unless the record says that already in other words: then it stays as it is written. A
- * TXT value that doesn't begin with a quote is quoted, escaped and cut up. */
+/* Like zone_record_set_values, but leaves the record unchanged if it already has these values in
+ * another spelling. A TXT value that doesn't begin with a quote is quoted, escaped and split
+ * into strings. */
 enum error_code zone_record_say(struct zone_record *record, const char *text, struct error *error);
-/* The next value behind `value`, the first for NULL, NULL behind the last. */
+/* Returns the value after `value`, or the first value if `value` is NULL. Returns NULL after the
+ * last value. */
 const char *zone_record_value(const struct zone_record *record, const char *value);
 
-/* Reads one <ResourceRecordSet>. ret_record is to be finished when it succeeds. UNSUPPORTED: it has
- * an element that this program doesn't know and so could not write back. */
+/* Parses one <ResourceRecordSet>. After a success, the caller must call zone_record_finish.
+ * Fails with ERROR_UNSUPPORTED if the set has an element that Noctua doesn't know and so
+ * couldn't write back. */
 enum error_code zone_record_read(const struct xml_document *document, const struct xml_node *node,
                                  struct zone_record *ret_record, struct error *error);
 bool zone_record_write(const struct zone_record *record, struct buffer *buffer);
 
-/* Does it hold the place (name, type, set identifier)? key_name is canonical. */
+/* Returns true if the record has this name, type and set identifier. key_name must be canonical. */
 bool zone_record_is(const struct zone_record *record, const char *key_name, const char *type,
                     const char *set_identifier);
 
-/* "nocturnal.com A [us-east-1] weight 100 alias dualstack.web-1...", and its first and last part.
- */
+/* Appends a description such as "nocturnal.com A [us-east-1] weight 100 alias
+ * dualstack.web-1...". The next two functions append only its first part (name, type and set
+ * identifier), and only its last part (the value). */
 void zone_record_describe(const struct zone_record *record, struct buffer *buffer);
 void zone_record_describe_place(const struct zone_record *record, struct buffer *buffer);
 void zone_record_describe_value(const struct zone_record *record, struct buffer *buffer);
 
 struct zone_records *zone_records_create(void);
-void zone_records_destroy(struct zone_records *records); /* takes NULL */
-/* LIMIT when it doesn't fit. Sorts the list. */
+void zone_records_destroy(struct zone_records *records); /* accepts NULL */
+/* Sorts the list and writes its canonical form. Fails with ERROR_LIMIT if that doesn't fit. */
 enum error_code zone_records_to_blob(struct zone_records *records, struct driver_blob *ret_blob,
                                      struct error *error);
 enum error_code zone_records_from_blob(const struct driver_blob *blob,
                                        struct zone_records **ret_records, struct error *error);
 
-/* The TXT record set that holds a fence. */
+/* Builds the TXT record set that holds a fence. */
 enum error_code zone_fence_make(const char *fence_name, const char *fence,
                                 struct zone_record *ret_record, struct error *error);
 
-/* ... and back, from all sets at its name beside which no new fence could be created (at least
- * one). The fence is what they say, however it is written; where that is none, or not one, it is a
- * text that no group takes for its own. ret_form: the sets, for the change that replaces them.
- * LIMIT: they are too large for that. Sorts the list. */
+/* Returns true if a set of this type at the fence's name would keep a new fence from being
+ * created. */
 bool zone_is_in_place_of_fence(const char *type);
+/* Reads the fence from `sets`, which are all sets at the fence's name that would keep a new
+ * fence from being created. There must be at least one set; the list is sorted as a side effect.
+ * If the sets contain exactly one fence, in any spelling, ret_fence is that fence. Otherwise
+ * ret_fence is a text that no group takes for its own fence.
+ *
+ * ret_form receives the sets themselves, for the change that replaces them. Fails with
+ * ERROR_LIMIT if they don't fit. */
 enum error_code zone_fence_read(struct zone_records *sets, char ret_fence[DRIVER_FENCE_MAX],
                                 char ret_form[DRIVER_FENCE_FORM_MAX], struct error *error);
-/* The sets of such a form. */
+/* Parses a `form` from zone_fence_read back into record sets. */
 enum error_code zone_fence_sets(const char *form, struct zone_records **ret_sets,
                                 struct error *error);
 

@@ -1,4 +1,7 @@
-/* Lists of record sets and their canonical bytes. */
+/* Converts lists of record sets to and from their canonical bytes, which are the state in a
+ * zone's readings and changes. record.h describes the form, and record.c handles each single
+ * set. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,6 +33,7 @@ static int compare_records(const void *a, const void *b) {
 
 enum error_code zone_records_to_blob(struct zone_records *records, struct driver_blob *ret_blob,
                                      struct error *error) {
+    assert(records->count <= DRIVER_RECORD_MAX);
     if (records->count > 1) {
         qsort(records->items, records->count, sizeof records->items[0], compare_records);
     }

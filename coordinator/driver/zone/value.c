@@ -1,6 +1,7 @@
-/* What a value says, and one usual form for each that says the same: tools put last dots, capitals,
- * zeros, quotes and escapes where they like. Source: Route 53 developer guide, "Supported DNS
- * record types" and "DNS domain name format". */
+/* Normalizes record values, so that two spellings of the same value compare as equal. Tools
+ * differ in how they write trailing dots, capitals, zeros, quotes and escapes. desired.c relies
+ * on this to leave a record alone if it is already right. Source: Route 53 developer guide,
+ * "Supported DNS record types" and "DNS domain name format". */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
@@ -35,7 +36,8 @@ bool zone_next_of_text(const char **at, bool *quoted, unsigned char *ret_byte) {
     return true;
 }
 
-/* The byte behind `length` others of a TXT value. */
+/* Appends one byte of a TXT value, escaped if necessary. `length` is the number of bytes before
+ * it; a new quoted string begins after every 255 bytes. */
 static void append_quoted(struct buffer *to, size_t length, unsigned char byte) {
     if (length % TXT_STRING_MAX == 0) {
         buffer_append_text(to, length == 0 ? "\"" : "\" \"");
@@ -47,7 +49,7 @@ static void append_quoted(struct buffer *to, size_t length, unsigned char byte) 
     }
 }
 
-/* What people write without quotes gets them. */
+/* Appends a value from the spec. A TXT value that was written without quotes is quoted. */
 static void append_wanted(const char *type, const char *text, size_t length, struct buffer *to) {
     if (strcmp(type, "TXT") != 0 || length == 0 || text[0] == '"') {
         buffer_append(to, text, length);
@@ -59,7 +61,7 @@ static void append_wanted(const char *type, const char *text, size_t length, str
     buffer_append_text(to, "\"");
 }
 
-static void append_usual_text(const char *value, struct buffer *to) {
+static void append_normalized_txt(const char *value, struct buffer *to) {
     bool quoted = false;
     unsigned char byte;
     size_t length = 0;
@@ -69,12 +71,12 @@ static void append_usual_text(const char *value, struct buffer *to) {
     buffer_append_text(to, length == 0 ? "\"\"" : "\"");
 }
 
-static void append_usual(const char *type, const char *value, struct buffer *to) {
+static void append_normalized(const char *type, const char *value, struct buffer *to) {
     int family = strcmp(type, "A") == 0 ? AF_INET : strcmp(type, "AAAA") == 0 ? AF_INET6 : 0;
     char text[ZONE_NAME_SIZE];
     unsigned char address[sizeof(struct in6_addr)];
     if (strcmp(type, "TXT") == 0) {
-        append_usual_text(value, to);
+        append_normalized_txt(value, to);
     } else if ((family != 0 && inet_pton(family, value, address) == 1 &&
                 inet_ntop(family, address, text, sizeof text) != NULL) ||
                (strcmp(type, "CNAME") == 0 &&
@@ -85,20 +87,21 @@ static void append_usual(const char *type, const char *value, struct buffer *to)
     }
 }
 
-/* The record's values in their usual form, none twice. To be finished, whatever comes of it. */
-static enum error_code read_usual(const struct zone_record *record, struct zone_record *ret_usual,
-                                  struct error *error) {
+/* Stores the record's normalized values, without duplicates, in *ret_normalized. The caller must
+ * finish that record, also after a failure. */
+static enum error_code normalize_values(const struct zone_record *record,
+                                        struct zone_record *ret_normalized, struct error *error) {
     struct buffer lines;
     buffer_init(&lines, 0);
     for (const char *v = zone_record_value(record, NULL); v != NULL;
          v = zone_record_value(record, v)) {
-        append_usual(record->type, v, &lines);
+        append_normalized(record->type, v, &lines);
         buffer_append_text(&lines, "\n");
     }
     enum error_code code =
         lines.failed
             ? error_set(error, ERROR_NO_MEMORY, "out of memory")
-            : zone_record_set_values(ret_usual, lines.data == NULL ? "" : lines.data, error);
+            : zone_record_set_values(ret_normalized, lines.data == NULL ? "" : lines.data, error);
     buffer_finish(&lines);
     return code;
 }
@@ -109,7 +112,7 @@ static bool has_same_values(const struct zone_record *a, const struct zone_recor
            memcmp(a->values.data, b->values.data, a->values.size_bytes) == 0;
 }
 
-static void take_values(struct zone_record *to, struct zone_record *from) {
+static void move_values(struct zone_record *to, struct zone_record *from) {
     buffer_finish(&to->values);
     to->values = from->values;
     to->value_count = from->value_count;
@@ -135,27 +138,29 @@ static enum error_code read_wanted(const char *text, struct zone_record *wanted,
 }
 
 enum error_code zone_record_say(struct zone_record *record, const char *text, struct error *error) {
-    struct zone_record wanted = {.value_count = 0}, usual = {.value_count = 0},
-                       there = {.value_count = 0};
+    struct zone_record wanted = {.value_count = 0}, normalized = {.value_count = 0},
+                       current = {.value_count = 0};
     (void)TEXT_COPY(wanted.name, record->name);
     (void)TEXT_COPY(wanted.type, record->type);
     enum error_code code = read_wanted(text, &wanted, error);
     if (code == ERROR_OK) {
-        code = read_usual(&wanted, &usual, error);
+        code = normalize_values(&wanted, &normalized, error);
     }
     if (code == ERROR_OK) {
-        code = read_usual(record, &there, error);
-        if (code == ERROR_LIMIT) { /* it says far more */
+        code = normalize_values(record, &current, error);
+        /* The current values are far longer than the wanted values, so they differ. */
+        if (code == ERROR_LIMIT) {
             code = ERROR_OK;
-            zone_record_finish(&there);
+            zone_record_finish(&current);
         }
     }
-    if (code == ERROR_OK && !has_same_values(&there, &usual)) {
-        /* Route 53 refuses a value that is there twice, however it is written. */
-        take_values(record, usual.value_count == wanted.value_count ? &wanted : &usual);
+    if (code == ERROR_OK && !has_same_values(&current, &normalized)) {
+        /* Route 53 refuses a duplicate value, even in another spelling. If the wanted values
+         * contain such a duplicate, use their normalized form. */
+        move_values(record, normalized.value_count == wanted.value_count ? &wanted : &normalized);
     }
     zone_record_finish(&wanted);
-    zone_record_finish(&usual);
-    zone_record_finish(&there);
+    zone_record_finish(&normalized);
+    zone_record_finish(&current);
     return code;
 }

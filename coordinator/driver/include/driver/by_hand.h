@@ -1,7 +1,7 @@
-/* A move as a shell script of `aws`, `kubectl` and `mongosh` lines, for the day when Noctua is gone
- * (docs/operate.md). People keep the script for months, so it reads each target when it runs, and
- * holds nothing but what the spec says. Each kind of target writes its lines in its folder's
- * by_hand.c. Pure; `noctuactl` links it. */
+/* Writes a move as a shell script of `aws`, `kubectl` and `mongosh` commands, for the day when
+ * Noctua is gone (docs/operate.md). People keep the script for months, so it contains only what
+ * the spec says, and reads each target when it runs. Each kind of target writes its commands in
+ * its folder's by_hand.c. The code is pure, and `noctuactl` links it. */
 #ifndef DRIVER_BY_HAND_H
 #define DRIVER_BY_HAND_H
 
@@ -15,24 +15,27 @@ struct by_hand {
     const struct spec *spec;
     const char *cluster;
     struct buffer *script;
-    uint32_t service, to;          /* places in the spec */
-    uint32_t copies[CAPACITY_MAX]; /* that a move wants today */
+    uint32_t service, to; /* indexes in the spec of the service and the destination */
+    /* For each capacity, the copies that a move would ask for today. */
+    uint32_t copies[CAPACITY_MAX];
 };
 
-/* Appends the script. INVALID, NO_MEMORY. */
+/* Appends the script to move->script. Fails with ERROR_INVALID or ERROR_NO_MEMORY. */
 enum error_code by_hand_write(const struct by_hand *move, struct error *error);
 
 /* --- for the kinds of target --- */
 
-/* route53_by_hand(), ...: the lines for the target at a place (core/limits.h). They run in a
- * subshell with `set -eu`, and may use the directory $work and the function `larger A B`. */
+/* Declares route53_by_hand() and so on. Each appends the commands for the target with the given
+ * target number (core/limits.h). The commands run in a subshell with `set -eu`, and may use the
+ * directory $work and the function `larger A B`. */
 #define X(number, NAME, word, ...)                                                                 \
-    enum error_code word##_by_hand(const struct by_hand *move, uint32_t place, struct error *error);
+    enum error_code word##_by_hand(const struct by_hand *move, uint32_t target_number,             \
+                                   struct error *error);
 #include "core/target_kinds.def"
 
-/* The line NAME=VALUE, quoted. */
+/* Appends the line NAME=VALUE, with the value quoted for the shell. */
 void by_hand_set(const struct by_hand *move, const char *name, const char *value);
-/* The line after which `aws` acts as that role; nothing for "". */
+/* Appends a line that makes later `aws` commands use the role. Does nothing if `role` is "". */
 void by_hand_assume(const struct by_hand *move, const char *role, const char *external_id);
 
 #endif

@@ -1,30 +1,33 @@
-/* The interface of a database's driver. Its config has a fence, and is changed with `read` and
- * `send` (driver/driver.h). This header adds the steps that no fence can protect: a promotion, and
- * the write that proves it. */
+/* The interface of a database's driver, which the executor calls. The database's config has a
+ * fence, and is changed with `read` and `send` (driver/driver.h). This header adds the steps
+ * that no fence can protect: a promotion, and the write that proves the promotion. */
 #ifndef DRIVER_DATABASE_H
 #define DRIVER_DATABASE_H
 
 #include "driver/driver.h"
 
 enum database_aim {
-    DATABASE_PROMOTED, /* the set's writable primary is in the region */
-    DATABASE_WRITTEN,  /* ... and a majority has acknowledged a write of its term: the eid in the
-                        spec's write_check, or, without one, whatever the set itself wrote */
-    DATABASE_UNFROZEN, /* members elsewhere may stand again, whom those two kept from it; for `act`
-                        alone: no read shows it */
+    DATABASE_PROMOTED, /* the set's writable primary is in the destination region */
+    /* The same, and a majority has acknowledged a write of that primary's term. The write is the
+     * eid in the spec's write_check or, without a write_check, any write of the set itself. */
+    DATABASE_WRITTEN,
+    /* The members in other regions that were frozen for the two aims above may stand for
+     * election again. This aim is only for `act`, because no read shows a freeze. */
+    DATABASE_UNFROZEN,
 };
 
 struct database_seen {
     bool holds;
-    char words[256]; /* for people: who is primary, or why the aim doesn't hold */
+    char words[256]; /* for people: which member is primary, or why the aim doesn't hold */
 };
 
-/* error: NULL when it went well; seen: NULL otherwise. Neither outlives the call. */
+/* On success `error` is NULL, and on failure `seen` is NULL. Both are valid only during the
+ * call. */
 typedef void (*database_look_cb)(void *context, const struct error *error,
                                  const struct database_seen *seen);
 
-/* `look` tells whether an aim holds. `act` works towards the aim once, whatever happens, after a
- * look of its own. A later look shows what became of it. */
+/* `look` reads the set and tells whether an aim holds. `act` reads the set too, and then makes a
+ * single attempt to reach the aim, which it never repeats. A later `look` shows the result. */
 struct database_ops {
     void (*look)(struct driver *driver, const struct database_target *target, enum database_aim aim,
                  const char *eid, database_look_cb on_look, void *context);

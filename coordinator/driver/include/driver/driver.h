@@ -1,21 +1,10 @@
-/* What changes a target outside, seen from the executor: read it, and send one conditional change.
+/* The interface through which the executor reads a target and sends it one conditional change. A
+ * target is what one fence protects: a service's records in one Route 53 zone, the service's
+ * replica set, or the latch's object.
  *
- * A target is what one fence protects: for Route 53 one (service, zone), for MongoDB the service's
- * replica set, for the latch its object. A change names
- * what it expects (fence and state as read) and what it wants; the *target* refuses it when
- * anything else is there, so that a delayed or doubled request does no harm. A driver decides
- * nothing and remembers nothing between calls: what a refusal or a silence means is found by
- * reading.
- *
- * Arguments are copied in the call. Each callback fires exactly once, never from inside the call
- * that asked for it; `close` fires those that are still due (ERROR_CANCELLED, or a reply that says
- * what is known) before its own. Everything runs on the driver's loop.
- *
- * This header has what all drivers share. driver/zone.h, driver/database.h, driver/capacity.h and
- * driver/latch.h add what belongs to one family of targets.
- *
- * The rules: docs/internals/protocol.md, "Exactly once at a target"; checked in
- * tests/model/move.pml. */
+ * This header has what all drivers share. driver/zone.h, driver/database.h, driver/capacity.h
+ * and driver/latch.h add what belongs to one family of targets. The rules are in
+ * docs/internals/protocol.md, "Exactly once at a target", and tests/model/move.pml checks them. */
 #ifndef DRIVER_DRIVER_H
 #define DRIVER_DRIVER_H
 
@@ -26,10 +15,10 @@
 #include "base/error.h"
 #include "driver/target.h"
 
-/* "<group>/<eid>" or "void(<group>/<eid>)"; characters [-A-Za-z0-9_./():] only. With its NUL: a TXT
- * string carries at most 255 bytes. */
+/* A fence is "<group>/<eid>" or "void(<group>/<eid>)", and has only the characters
+ * [-A-Za-z0-9_./():]. The size includes the NUL, because a TXT string holds at most 255 bytes. */
 #define DRIVER_FENCE_MAX 256
-#define DRIVER_STATE_MAX 16384 /* opaque canonical bytes of the records as read, or as wanted */
+#define DRIVER_STATE_MAX 16384 /* size limit of a target's state, as read or as wanted */
 #define DRIVER_CHANGE_ID_MAX 64
 #define DRIVER_FENCE_FORM_MAX 2048
 
@@ -41,37 +30,40 @@ struct driver_blob {
 enum driver_sync {
     DRIVER_SYNC_PENDING,
     DRIVER_SYNC_INSYNC,
-    DRIVER_SYNC_NO_SUCH_CHANGE, /* the control plane doesn't know it (any more) */
-    DRIVER_SYNC_NOT_ASKED,      /* the reader gave no change_id */
+    DRIVER_SYNC_NO_SUCH_CHANGE, /* the provider doesn't know the change, or has forgotten it */
+    DRIVER_SYNC_NOT_ASKED,      /* the caller of `read` gave no change_id */
 };
 
 struct zone_reading {
-    /* Records (bits of their places in the target) of which there are weighted sets besides those
-     * in the target: all of a name must have one TTL. */
+    /* Bit i is set if the zone has other weighted sets with the name and type of the target's
+     * records[i], which the target doesn't list. Their TTL matters, because all sets of a name
+     * must have the same TTL. */
     uint32_t ttl_is_shared;
-    uint32_t traffic_is_shared; /* likewise, where one of those has a weight above 0 */
+    uint32_t traffic_is_shared; /* the same, if one of those other sets has a weight above 0 */
 };
 
 struct database_reading {
-    uint32_t primary_region;          /* its place in the spec; NONE_INDEX: nobody's */
-    enum mongo_concern write_concern; /* as if the set had an arbiter */
+    uint32_t primary_region; /* index in the spec; NONE_INDEX if no region has the primary */
+    /* The primary's default write concern, judged as if the set had an arbiter. */
+    enum mongo_concern write_concern;
     bool has_arbiter, has_primary;
 };
 
 /* One consistent read of a target that has a fence. */
 struct driver_reading {
-    enum driver_sync sync; /* asked *before* the records were listed */
+    enum driver_sync sync; /* the change's status, fetched *before* the records were listed */
     bool fence_present;
     char fence[DRIVER_FENCE_MAX];
-    /* Of a zone: the fence as it is written there, which somebody may have touched (another TTL or
-     * quoting, a second value, a weight). Opaque; for the change that replaces it. */
+    /* Zones only: the fence's record sets exactly as they are in the zone, where somebody may
+     * have edited them (another TTL or quoting, a second value, a weight). The caller passes
+     * this opaque text on to the change that replaces the fence. */
     char fence_form[DRIVER_FENCE_FORM_MAX];
     struct driver_blob state; /* canonical: the same records give the same bytes */
     char summary[256];        /* for people: "nocturnal.com A alias dualstack.web-1..." */
-    /* Why the change can't be sent now; "": nothing is against it. Of a zone: a record that isn't
-     * there, or can't be kept by a move; then there is no state. */
+    /* Why a change can't be sent now, or "" if nothing prevents it. In a zone, the obstacle is a
+     * record that is missing or that a move couldn't preserve, and `state` is then empty. */
     char obstacle[256];
-    bool obstacle_is_temporary; /* it may end by itself */
+    bool obstacle_is_temporary; /* the obstacle may go away by itself */
     union {
         struct zone_reading zone;
         struct database_reading database;
@@ -80,62 +72,80 @@ struct driver_reading {
 
 enum driver_reply {
     DRIVER_REPLY_ACCEPTED,
-    DRIVER_REPLY_REFUSED,  /* the target said no. It decides nothing: read */
-    DRIVER_REPLY_UNKNOWN,  /* time-out, 5xx, broken connection or reply: read */
-    DRIVER_REPLY_NOT_SENT, /* failed before a byte left: no credentials, refused connection ... */
+    DRIVER_REPLY_REFUSED,  /* the target refused; only a read shows whether the step took effect */
+    DRIVER_REPLY_UNKNOWN,  /* a timeout, a 5xx, or a broken connection or reply; read the target */
+    DRIVER_REPLY_NOT_SENT, /* nothing was sent: no credentials, a refused connection, and so on */
 };
 
 struct driver_sent {
     enum driver_reply reply;
     char change_id[DRIVER_CHANGE_ID_MAX]; /* only with ACCEPTED */
-    bool retry_later;                     /* throttled, or another change is or was under way */
-    bool for_good;  /* REFUSED for what the change says: the same again would be refused again */
-    bool retry_now; /* of a promotion: an election was lost, and the next one may be won */
-    bool asked_step_down; /* of a promotion: the attempt may have stopped the writes for a while */
-    char message[256];    /* for people; the target's own words where it gave any */
+    bool retry_later; /* the request was throttled, or collided with another change */
+    bool for_good;    /* REFUSED because of the change's content, so a retry would be refused too */
+    bool retry_now;   /* promotions only: an election was lost, but the next one may be won */
+    bool asked_step_down; /* promotions only: the attempt may have stopped writes for a while */
+    char message[256];    /* for people; quotes the target's own message if there is one */
 };
 
+/* A conditional change. It names the fence and state that it expects, as they were read, and
+ * those that it wants. The *target* refuses the change if it holds anything else, so a delayed
+ * or duplicated request does no harm. A driver decides nothing and remembers nothing about a
+ * change between calls: the executor reads the target to learn what a refusal or a silence
+ * means. */
 struct driver_change {
-    const char *fence_before; /* NULL: expects no fence (adopt: only creates) */
-    const char *fence_after;  /* NULL: deletes it, and nothing else */
-    const char *fence_form; /* of a reading with fence_before; NULL or "": as a change writes it */
-    /* Both NULL: the fence alone (burn, adopt, touch, unmark). Else both hold the same records, and
-     * state_before is a reading's state, untouched. A move never expects "no fence". */
+    const char *fence_before; /* the expected fence; NULL if none is expected, as in an adoption */
+    const char *fence_after;  /* the new fence; NULL deletes the fence and changes nothing else */
+    /* The fence_form of the reading that showed fence_before. If it is NULL or "", the driver
+     * expects the fence in the form in which Noctua writes it. */
+    const char *fence_form;
+    /* Both are NULL if only the fence changes (burn, adopt, touch, unmark). Otherwise both hold
+     * the same records, and state_before is the unmodified state of a reading. Such a change
+     * always expects a fence. */
     const struct driver_blob *state_before, *state_after;
     const char *comment;           /* the eid; at most 256 characters */
-    uint64_t deadline_boottime_ms; /* no byte leaves after it (NOT_SENT) */
+    uint64_t deadline_boottime_ms; /* after this time nothing is sent, and the reply is NOT_SENT */
 };
 
-/* error: NULL when it went well; reading: NULL otherwise. Neither outlives the call.
- * ERROR_NOT_FOUND: the target itself says that there is no such zone. An error that can't pass
- * (error_retryable) may end a step: only the target's own answer, or the spec, gives one. */
+/* Receives the result of a read. On success `error` is NULL, and on failure `reading` is NULL.
+ * Both are valid only during the call.
+ *
+ * ERROR_NOT_FOUND means that the provider itself says that there is no such zone. A permanent
+ * error (see error_retryable) may end a step, so a driver returns such an error only if the
+ * target's own answer or the spec is the cause. */
 typedef void (*driver_read_cb)(void *context, const struct error *error,
                                const struct driver_reading *reading);
 typedef void (*driver_send_cb)(void *context, const struct driver_sent *sent);
-/* error: the test got no answer. Otherwise `denial` is NULL if this node may write, or says why it
- * may not. */
+/* Receives the result of `test_write`. `error` is set if the test got no answer. Otherwise
+ * `denial` is NULL if this node may write, or says why it may not. */
 typedef void (*driver_tested_cb)(void *context, const struct error *error, const char *denial);
 typedef void (*driver_closed_cb)(void *context);
 
 struct driver;
 
-/* Capacity has no fence, so its drivers have neither `read` nor `send`. */
+/* The operations of a driver. Capacity has no fence, so its drivers have neither `read` nor
+ * `send`.
+ *
+ * Every operation copies its arguments, and runs on the driver's loop. Each callback fires
+ * exactly once, and never from inside the call that requested it. */
 struct driver_ops {
-    /* change_id: of the change whose sync is asked, or "". */
+    /* Reads the target's fence and state. Unless change_id is "", the reading also says whether
+     * that change is in sync. */
     void (*read)(struct driver *driver, const struct driver_target *target, const char *change_id,
                  driver_read_cb on_read, void *context);
-    /* Sends at most once, whatever happens. */
+    /* Sends the change at most once, whatever happens. */
     void (*send)(struct driver *driver, const struct driver_target *target,
                  const struct driver_change *change, driver_send_cb on_sent, void *context);
-    /* May be NULL. Finds out whether this node may change the target, and changes nothing. */
+    /* Finds out whether this node may change the target, without changing anything. May be NULL. */
     void (*test_write)(struct driver *driver, const struct driver_target *target,
                        driver_tested_cb on_tested, void *context);
-    /* May be NULL. Fetches what is needed to reach the target (credentials, say), and keeps it
-     * fresh: a new leader must not need another control plane in the middle of an outage. To be
-     * called on every node for every target, at the start and each minute; what isn't named for a
-     * day may expire. */
+    /* Fetches what is needed to reach the target, such as credentials, and keeps it fresh, so
+     * that a new leader doesn't depend on another control plane in the middle of an outage.
+     * Every node must call this for every target, at startup and then every minute. The data of
+     * a target that hasn't been prepared for a day may expire. May be NULL. */
     void (*prepare)(struct driver *driver, const struct driver_target *target);
-    /* No call after it. The driver is freed when on_closed (may be NULL) fires. */
+    /* Closes the driver; no other operation may follow. Pending callbacks fire first, with
+     * ERROR_CANCELLED or with a reply that says what is known. The driver has been freed when
+     * on_closed fires. on_closed may be NULL. */
     void (*close)(struct driver *driver, driver_closed_cb on_closed, void *context);
     /* The interface of the driver's family; the others are NULL. The latch needs none. */
     const struct zone_ops *zone;
@@ -143,7 +153,7 @@ struct driver_ops {
     const struct capacity_ops *capacity;
 };
 
-/* First member of every driver. */
+/* The first member of every driver's own struct. */
 struct driver {
     const struct driver_ops *ops;
 };
@@ -174,11 +184,13 @@ static inline void driver_close(struct driver *driver, driver_closed_cb on_close
     driver->ops->close(driver, on_closed, context);
 }
 
-/* A fence's text: 1 to DRIVER_FENCE_MAX - 1 characters of [-A-Za-z0-9_./():]. */
+/* Returns true if the text has 1 to DRIVER_FENCE_MAX - 1 characters, all from
+ * [-A-Za-z0-9_./():]. */
 bool driver_fence_is_valid(const char *fence);
 
-/* For an error that isn't the target's answer, but this node's or the network's (a certificate, a
- * file, a proxy's page): the same words, with a code that can pass. ERROR_OK stays. */
+/* Returns a copy of the error with the same message and a retryable code. Drivers use this for
+ * an error that comes from this node or the network (a certificate, a file, a proxy's error
+ * response) and not from the target. ERROR_OK and ERROR_CANCELLED keep their codes. */
 struct error driver_error_on_the_way(const struct error *error);
 
 #endif

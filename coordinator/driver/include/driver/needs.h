@@ -1,5 +1,6 @@
-/* What every node needs for a spec: rights, secrets, and hosts that it must reach. Each kind of
- * target declares its own needs in its folder's needs.c. Pure; `noctuactl` links it, too. */
+/* Lists what every node needs for a spec: permissions, secrets, and hosts that it must reach.
+ * Each kind of target declares its own needs in its folder's needs.c. The code is pure, and
+ * `noctuactl` links it for `spec needs`. */
 #ifndef DRIVER_NEEDS_H
 #define DRIVER_NEEDS_H
 
@@ -12,44 +13,50 @@
 
 /* A statement of an IAM policy. */
 struct aws_need {
-    const char *role, *external_id;     /* whose policy; NULL or "": the node's own, none */
-    const char *actions[NEED_WORD_MAX]; /* NULL behind the last */
+    /* The role whose policy needs the statement, and its external ID. NULL or "" means the
+     * node's own identity, and no external ID. */
+    const char *role, *external_id;
+    const char *actions[NEED_WORD_MAX]; /* unused entries are NULL */
     const char *resource;
-    const char *condition_key, *condition_value; /* StringEquals; NULL: no condition */
+    /* A StringEquals condition; NULL if there is none. */
+    const char *condition_key, *condition_value;
 };
 
 /* A rule of an RBAC Role in a cluster. */
 struct rbac_need {
     const char *cluster, *namespace;
     const char *group, *resource;
-    const char *name;                 /* NULL: every object */
-    const char *verbs[NEED_WORD_MAX]; /* NULL behind the last */
+    const char *name;                 /* NULL if the rule covers every object */
+    const char *verbs[NEED_WORD_MAX]; /* unused entries are NULL */
 };
 
 struct host_need {
-    const char *host;  /* NULL: the spec doesn't tell; `words` say where to look it up */
-    uint16_t port;     /* TCP; 0: likewise */
-    const char *key;   /* of the spec, which brings the need: "checks" */
+    /* NULL if the spec doesn't name the host; `words` then says where to find it. */
+    const char *host;
+    uint16_t port;     /* the TCP port; 0 if the spec doesn't determine it */
+    const char *key;   /* the spec key that causes the need, such as "checks" */
     const char *words; /* for people */
 };
 
-/* Whoever collects the needs. A need may be told more than once; no text outlives its call. */
+/* The callbacks that collect the needs. The same need may be passed more than once. Strings are
+ * valid only during the callback. */
 struct needs {
     const struct spec *spec;
     void (*on_aws)(void *context, const struct aws_need *need);
     void (*on_rbac)(void *context, const struct rbac_need *need);
     void (*on_host)(void *context, const struct host_need *need);
-    /* `secret`: "env:NAME", "file:NAME" in the secrets directory, or "file:/PATH". */
+    /* `secret` is "env:NAME", "file:NAME" for a file in the secrets directory, or "file:/PATH". */
     void (*on_secret)(void *context, const char *secret, const char *key);
     void *context;
 };
 
-/* Tells every need of a valid spec, and of its receivers of messages. */
+/* Calls back for every need of a valid spec and of its receivers of messages. */
 void needs_tell(const struct needs *needs, const struct notify *notify);
 
 /* --- for the kinds of target --- */
 
-/* route53_needs(), ...: of one service; nothing, if it has no target of that kind. */
+/* Declares route53_needs() and so on. Each lists the needs of one service, and lists nothing if
+ * the service has no target of that kind. */
 #define X(number, NAME, word, ...) void word##_needs(const struct needs *needs, uint32_t service);
 #include "core/target_kinds.def"
 
@@ -58,19 +65,20 @@ void needs_each_capacity(const struct needs *needs, uint32_t service, enum targe
                          void (*on_capacity)(const struct needs *needs, const char *settings,
                                              const char *region));
 
-/* Tells the statement. With a role, also what assuming the role needs. */
+/* Lists the IAM statement. If it belongs to a role, also lists what assuming the role needs. */
 void needs_aws(const struct needs *needs, const struct aws_need *need);
-/* The host API.REGION.amazonaws.com, or that of the region's partition. */
+/* Lists the host API.REGION.amazonaws.com, or its equivalent in the region's partition. Does
+ * nothing if the region isn't an AWS region. */
 void needs_aws_host(const struct needs *needs, const char *api, const char *region, const char *key,
                     const char *words);
-/* Route 53's one host. */
+/* Lists the host of Route 53's API, which is the same for all regions of a partition. */
 void needs_route53_host(const struct needs *needs, const char *key);
-/* "aws", "aws-cn", ...: for ARNs, of the spec's regions. */
+/* Returns the partition of the spec's regions as ARNs spell it: "aws", "aws-cn" and so on. */
 const char *needs_partition(const struct needs *needs);
 
-/* A file as a check or a URI names it; "": none. */
+/* Lists a secret file that a check or a URI names. Does nothing if `name` is "". */
 void needs_file(const struct needs *needs, const char *name, const char *key);
-/* Nothing, unless the text is a reference to a secret. */
+/* Lists the secret that `text` refers to. Does nothing if `text` isn't such a reference. */
 void needs_secret(const struct needs *needs, const char *text, const char *key);
 
 #endif

@@ -1,7 +1,8 @@
-/* Amazon Route 53 in `records` mode: one ChangeBatch deletes and creates the fence TXT and each
- * record exactly as read. DELETE must match and a batch is atomic, so the batch is a
- * compare-and-swap at the target. Never UPSERT.
- * Source: Route 53 API reference, ChangeResourceRecordSets, ListResourceRecordSets, GetChange. */
+/* The driver of Amazon Route 53 zones, which implements driver/zone.h. One ChangeBatch deletes
+ * the fence's TXT record and each of the service's records exactly as they were read, and
+ * creates their replacements. A DELETE must match and a batch is atomic, so the batch is a
+ * compare-and-swap at the target. The driver never uses UPSERT, which has no condition. Source:
+ * Route 53 API reference, ChangeResourceRecordSets, ListResourceRecordSets, GetChange. */
 #ifndef DRIVER_ROUTE53_H
 #define DRIVER_ROUTE53_H
 
@@ -18,21 +19,24 @@ struct route53_options {
     const struct clock *clock;
     const struct entropy *entropy;
     struct aws_session *aws;
-    /* Who is asked for the records: "IP:port", "zone" for each zone's own name servers, or nobody
-     * with "none", "" and NULL. With another endpoint than Route 53's own, "zone" asks nobody. */
+    /* The name server that verifies the records: "IP:port", or "zone" for each zone's own name
+     * servers. "none", "" and NULL turn the queries off. So does "zone" if the API endpoint
+     * isn't Route 53's own. */
     const char *name_server;
-    uint32_t request_timeout_ms; /* one HTTP request, from its start; 0: 15 s */
-    uint32_t read_timeout_ms;    /* a whole read, with its retries; 0: 60 s */
+    uint32_t request_timeout_ms; /* the limit for one HTTP request, from its start; 0 means 15 s */
+    uint32_t read_timeout_ms;    /* the limit for a whole read, with its retries; 0 means 60 s */
 };
 
-/* The endpoint is https://route53.amazonaws.com unless AWS_ENDPOINT_URL_ROUTE_53 or
- * AWS_ENDPOINT_URL says otherwise (http:// for loopback hosts only); likewise
- * AWS_ENDPOINT_URL_STS. CA certificates: the system's, or AWS_CA_BUNDLE. */
+/* Creates the driver. The endpoint is https://route53.amazonaws.com unless
+ * AWS_ENDPOINT_URL_ROUTE_53 or AWS_ENDPOINT_URL overrides it; http:// is allowed only for
+ * loopback hosts. AWS_ENDPOINT_URL_STS does the same for STS. The CA certificates come from
+ * AWS_CA_BUNDLE, or else from the system. */
 enum error_code route53_create(const struct route53_options *options, struct driver **ret_driver,
                                struct error *error);
 
-/* The changes that make a pair of each simple record as read, as the aws program takes them (JSON):
- * both halves say what the record says, and the first one has that health check. */
+/* Writes a change batch, as JSON for the AWS CLI, that turns each simple record in `as_read`
+ * into a failover pair. Both sets keep the record's value, and the PRIMARY set gets the health
+ * check. */
 enum error_code route53_write_pairs(const struct driver_blob *as_read, const char *health_check_id,
                                     struct buffer *ret_json, struct error *error);
 

@@ -1,4 +1,4 @@
-/* What a driver is told about the thing that it reads or changes. Each family of targets
+/* Describes the target that a driver is to read or change. Each family of targets
  * (core/target_kinds.def) has its own structure, which the executor fills from committed state. */
 #ifndef DRIVER_TARGET_H
 #define DRIVER_TARGET_H
@@ -9,72 +9,80 @@
 #define DRIVER_RECORD_MAX 32
 
 struct driver_record_key {
-    char name[256]; /* with or without the last dot, any case */
+    char name[256]; /* in any letter case, with or without the trailing dot */
     char type[8];
-    char set_identifier[129]; /* "": a simple record */
+    char set_identifier[129]; /* "" for a simple record */
 };
 
 /* The records of one service in one zone. */
 struct zone_target {
     char service[NAME_SIZE];
     struct spec_zone spec; /* as the spec or a debt names the zone */
-    uint32_t record_count; /* 0: the fence alone */
+    uint32_t record_count; /* 0 if only the fence is read or changed */
     struct driver_record_key records[DRIVER_RECORD_MAX];
 };
 
-/* What is to become of a replica set's config. */
+/* The kinds of change to a replica set's config. */
 enum driver_set_change {
-    DRIVER_SET_PREFER,  /* the members of a region before all others */
-    DRIVER_SET_FORCE,   /* ... and without some, forced upon one member: the majority is lost */
-    DRIVER_SET_READMIT, /* with one of those again: first without a vote, then with it */
+    DRIVER_SET_PREFER, /* give one region's members priority over all others */
+    /* The same, but leave some members out, and force the config on one member, because the
+     * majority is lost. */
+    DRIVER_SET_FORCE,
+    DRIVER_SET_READMIT, /* add a left-out member again: first without a vote, then with it */
 };
 
 /* The replica set of a service. */
 struct database_target {
     char service[NAME_SIZE];
-    uint32_t voteless_count; /* FORCE: survivors that get no vote */
+    uint32_t voteless_count; /* FORCE: the surviving members that get no vote */
     char voteless[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
     struct spec_mongo set;
     struct roster roster;
-    char regions[REGION_MAX][NAME_SIZE]; /* the spec's */
+    char regions[REGION_MAX][NAME_SIZE]; /* the names of the spec's regions */
     uint32_t region_count;
-    uint32_t to;             /* place of the one that is to come first */
-    uint64_t forced_version; /* that a forced config was last asked for with, this one included;
-                                0: none */
-    uint64_t forced_epoch; /* of the last forced config that landed: older ones are an old side's */
+    uint32_t to; /* index in `regions` of the region that is to have the primary */
+    /* The version that the latest forced config was requested with, counting the change that is
+     * being sent. 0 if no config was ever forced. */
+    uint64_t forced_version;
+    /* The epoch of the last forced config that took effect. A fence of an older epoch comes from
+     * the old side, that is, from the members that this config left out. */
+    uint64_t forced_epoch;
     enum driver_set_change change;
-    uint32_t host_count; /* FORCE: who is left out; READMIT: who comes back */
+    uint32_t host_count; /* FORCE: the members to leave out; READMIT: those that come back */
     char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
-    char pinned[MONGO_HOST_SIZE]; /* FORCE: who is asked */
-    struct left_out left_out;     /* READMIT: of that member; no bytes: it is in the config */
-    bool writes_alone;            /* DATABASE_WRITTEN: w:1 is enough (mongo_writes_alone) */
-    /* Elect even if the primary doesn't step down. That rolls its last w:1 writes back. */
+    char pinned[MONGO_HOST_SIZE]; /* FORCE: the member that receives the forced config */
+    /* READMIT: the member's saved entry of the config. It has no bytes if the member is already
+     * in the config. */
+    struct left_out left_out;
+    bool writes_alone; /* DATABASE_WRITTEN: w:1 is enough (mongo_writes_alone) */
+    /* Call an election even if the primary doesn't step down. This rolls back the primary's last
+     * w:1 writes. */
     bool may_depose;
-    bool pauses_step_down; /* a handover has just failed: let the primary take writes for now */
+    bool pauses_step_down; /* a step-down has just failed, so let the primary take writes for now */
 };
 
 /* One of a service's capacities, in one region. */
 struct capacity_target {
     char service[NAME_SIZE];
-    bool rehearses; /* `look` at RAISED: also tries the raise without effect, if the API can */
-    char settings[CAPACITY_SETTINGS_SIZE]; /* the spec's; $region is to be expanded */
+    bool rehearses; /* `look` with RAISED also does a dry run of the raise, if the API has one */
+    char settings[CAPACITY_SETTINGS_SIZE]; /* from the spec; the driver expands $region */
     char region[NAME_SIZE];
     uint32_t number;
-    enum run_outage outage; /* RESTARTED */
-    uint64_t asked_ms_ago;  /* RESTARTED: by a person or a schedule */
+    enum run_outage outage; /* RESTARTED: whether the restart may cause an outage */
+    uint64_t asked_ms_ago;  /* RESTARTED: time since a person or a schedule asked for the restart */
 };
 
 /* The object in S3 that is a service's latch. */
 struct latch_target {
     char service[NAME_SIZE];
-    struct spec_zone bucket; /* `id` is its name, and `fence_name` is its host */
-    char home[NAME_SIZE];    /* the region that the object's word names */
-    bool evicts;             /* wanted: traffic leaves that region */
+    struct spec_zone bucket; /* `id` is the bucket's name, and `fence_name` is its host */
+    char home[NAME_SIZE]; /* the region that the object's keyword names, as in "EVICT-us-east-1" */
+    bool evicts;          /* the wanted state: true if traffic is to leave the home region */
 };
 
 /* Any target, for the operations that several families share. */
 struct driver_target {
-    enum target_family family; /* which member is in use */
+    enum target_family family; /* selects the member of the union */
     union {
         struct zone_target zone;
         struct database_target database;

@@ -1,6 +1,7 @@
-/* The interface of a zone's driver. Records are changed with `read` and `send` (driver/driver.h),
- * and compared by driver/zone_records.h. This header adds what shows whether the records are in
- * force: the answers of the zone's name servers, and the provider's health checks. */
+/* The interface of a zone's driver, which the executor calls. Records are changed with `read`
+ * and `send` (driver/driver.h), and compared by driver/zone_records.h. This header adds two ways
+ * to verify that the records really direct users: the answers of the zone's name servers, and
+ * the provider's health checks. */
 #ifndef DRIVER_ZONE_H
 #define DRIVER_ZONE_H
 
@@ -11,41 +12,45 @@
 #define ZONE_ADDRESS_SIZE 64 /* "[IPv6]:port" */
 
 /* The name servers of one zone. Every node learns them ahead of time, because the provider's API
- * may be dead when the node comes to lead. */
+ * may be down when the node becomes the leader. */
 struct zone_servers {
     struct zone_servers *next;
-    uint32_t count; /* 0: not known yet */
-    uint32_t turn;  /* the server that is asked first next time */
+    uint32_t count; /* 0 if the servers aren't known yet */
+    uint32_t turn;  /* modulo `count`, the index of the server that the next query tries first */
     bool is_being_read, is_private;
     char zone[64];
     char names[ZONE_SERVER_MAX][DNS_NAME_SIZE];
-    char trouble[REASON_SIZE]; /* why the last read failed; "": none has */
+    char trouble[REASON_SIZE]; /* why the last read failed; "" if it didn't */
 };
 
-/* Which name servers this node asks. */
+/* Says which name servers this node queries. */
 struct zone_lookup {
     struct uv_loop_s *loop;
     struct zone_servers *zones;
-    uint16_t port; /* of the zones' servers */
-    bool of_zones; /* each zone's own servers are asked; else `address`, if there is one */
-    char address[ZONE_ADDRESS_SIZE]; /* looks up all other names; "": the machine's resolvers */
+    uint16_t port; /* the port of the zones' own servers */
+    bool of_zones; /* if true, query each zone's own servers; otherwise `address`, if it is set */
+    /* The configured name server. It also resolves all other names, such as those of aliases. If
+     * it is "", the machine's resolvers do that. */
+    char address[ZONE_ADDRESS_SIZE];
 };
 
-/* error: one that may pass, and then `check` is NULL. A lack of rights is SET_CHECK_UNREAD. */
+/* Receives the status of a health check. `error` is set only for a temporary failure, and
+ * `check` is then NULL. Missing permissions give a check with the result SET_CHECK_UNREAD. */
 typedef void (*zone_check_cb)(void *context, const struct error *error,
                               const struct set_check *check);
 
 struct zone_ops {
-    /* Asks for the zone's name servers, and later fills in `ret`: the names and their count, or
-     * else `trouble`. Then it clears `is_being_read`. `ret` lives as long as the driver. */
+    /* Starts to fetch the zone's name servers. When the answer comes, the driver stores either
+     * the names and their count or `trouble` in `ret`, and clears `is_being_read`. `ret` lives
+     * as long as the driver. */
     void (*name_servers)(struct driver *driver, const struct zone_target *zone,
                          struct zone_servers *ret);
-    /* Reads one health check. NULL: this provider has no health checks. */
+    /* Reads one health check. NULL if the provider has no health checks. */
     void (*read_check)(struct driver *driver, const struct zone_target *zone, const char *check_id,
                        zone_check_cb on_read, void *context);
 };
 
-/* First member of every zone's driver. */
+/* The first member of every zone driver's own struct. */
 struct zone_driver {
     struct driver driver;
     struct zone_lookup lookup;
@@ -53,34 +58,37 @@ struct zone_driver {
 
 /* --- for the drivers --- */
 
-/* configured: "IP:port", "zone" for each zone's own name servers, or "none" or NULL for nobody.
- * Without `has_real_servers`, "zone" asks nobody either. */
+/* `configured` is "IP:port" for one name server, "zone" for each zone's own name servers, or
+ * "none" or NULL to turn queries off. Without `has_real_servers`, "zone" turns them off too. */
 void zone_lookup_init(struct zone_lookup *lookup, struct uv_loop_s *loop, const char *configured,
                       bool has_real_servers);
 void zone_lookup_finish(struct zone_lookup *lookup);
-/* Begins to read the zone's servers, unless they are known. NULL without `of_zones`. */
+/* Returns the zone's entry, and starts to fetch its name servers unless they are known. Returns
+ * NULL if this node doesn't query the zones' own servers. */
 struct zone_servers *zone_servers_learn(struct driver *driver, const struct zone_target *zone);
 
 /* --- for the executor; `driver` is the driver of a zone --- */
 
-/* Whether this node asks name servers at all. */
+/* Returns true if this node is configured to query name servers. */
 bool zone_asks_names(struct driver *driver);
 
-/* False: the zone's name servers can't be asked now, and *ret_why says so. */
+/* Returns false if the zone's name servers can't be queried now, and puts the reason in
+ * *ret_why. */
 bool zone_can_ask(struct driver *driver, const struct zone_target *zone,
                   struct dns_answers *ret_why);
 
-/* `answers` doesn't outlive the call. */
+/* `answers` is valid only during the call. */
 typedef void (*zone_answered_cb)(void *context, const struct dns_answers *answers);
 
 struct zone_asking;
 
-/* Asks where an A, AAAA or CNAME record of the service leads, after zone_can_ask has agreed.
- * Arguments are copied. Calls back once, never from inside this call. */
+/* Finds out to which region an A, AAAA or CNAME record of the service leads. zone_can_ask must
+ * have returned true. The arguments are copied. The callback fires once, and never from inside
+ * this call. */
 struct zone_asking *zone_ask(struct driver *driver, const struct spec *spec, uint32_t service,
                              uint32_t record, uint32_t active, zone_answered_cb on_answered,
                              void *context);
-/* Ends it without its callback. Needs no driver any more. */
+/* Cancels the query without calling its callback. The driver may already be closed. */
 void zone_ask_cancel(struct zone_asking *asking);
 
 #endif
