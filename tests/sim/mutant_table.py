@@ -801,8 +801,8 @@ MUTANTS = MOVE_MUTANTS | {
     "force-while-dead-answers": Mutant(
         "a config is forced although a member answers that was declared dead",
         ["nobody is left out who answers"],
-        [("coordinator/driver/mongo/force.c", "        if (answers(op, host) == left_out) {",
-          "        if (!left_out && !answers(op, host)) {")],
+        [("coordinator/driver/mongo/force.c", "        if (member_answers(op, host) == left_out) {",
+          "        if (!left_out && !member_answers(op, host)) {")],
         world=(4, 100),
         options=("--staged", "dead-answers"),
     ),
@@ -1004,7 +1004,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["nothing is lowered after a later raise (23)"],
         [("coordinator/driver/kubernetes/want.c", "    if (driver_fence_is_valid(mark)) {\n",
           "    if (want->aim == CAPACITY_LOWERED) {\n    } else if (driver_fence_is_valid(mark)) {\n"),
-         ("coordinator/driver/kubernetes/want.c", "    if (now != NULL) {\n", "    if (false) {\n")],
+         ("coordinator/driver/kubernetes/want.c", "    if (old_value != NULL) {\n", "    if (false) {\n")],
         world=(26, 300),
         options=("--staged", "late-requests", "--with", "warm", "--without",
                  "operator,cluster-dead,cluster-slow,cluster-refuses,copies-late,copies-missing,copies-set-back,"

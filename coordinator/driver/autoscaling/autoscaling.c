@@ -1,5 +1,7 @@
-/* EC2 Auto Scaling groups. A group's minimum is raised, and the group then launches what is
- * missing. Source: EC2 Auto Scaling API reference. */
+/* The requests and replies for EC2 Auto Scaling groups, as a kind of the shared driver in
+ * aws/scaler.h. Noctua raises a group's minimum, and the group then launches the missing instances.
+ * Source: EC2 Auto Scaling API reference. */
+#include <assert.h>
 #include <stdio.h>
 
 #include "base/text.h"
@@ -11,10 +13,12 @@ static const struct aws_service auto_scaling = {.name = "autoscaling", .variable
 
 enum { GROUP, ACTIVITY, REFRESH, POLICY, QUESTION_COUNT };
 
-/* Each launch is an activity: a failed one may stand behind those of the other zones. */
+/* Each launch is an activity. Several are read, because launches in other availability zones may be
+ * listed before a failed launch. */
 #define ACTIVITIES_READ "20"
 
-/* `parameters`: room for two before those that are given. */
+/* Writes the request's form. The first two entries of `parameters` must be free: this function
+ * fills them with the action and the API version. */
 static void write_form(struct scaler_request *request, const char *action,
                        struct aws_parameter *parameters, uint32_t count) {
     request->service = &auto_scaling;
@@ -23,11 +27,11 @@ static void write_form(struct scaler_request *request, const char *action,
     (void)aws_append_query(&request->body, parameters, count);
 }
 
-static void ask(const struct aws_place *place, enum capacity_aim aim,
-                const struct scaler_reading *reading, unsigned question,
-                struct scaler_request *request) {
+static void write_group_question(const struct aws_place *location, enum capacity_aim aim,
+                                 const struct scaler_reading *reading, unsigned question,
+                                 struct scaler_request *request) {
     struct aws_parameter parameters[] = {
-        {0}, {0}, {"AutoScalingGroupName", place->name}, {"MaxRecords", "1"}};
+        {0}, {0}, {"AutoScalingGroupName", location->name}, {"MaxRecords", "1"}};
     if (question == GROUP) {
         parameters[2].name = "AutoScalingGroupNames.member.1";
         write_form(request, "DescribeAutoScalingGroups", parameters, 3);
@@ -63,14 +67,14 @@ static enum error_code read_number(const struct xml_document *xml, const struct 
 /* Instances may have weights, and the group's numbers then mean their sums. */
 static void count_instances(const struct xml_document *xml, const struct xml_node *instances,
                             struct scaler_reading *reading) {
-    const struct xml_node *one = xml_first_child(xml, instances);
-    for (; one != NULL; one = xml_next(xml, one)) {
-        const char *state = text_in(xml, one, "LifecycleState");
+    const struct xml_node *item = xml_first_child(xml, instances);
+    for (; item != NULL; item = xml_next(xml, item)) {
+        const char *state = text_in(xml, item, "LifecycleState");
         reading->is_starting = reading->is_starting || text_starts_with(state, "Pending");
         if (text_equal(state, "InService") &&
-            text_equal(text_in(xml, one, "HealthStatus"), "Healthy")) {
+            text_equal(text_in(xml, item, "HealthStatus"), "Healthy")) {
             uint32_t weight = 1;
-            (void)read_number(xml, one, "WeightedCapacity", &weight, NULL);
+            (void)read_number(xml, item, "WeightedCapacity", &weight, NULL);
             reading->ready = driver_count((int64_t)reading->ready + weight);
         }
     }
@@ -78,9 +82,9 @@ static void count_instances(const struct xml_document *xml, const struct xml_nod
 
 static void find_suspensions(const struct xml_document *xml, const struct xml_node *processes,
                              struct scaler_reading *reading) {
-    const struct xml_node *one = xml_first_child(xml, processes);
-    for (; one != NULL; one = xml_next(xml, one)) {
-        const char *name = text_in(xml, one, "ProcessName");
+    const struct xml_node *item = xml_first_child(xml, processes);
+    for (; item != NULL; item = xml_next(xml, item)) {
+        const char *name = text_in(xml, item, "ProcessName");
         if (text_equal(name, "Launch")) {
             (void)TEXT_COPY(reading->blocked, "the group's process Launch is suspended: resume it");
         } else if (text_equal(name, "AddToLoadBalancer")) {
@@ -90,8 +94,8 @@ static void find_suspensions(const struct xml_document *xml, const struct xml_no
     }
 }
 
-static enum error_code hear_of_group(const struct xml_document *xml, const struct xml_node *group,
-                                     struct scaler_reading *reading, struct error *error) {
+static enum error_code read_group(const struct xml_document *xml, const struct xml_node *group,
+                                  struct scaler_reading *reading, struct error *error) {
     if (group == NULL) {
         return error_set(error, ERROR_NOT_FOUND, "there is no such Auto Scaling group");
     }
@@ -105,27 +109,27 @@ static enum error_code hear_of_group(const struct xml_document *xml, const struc
     return ERROR_OK;
 }
 
-/* Whether a launch is under way, and why the last one that failed did so: no quota, no machines of
- * that type. The newest activity comes first. */
-static void hear_of_activities(const struct xml_document *xml, const struct xml_node *one,
-                               struct scaler_reading *reading) {
-    for (; one != NULL; one = xml_next(xml, one)) {
-        const char *status = text_in(xml, one, "StatusCode");
-        if (text_starts_with(text_in(xml, one, "Description"), "Terminating")) {
+/* Finds out whether a launch is under way, and why the last failed launch failed, for example for
+ * lack of quota or of machines of that type. The newest activity comes first. */
+static void read_activities(const struct xml_document *xml, const struct xml_node *item,
+                            struct scaler_reading *reading) {
+    for (; item != NULL; item = xml_next(xml, item)) {
+        const char *status = text_in(xml, item, "StatusCode");
+        if (text_starts_with(text_in(xml, item, "Description"), "Terminating")) {
             continue;
         }
         if (!text_equal(status, "Failed") && !text_equal(status, "Cancelled")) {
             reading->is_starting = reading->is_starting || !text_equal(status, "Successful");
         } else if (reading->obstacle[0] == '\0' &&
-                   aws_parse_time(text_in(xml, one, "StartTime"), &reading->against_ms)) {
+                   aws_parse_time(text_in(xml, item, "StartTime"), &reading->against_ms)) {
             driver_copy_words(reading->obstacle, sizeof reading->obstacle,
-                              text_in(xml, one, "StatusMessage"));
+                              text_in(xml, item, "StatusMessage"));
         }
     }
 }
 
-static void hear_of_refresh(const struct xml_document *xml, const struct xml_node *refresh,
-                            struct scaler_reading *reading) {
+static void read_refresh(const struct xml_document *xml, const struct xml_node *refresh,
+                         struct scaler_reading *reading) {
     (void)aws_parse_time(text_in(xml, refresh, "StartTime"), &reading->restart_ms);
     const char *status = text_in(xml, refresh, "Status");
     reading->is_restarted = text_equal(status, "Successful");
@@ -135,8 +139,8 @@ static void hear_of_refresh(const struct xml_document *xml, const struct xml_nod
                       text_in(xml, refresh, "StatusReason"));
 }
 
-static enum error_code hear(unsigned question, const char *body, size_t size_bytes,
-                            struct scaler_reading *reading, struct error *error) {
+static enum error_code read_group_answer(unsigned question, const char *body, size_t size_bytes,
+                                         struct scaler_reading *reading, struct error *error) {
     static const struct {
         const char *result, *list;
     } names[QUESTION_COUNT] = {
@@ -145,6 +149,7 @@ static enum error_code hear(unsigned question, const char *body, size_t size_byt
         [REFRESH] = {"DescribeInstanceRefreshesResult", "InstanceRefreshes"},
         [POLICY] = {"DescribePoliciesResult", "ScalingPolicies"},
     };
+    assert(question < QUESTION_COUNT);
     struct xml_document xml;
     enum error_code code = xml_parse(body, size_bytes, &xml, error);
     if (code != ERROR_OK) {
@@ -156,13 +161,13 @@ static enum error_code hear(unsigned question, const char *body, size_t size_byt
     if (result == NULL) {
         code = error_set(error, ERROR_PROTOCOL, "the answer is none of Auto Scaling's");
     } else if (question == GROUP) {
-        code = hear_of_group(&xml, first, reading, error);
+        code = read_group(&xml, first, reading, error);
     } else if (question == POLICY) {
         reading->is_scaled = first != NULL;
     } else if (question == ACTIVITY) {
-        hear_of_activities(&xml, first, reading);
+        read_activities(&xml, first, reading);
     } else if (first != NULL) {
-        hear_of_refresh(&xml, first, reading);
+        read_refresh(&xml, first, reading);
     }
     xml_finish(&xml);
     return code;
@@ -170,9 +175,10 @@ static enum error_code hear(unsigned question, const char *body, size_t size_byt
 
 /* --- changes --- */
 
-static void change(const struct aws_place *place, const struct scaler_numbers *numbers,
-                   struct scaler_request *request) {
-    struct aws_parameter parameters[6] = {{0}, {0}, {"AutoScalingGroupName", place->name}};
+static void write_group_change(const struct aws_place *location,
+                               const struct scaler_numbers *numbers,
+                               struct scaler_request *request) {
+    struct aws_parameter parameters[6] = {{0}, {0}, {"AutoScalingGroupName", location->name}};
     uint32_t count = 3;
     if (numbers == NULL) {
         write_form(request, "StartInstanceRefresh", parameters, count);
@@ -194,7 +200,8 @@ static void change(const struct aws_place *place, const struct scaler_numbers *n
     write_form(request, "UpdateAutoScalingGroup", parameters, count);
 }
 
-const struct scaler_kind autoscaling_kind = {QUESTION_COUNT, ask, hear, change};
+const struct scaler_kind autoscaling_kind = {QUESTION_COUNT, write_group_question,
+                                             read_group_answer, write_group_change};
 
 enum error_code autoscaling_create(const struct capacity_options *options,
                                    struct driver **ret_driver, struct error *error) {

@@ -1,4 +1,5 @@
-/* Raises an Auto Scaling group with the AWS CLI. */
+/* Writes the lines of `plan --shell` that scale up an Auto Scaling group with the AWS CLI.
+ * aws_by_hand sets the variables that these lines use. */
 #include "driver/by_hand.h"
 #include "place.h"
 
@@ -13,7 +14,7 @@ static const char raise_lines[] =
     "      --min-size \"$(larger \"$copies\" \"$1\")\" --max-size \"$(larger \"$copies\" "
     "\"$2\")\"\n";
 
-enum error_code autoscaling_by_hand(const struct by_hand *move, uint32_t place,
+enum error_code autoscaling_by_hand(const struct by_hand *move, uint32_t target_number,
                                     struct error *error) {
-    return aws_by_hand(move, place, raise_lines, error);
+    return aws_by_hand(move, target_number, raise_lines, error);
 }

@@ -1,26 +1,27 @@
-/* What a node needs for Auto Scaling groups. */
+/* Lists the IAM permissions and hosts that a node needs to scale Auto Scaling groups. `noctuactl
+ * spec needs` prints the list (driver/needs.h). */
 #include "driver/needs.h"
 
 #include <stdio.h>
 
 #include "place.h"
 
-static void tell(const struct needs *needs, const char *settings, const char *region) {
-    struct aws_place place;
-    char arn[sizeof place.name + 192];
-    if (aws_settings_read(settings, region, &place, NULL) != ERROR_OK) {
+static void list_group_needs(const struct needs *needs, const char *settings, const char *region) {
+    struct aws_place location;
+    char arn[sizeof location.name + 192];
+    if (aws_settings_read(settings, region, &location, NULL) != ERROR_OK) {
         return;
     }
     (void)snprintf(arn, sizeof arn,
                    "arn:%s:autoscaling:%s:*:autoScalingGroup:*:autoScalingGroupName/%s",
-                   needs_partition(needs), region, place.name);
-    needs_aws(needs, &(struct aws_need){place.role, place.external_id,
+                   needs_partition(needs), region, location.name);
+    needs_aws(needs, &(struct aws_need){location.role, location.external_id,
                                         .actions = {"autoscaling:DescribeAutoScalingGroups",
                                                     "autoscaling:DescribeInstanceRefreshes",
                                                     "autoscaling:DescribePolicies",
                                                     "autoscaling:DescribeScalingActivities"},
                                         .resource = "*"});
-    needs_aws(needs, &(struct aws_need){place.role, place.external_id,
+    needs_aws(needs, &(struct aws_need){location.role, location.external_id,
                                         .actions = {"autoscaling:StartInstanceRefresh",
                                                     "autoscaling:UpdateAutoScalingGroup"},
                                         .resource = arn});
@@ -28,5 +29,5 @@ static void tell(const struct needs *needs, const char *settings, const char *re
 }
 
 void autoscaling_needs(const struct needs *needs, uint32_t service) {
-    needs_each_capacity(needs, service, KIND_AUTOSCALING, tell);
+    needs_each_capacity(needs, service, KIND_AUTOSCALING, list_group_needs);
 }

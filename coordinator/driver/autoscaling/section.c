@@ -1,4 +1,5 @@
-/* `autoscaling: {...}` of a capacity. */
+/* Reads and documents the section `autoscaling: {...}` of a capacity in the spec. The spec reader
+ * calls it through autoscaling_section; aws/place.c checks the values. */
 #include "section.h"
 
 static const struct value_row rows[] = {
@@ -9,9 +10,11 @@ static const struct value_row rows[] = {
 };
 const struct value_table autoscaling_keys = {rows, ARRAY_LENGTH(rows), "an Auto Scaling group"};
 
-static void read(const struct service_reader *s, const struct yaml_node *node,
-                 char settings[CAPACITY_SETTINGS_SIZE]) {
-    aws_section_read(s, node, &autoscaling_keys, settings);
+static void read_autoscaling_section(const struct service_reader *service_reader,
+                                     const struct yaml_node *node,
+                                     char settings[CAPACITY_SETTINGS_SIZE]) {
+    aws_section_read(service_reader, node, &autoscaling_keys, settings);
 }
 
-const struct capacity_section autoscaling_section = {KIND_AUTOSCALING, "autoscaling", read};
+const struct capacity_section autoscaling_section = {KIND_AUTOSCALING, "autoscaling",
+                                                     read_autoscaling_section};

@@ -1,3 +1,5 @@
+/* Checks the values of an ECS or Auto Scaling capacity, stores them as settings, and reads the
+ * settings back for one region. The functions are declared in place.h and section.h. */
 #include "place.h"
 
 #include <string.h>
@@ -49,22 +51,22 @@ static const struct settings_table table = {rows, ARRAY_LENGTH(rows)};
 
 enum error_code aws_settings_read(const char *settings, const char *region, struct aws_place *ret,
                                   struct error *error) {
-    struct aws_place place = {.cluster = ""};
-    if (!TEXT_COPY(place.region, region) ||
-        settings_read(&table, settings, region, &place, error) != ERROR_OK) {
+    struct aws_place location = {.cluster = ""};
+    if (!TEXT_COPY(location.region, region) ||
+        settings_read(&table, settings, region, &location, error) != ERROR_OK) {
         return ERROR_INVALID;
     }
-    if (place.name[0] == '\0') {
+    if (location.name[0] == '\0') {
         return error_set(error, ERROR_INVALID, "the settings don't name what is to be scaled");
     }
-    *ret = place;
+    *ret = location;
     return ERROR_OK;
 }
 
-void aws_section_read(const struct service_reader *s, const struct yaml_node *node,
+void aws_section_read(const struct service_reader *service_reader, const struct yaml_node *node,
                       const struct value_table *keys, char settings[CAPACITY_SETTINGS_SIZE]) {
-    if (settings_write(s, node, keys, &table, settings)) {
-        settings_need(s, node, "external_id", "role");
-        settings_need_aws_region(s, node, "nothing can be scaled there");
+    if (settings_write(service_reader, node, keys, &table, settings)) {
+        settings_need(service_reader, node, "external_id", "role");
+        settings_need_aws_region(service_reader, node, "nothing can be scaled there");
     }
 }

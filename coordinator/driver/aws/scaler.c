@@ -1,5 +1,5 @@
 /* The driver that ECS services and Auto Scaling groups share (scaler.h). An operation asks its
- * kind's questions one after the other. A look then reports the answers, and an act sends at most
+ * kind's questions one after the other. A look then returns the answers, and an act sends at most
  * one change. */
 #include "scaler.h"
 
@@ -16,10 +16,10 @@ enum { BODY_MAX = 4096, REQUEST_TIMEOUT_MS = 5000, CONNECT_TIMEOUT_MS = 2000 };
 
 /* AWS's Date and some of its times are in whole seconds. */
 #define CLOCK_STEP_MS 1000
-/* A group tries a failed launch again within minutes. An older failure ends no wait, and a much
- * older one explains nothing. */
+/* A group retries a failed launch within minutes. So a failure older than STUCK_MS doesn't mean
+ * that the group is stuck, and a failure older than OBSTACLE_MAX_AGE_MS isn't shown at all. */
 #define STUCK_MS 300000
-#define AGAINST_MS 1800000
+#define OBSTACLE_MAX_AGE_MS 1800000
 
 struct scaler {
     struct driver base;
@@ -30,19 +30,21 @@ struct scaler {
 
 struct operation {
     struct scaler scaler; /* a copy, because the driver is freed as soon as it begins to close */
-    struct aws_place place;
-    struct error early; /* why the operation can't begin; its first call ends with this error */
+    struct aws_place location;
+    struct error
+        settings_error; /* why the operation can't begin; its first call ends with this error */
     enum capacity_aim aim;
     uint32_t number;
-    unsigned question; /* that is asked; question_count: the change */
+    unsigned question; /* the current question; question_count stands for the change */
     struct scaler_reading reading;
     struct scaler_request request; /* the one under way */
     char target_header[128];
     bool rehearses;
     uint64_t begun_ms, deadline_ms; /* CLOCK_BOOTTIME */
-    uint64_t asked_ms_ago;          /* when it began */
-    uint64_t now_ms, asked_ms;      /* by AWS's clock, at the last answer */
-    capacity_look_cb on_look;       /* or */
+    uint64_t asked_ms_ago;          /* target->asked_ms_ago, which counts back from begun_ms */
+    /* By AWS's clock: the time of the last answer, and the time when the restart was requested. */
+    uint64_t now_ms, asked_ms;
+    capacity_look_cb on_look; /* set for a look; an act has on_sent instead */
     driver_send_cb on_sent;
     void *context;
 };
@@ -66,7 +68,7 @@ bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim 
         }
     } else if (has_floor && (reading->floor < number || reading->desired < number)) {
         ret->floor = greater(reading->floor, number);
-        /* AWS takes away what is above the ceiling, once anything is written. */
+        /* On any write, AWS removes the copies above the ceiling. */
         uint32_t most = greater(reading->desired, ret->floor);
         ret->ceiling = reading->ceiling < most ? most : NONE_INDEX;
     } else if (!has_floor && reading->desired < number) {
@@ -75,12 +77,13 @@ bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim 
     return ret->floor != NONE_INDEX || ret->desired != NONE_INDEX;
 }
 
-/* Also one that began elsewhere meanwhile: a deployment, say. */
+/* Whether a restart has begun since Noctua requested one. A restart that something else began, such
+ * as a deployment, counts too. */
 static bool has_restart(const struct operation *op) {
     return op->reading.restart_ms + CLOCK_STEP_MS >= op->asked_ms;
 }
 
-static bool holds(const struct operation *op) {
+static bool aim_holds(const struct operation *op) {
     const struct scaler_reading *reading = &op->reading;
     struct scaler_numbers numbers;
     if (op->aim == CAPACITY_RESTARTED) {
@@ -94,9 +97,10 @@ enum error_code scaler_lacks_number(const char *key, struct error *error) {
     return error_set(error, ERROR_PROTOCOL, "the answer has no number for %s", key);
 }
 
-/* AWS has no code for it. EC2: "your current vCPU limit", "Your quota allows for 0 more"; ECS:
- * "You've reached the limit on the number of ...". A rate limit passes. ECS begins with the
- * service's name, which may have one of these words in it. */
+/* Whether AWS's message is about a quota, for which AWS has no error code. EC2 writes "your current
+ * vCPU limit" or "Your quota allows for 0 more", and ECS "You've reached the limit on the number of
+ * ...". A rate limit doesn't count, because it is temporary. ECS begins its message with the
+ * service's name, which is skipped because it may contain these words. */
 static bool names_quota(const char *words) {
     words += text_starts_with(words, "(service ") ? strcspn(words, ")") : 0;
     return (strcasestr(words, "quota") != NULL || strcasestr(words, "limit") != NULL) &&
@@ -109,15 +113,16 @@ static void find_obstacle(const struct operation *op, struct driver_copies *copi
     if (reading->blocked[0] != '\0' && reading->ready < reading->desired) {
         (void)TEXT_COPY(copies->obstacle, reading->blocked);
         copies->is_stuck = !reading->is_starting;
-    } else if (found_ms + AGAINST_MS > op->now_ms) {
+    } else if (found_ms + OBSTACLE_MAX_AGE_MS > op->now_ms) {
         (void)TEXT_COPY(copies->obstacle, reading->obstacle);
         copies->is_stuck = !reading->is_starting && names_quota(reading->obstacle) &&
                            found_ms + STUCK_MS > op->now_ms;
     }
 }
 
-/* AWS has no dry run for these changes: the reading is all that there is. */
-static void foresee(const struct operation *op, struct capacity_seen *seen) {
+/* Adds a rehearsal's warnings. AWS has no dry run for these changes, so they come from the reading
+ * alone. */
+static void add_rehearsal_warnings(const struct operation *op, struct capacity_seen *seen) {
     (void)TEXT_COPY(seen->warning, op->reading.blocked);
     if (op->reading.caution != NULL) {
         driver_caution(seen, "%s", op->reading.caution);
@@ -125,10 +130,10 @@ static void foresee(const struct operation *op, struct capacity_seen *seen) {
     driver_check_ceiling(seen, op->number);
 }
 
-static void see(const struct operation *op, struct capacity_seen *ret) {
+static void fill_capacity_seen(const struct operation *op, struct capacity_seen *ret) {
     const struct scaler_reading *reading = &op->reading;
     *ret = (struct capacity_seen){
-        .holds = holds(op),
+        .holds = aim_holds(op),
         .is_undone = op->aim == CAPACITY_RESTARTED && has_restart(op) && reading->is_undone,
         .copies = {.asked = reading->desired,
                    .ready = reading->ready,
@@ -137,7 +142,7 @@ static void see(const struct operation *op, struct capacity_seen *ret) {
     };
     find_obstacle(op, &ret->copies);
     if (op->rehearses) {
-        foresee(op, ret);
+        add_rehearsal_warnings(op, ret);
     }
     driver_describe_copies(ret, op->aim != CAPACITY_RESTARTED ? ""
                                 : ret->holds                  ? ", all started again"
@@ -146,7 +151,7 @@ static void see(const struct operation *op, struct capacity_seen *ret) {
                                                   : ", not started again yet");
 }
 
-/* --- the end --- */
+/* --- ending an operation --- */
 
 static void end_look(struct operation *op, const struct error *error,
                      const struct capacity_seen *seen) {
@@ -171,8 +176,10 @@ static bool is_changing(const struct operation *op) {
     return op->question == op->scaler.kind->question_count;
 }
 
-/* What a failed call means for an act. As long as the act only reads, it has sent nothing. */
-static struct driver_sent judge_failure(const struct operation *op, const struct aws_reply *reply) {
+/* Tells what a failed call means for an act. As long as the act has only read, no change was
+ * sent. */
+static struct driver_sent classify_failure(const struct operation *op,
+                                           const struct aws_reply *reply) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_NOT_SENT};
     enum aws_error_class class = reply->refusal.class;
     bool is_refused = reply->outcome == AWS_REFUSED;
@@ -187,14 +194,14 @@ static struct driver_sent judge_failure(const struct operation *op, const struct
 }
 
 static void end_failed(struct operation *op, const struct aws_reply *reply, struct error *error) {
-    if (op->place.name[0] != '\0') {
-        error_prefix(error, "%.64s in %s", op->place.name, op->place.region);
+    if (op->location.name[0] != '\0') {
+        error_prefix(error, "%.64s in %s", op->location.name, op->location.region);
     }
     if (op->on_look != NULL) {
         end_look(op, error, NULL);
         return;
     }
-    struct driver_sent sent = judge_failure(op, reply);
+    struct driver_sent sent = classify_failure(op, reply);
     (void)TEXT_COPY(sent.message, error->message);
     end_act(op, &sent);
 }
@@ -203,19 +210,20 @@ static void end_failed(struct operation *op, const struct aws_reply *reply, stru
 
 static void send_next_request(struct operation *op);
 
-/* Restarts are compared with AWS's times, and this machine's clock may be off. */
+/* Takes the time from AWS's reply. Restarts are compared with AWS's timestamps, and this machine's
+ * clock may be wrong. */
 static void learn_time(struct operation *op, const struct http_response *response) {
     op->now_ms = response->has_date ? response->date_wall_ms : clock_wall_ms(op->scaler.clock);
     uint64_t passed_ms = clock_boottime_ms(op->scaler.clock) - op->begun_ms + op->asked_ms_ago;
     op->asked_ms = op->now_ms > passed_ms ? op->now_ms - passed_ms : 0;
 }
 
-static void on_reply(void *context, const struct aws_reply *reply) {
+static void on_scaler_reply(void *context, const struct aws_reply *reply) {
     struct operation *op = context;
     const struct http_response *http = reply->http;
     struct error error = reply->error;
-    if (op->early.code != ERROR_OK && error.code != ERROR_CANCELLED) {
-        error = op->early; /* wrong settings matter more than missing keys */
+    if (op->settings_error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
+        error = op->settings_error; /* wrong settings matter more than missing keys */
     } else if (reply->outcome == AWS_UNANSWERED) {
         error = driver_error_on_the_way(&reply->error);
     }
@@ -230,6 +238,7 @@ static void on_reply(void *context, const struct aws_reply *reply) {
         return;
     }
     learn_time(op, http);
+    assert(op->question < op->scaler.kind->question_count);
     op->question++;
     send_next_request(op);
 }
@@ -238,15 +247,15 @@ static enum error_code write_request(void *context, struct aws_call_request *req
                                      struct error *error) {
     struct operation *op = context;
     const struct scaler_request *next = &op->request;
-    if (op->early.code != ERROR_OK) {
-        *error = op->early;
+    if (op->settings_error.code != ERROR_OK) {
+        *error = op->settings_error;
         return error->code;
     }
     if (next->body.failed) {
         return error_set(error, ERROR_LIMIT, "too long a request");
     }
     request->service = next->service;
-    request->region = op->place.region;
+    request->region = op->location.region;
     request->method = "POST";
     request->headers[0] = AWS_FORM_HEADER;
     if (next->target != NULL) {
@@ -267,12 +276,13 @@ static enum error_code write_request(void *context, struct aws_call_request *req
 
 /* --- from one request to the next --- */
 
-/* Returns false if there is nothing to change. The operation has then ended. */
+/* Runs after the last question, and writes the change request. Returns false for a look, or if
+ * there is nothing to change. The operation has then ended. */
 static bool prepare_change(struct operation *op) {
     struct scaler_numbers numbers;
     if (op->on_look != NULL) {
         struct capacity_seen seen;
-        see(op, &seen);
+        fill_capacity_seen(op, &seen);
         end_look(op, NULL, &seen);
         return false;
     }
@@ -282,15 +292,15 @@ static bool prepare_change(struct operation *op) {
         end_accepted(op, "it is so already");
         return false;
     }
-    op->scaler.kind->change(&op->place, restarts ? NULL : &numbers, &op->request);
+    op->scaler.kind->change(&op->location, restarts ? NULL : &numbers, &op->request);
     return true;
 }
 
-/* Returns false if no question is left. */
+/* Writes the request for the next question that isn't skipped. Returns false if none is left. */
 static bool prepare_question(struct operation *op) {
     const struct buffer *body = &op->request.body;
     for (; !is_changing(op); op->question++) {
-        op->scaler.kind->ask(&op->place, op->aim, &op->reading, op->question, &op->request);
+        op->scaler.kind->ask(&op->location, op->aim, &op->reading, op->question, &op->request);
         if (body->size_bytes > 0 || body->failed) {
             return true;
         }
@@ -299,7 +309,8 @@ static bool prepare_question(struct operation *op) {
 }
 
 static void send_request(struct operation *op) {
-    aws_call(op->scaler.aws, op->place.role, op->place.external_id, write_request, on_reply, op);
+    aws_call(op->scaler.aws, op->location.role, op->location.external_id, write_request,
+             on_scaler_reply, op);
 }
 
 static void send_next_request(struct operation *op) {
@@ -309,10 +320,13 @@ static void send_next_request(struct operation *op) {
     }
 }
 
-/* --- the beginning --- */
+/* --- starting an operation --- */
 
-static struct operation *begin(struct driver *driver, const struct capacity_target *target,
-                               enum capacity_aim aim, void *context) {
+/* Creates an operation and sends its first request. Unless the client is closing, aws_call doesn't
+ * call back from inside the call, so the caller can still fill in the callback. */
+static struct operation *begin_operation(struct driver *driver,
+                                         const struct capacity_target *target,
+                                         enum capacity_aim aim, void *context) {
     struct scaler *scaler = (struct scaler *)driver;
     struct operation *op = allocate_zeroed(sizeof *op);
     assert(aim >= CAPACITY_RAISED);
@@ -324,7 +338,7 @@ static struct operation *begin(struct driver *driver, const struct capacity_targ
     op->asked_ms_ago = target->asked_ms_ago;
     op->begun_ms = clock_boottime_ms(scaler->clock);
     op->context = context;
-    (void)aws_settings_read(target->settings, target->region, &op->place, &op->early);
+    (void)aws_settings_read(target->settings, target->region, &op->location, &op->settings_error);
     buffer_init(&op->request.body, BODY_MAX);
     bool has_question = prepare_question(op);
     assert(has_question);
@@ -332,31 +346,32 @@ static struct operation *begin(struct driver *driver, const struct capacity_targ
     return op;
 }
 
-static void look(struct driver *driver, const struct capacity_target *target, enum capacity_aim aim,
-                 const char *eid, capacity_look_cb on_look, void *context) {
+static void look_at_capacity(struct driver *driver, const struct capacity_target *target,
+                             enum capacity_aim aim, const char *eid, capacity_look_cb on_look,
+                             void *context) {
     (void)eid;
-    begin(driver, target, aim, context)->on_look = on_look;
+    begin_operation(driver, target, aim, context)->on_look = on_look;
 }
 
-static void act(struct driver *driver, const struct capacity_target *target, enum capacity_aim aim,
-                const char *eid, uint64_t deadline_boottime_ms, driver_send_cb on_sent,
-                void *context) {
-    struct operation *op = begin(driver, target, aim, context);
+static void act_on_capacity(struct driver *driver, const struct capacity_target *target,
+                            enum capacity_aim aim, const char *eid, uint64_t deadline_boottime_ms,
+                            driver_send_cb on_sent, void *context) {
+    struct operation *op = begin_operation(driver, target, aim, context);
     (void)eid;
     op->on_sent = on_sent;
     op->deadline_ms = deadline_boottime_ms;
 }
 
-static void prepare(struct driver *driver, const struct driver_target *target) {
+static void prefetch_credentials(struct driver *driver, const struct driver_target *target) {
     const struct scaler *scaler = (struct scaler *)driver;
-    struct aws_place place;
-    if (aws_settings_read(target->capacity.settings, target->capacity.region, &place, NULL) ==
+    struct aws_place location;
+    if (aws_settings_read(target->capacity.settings, target->capacity.region, &location, NULL) ==
         ERROR_OK) {
-        aws_prefetch_keys(scaler->aws, place.role, place.external_id);
+        aws_prefetch_keys(scaler->aws, location.role, location.external_id);
     }
 }
 
-/* --- life --- */
+/* --- creating and closing --- */
 
 static void close_scaler(struct driver *driver, driver_closed_cb on_closed, void *context) {
     aws_client_close(((struct scaler *)driver)->aws, on_closed, context);
@@ -365,9 +380,9 @@ static void close_scaler(struct driver *driver, driver_closed_cb on_closed, void
 
 struct driver *scaler_create(const struct scaler_kind *kind,
                              const struct capacity_options *options) {
-    static const struct capacity_ops capacity = {.look = look, .act = act};
+    static const struct capacity_ops capacity = {.look = look_at_capacity, .act = act_on_capacity};
     static const struct driver_ops ops = {
-        .capacity = &capacity, .prepare = prepare, .close = close_scaler};
+        .capacity = &capacity, .prepare = prefetch_credentials, .close = close_scaler};
     struct scaler *scaler = allocate_zeroed(sizeof *scaler);
     *scaler = (struct scaler){.base.ops = &ops,
                               .kind = kind,

@@ -1,8 +1,10 @@
-/* The driver of capacity behind AWS's own APIs: it asks what is there, and sends one change at
- * most. None of these APIs takes a condition, so a change follows from what the same call has just
- * read, and is sent before its deadline, some seconds later, or not at all.
+/* The capacity driver that ECS services and Auto Scaling groups share. An operation reads the
+ * current numbers, and sends at most one change. These APIs have no conditional writes. So a change
+ * is computed from what the same operation has just read, and is sent before its deadline, a few
+ * seconds later, or not at all.
  *
- * What a kind asks, what the answers mean and what a change says is in its own folder, and pure. */
+ * Each kind supplies pure functions that write the requests and parse the replies (`struct
+ * scaler_kind`); see ecs/ecs.c and autoscaling/autoscaling.c. */
 #ifndef DRIVER_AWS_SCALER_H
 #define DRIVER_AWS_SCALER_H
 
@@ -13,51 +15,55 @@
 
 struct scaler_request {
     const struct aws_service *service;
-    const char *target; /* X-Amz-Target; NULL: a form, answered in XML, not in JSON */
+    const char *target; /* X-Amz-Target of a JSON request; NULL for a form, answered in XML */
     struct buffer body;
 };
 
-/* What the answers say, together. */
+/* The combined answers to an operation's questions. */
 struct scaler_reading {
     uint32_t desired, ready; /* copies */
-    uint32_t floor, ceiling; /* that an autoscaler keeps to; floor NONE_INDEX: there is none */
-    bool is_scaled;          /* copies above the floor go by themselves when the load allows */
-    bool is_starting;        /* some copies are on their way */
-    char blocked[256];       /* why no copy can start, however many are asked for; "": one can */
-    char obstacle[256];      /* why the last copy didn't start, or the restart waits; "": unknown */
-    uint64_t against_ms;     /* when that was found, by AWS's clock; 0: it is so */
-    const char *caution;     /* for capacity_seen; NULL: none */
+    uint32_t floor, ceiling; /* an autoscaler's limits; without one, floor is NONE_INDEX */
+    bool is_scaled;          /* an autoscaler removes copies above the floor when the load allows */
+    bool is_starting;        /* some copies are starting */
+    char blocked[256];       /* why no copy can start, however many are requested; or "" */
+    char obstacle[256];      /* why the last copy didn't start, or the restart waits; or "" */
+    uint64_t against_ms;     /* when `obstacle` arose, by AWS's clock; 0 if it holds now */
+    const char *caution;     /* for capacity_seen.caution; may be NULL */
     uint64_t restart_ms;     /* when the last restart of all copies began, by AWS's clock */
-    bool is_restarted;       /* ... and it is over */
-    bool is_undone;          /* ... or it has failed, was cancelled, or is rolled back */
+    bool is_restarted;       /* that restart has finished */
+    bool is_undone;          /* that restart has failed, was cancelled, or is rolled back */
 };
 
-/* What a change writes; NONE_INDEX: this stays. */
+/* The numbers that a change writes. NONE_INDEX leaves a number as it is. */
 struct scaler_numbers {
     uint32_t floor, ceiling, desired;
 };
 
 struct scaler_kind {
     unsigned question_count;
-    /* An empty body skips the question. The first question is never skipped. */
-    void (*ask)(const struct aws_place *place, enum capacity_aim aim,
+    /* Writes the request for a question. An empty body skips the question. The first question is
+     * never skipped. */
+    void (*ask)(const struct aws_place *location, enum capacity_aim aim,
                 const struct scaler_reading *reading, unsigned question,
                 struct scaler_request *request);
-    /* Adds an answer to the reading. PROTOCOL, NOT_FOUND. */
+    /* Adds the answer to a question to the reading. Returns ERROR_PROTOCOL for a malformed answer,
+     * and ERROR_NOT_FOUND if the service or group doesn't exist. */
     enum error_code (*hear)(unsigned question, const char *body, size_t size_bytes,
                             struct scaler_reading *reading, struct error *error);
-    /* numbers NULL: to start every copy again. */
-    void (*change)(const struct aws_place *place, const struct scaler_numbers *numbers,
+    /* Writes the request that sets `numbers`, or that restarts every copy if `numbers` is NULL. */
+    void (*change)(const struct aws_place *location, const struct scaler_numbers *numbers,
                    struct scaler_request *request);
 };
 
 extern const struct scaler_kind autoscaling_kind, ecs_kind;
 
-/* Pure. False: all is as the aim wants it. Raising lowers nothing, and lowering raises nothing. */
+/* Computes the numbers to write. Returns false if the aim holds already. A raise lowers nothing,
+ * and a lowering raises nothing. Pure. */
 bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim aim,
                         uint32_t number, struct scaler_numbers *ret);
 
-/* PROTOCOL, for an answer that lacks a number: a change that took it for 0 could stop copies. */
+/* Sets and returns ERROR_PROTOCOL for an answer that lacks a number. A missing number must not
+ * count as 0, because the resulting change could stop copies. */
 enum error_code scaler_lacks_number(const char *key, struct error *error);
 
 struct driver *scaler_create(const struct scaler_kind *kind,

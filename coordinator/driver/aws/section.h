@@ -1,16 +1,18 @@
-/* What the sections of all capacity in AWS share (yaml/spec/reader.h). */
+/* What the spec's sections for capacity in AWS share (yaml/spec/reader.h): the keys `role` and
+ * `external_id`, which EKS uses too, and the reader for ECS and Auto Scaling. See place.c. */
 #ifndef DRIVER_AWS_SECTION_H
 #define DRIVER_AWS_SECTION_H
 
 #include "spec/settings.h"
 
-/* The last rows of each. */
+/* The last rows in the table of keys of ECS and of Auto Scaling. */
 #define AWS_ROLE_ROWS                                                                              \
     {"role", VALUE_OTHER, .doc = "the IAM role to assume"}, {                                      \
         "external_id", VALUE_OTHER, .doc = "the external ID for that role"                         \
     }
 
-/* ... and their rows among the settings, which are read into a `type` with these two members. */
+/* The rows for the same two keys in a table of settings. `type` is the struct that the settings are
+ * read into, and must have the members `role` and `external_id`. */
 #define AWS_ROLE_SETTING(type)                                                                     \
     {                                                                                              \
         "role", SETTING_AT(type, role), aws_is_role,                                               \
@@ -24,7 +26,7 @@
 bool aws_is_role(const char *value);
 bool aws_is_external_id(const char *value);
 
-void aws_section_read(const struct service_reader *s, const struct yaml_node *node,
+void aws_section_read(const struct service_reader *service_reader, const struct yaml_node *node,
                       const struct value_table *keys, char settings[CAPACITY_SETTINGS_SIZE]);
 
 #endif

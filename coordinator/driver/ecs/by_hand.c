@@ -1,4 +1,5 @@
-/* Raises an ECS service with the AWS CLI. */
+/* Writes the lines of `plan --shell` that scale up an ECS service with the AWS CLI. aws_by_hand
+ * sets the variables that these lines use. */
 #include "driver/by_hand.h"
 #include "place.h"
 
@@ -21,6 +22,7 @@ static const char raise_lines[] =
     "\"$cluster\" \\\n"
     "      --service \"$name\" --desired-count \"$copies\" --query service.desiredCount\n";
 
-enum error_code ecs_by_hand(const struct by_hand *move, uint32_t place, struct error *error) {
-    return aws_by_hand(move, place, raise_lines, error);
+enum error_code ecs_by_hand(const struct by_hand *move, uint32_t target_number,
+                            struct error *error) {
+    return aws_by_hand(move, target_number, raise_lines, error);
 }

@@ -1,6 +1,7 @@
-/* ECS services. Where Application Auto Scaling scales one, the least that it keeps is changed, and
- * it does the rest; else the desired count.
- * Source: ECS and Application Auto Scaling API references. */
+/* The requests and replies for ECS services, as a kind of the shared driver in aws/scaler.h. If
+ * Application Auto Scaling scales the service, Noctua changes its minimum capacity, and Application
+ * Auto Scaling adjusts the tasks. Otherwise Noctua changes the desired count. Source: ECS and
+ * Application Auto Scaling API references. */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,32 +20,33 @@ static const struct aws_service scaling_service = {.name = "application-autoscal
 
 enum { SERVICE, SCALABLE_TARGET, QUESTION_COUNT };
 
-static void to_ecs(struct scaler_request *request, const char *target) {
+static void address_to_ecs(struct scaler_request *request, const char *target) {
     request->service = &ecs;
     request->target = target;
 }
 
-/* Begins the body with what names the target. */
-static void to_scaling(struct scaler_request *request, const char *target) {
+/* Addresses the request to Application Auto Scaling, and writes the fields that all such requests
+ * share. */
+static void address_to_scaling(struct scaler_request *request, const char *target) {
     request->service = &scaling_service;
     request->target = target;
     buffer_append_text(&request->body, "{\"ServiceNamespace\":\"ecs\","
                                        "\"ScalableDimension\":\"ecs:service:DesiredCount\",");
 }
 
-static void ask(const struct aws_place *place, enum capacity_aim aim,
-                const struct scaler_reading *reading, unsigned question,
-                struct scaler_request *request) {
+static void write_ecs_question(const struct aws_place *location, enum capacity_aim aim,
+                               const struct scaler_reading *reading, unsigned question,
+                               struct scaler_request *request) {
     (void)aim;
     (void)reading;
     if (question == SERVICE) {
-        to_ecs(request, ECS "DescribeServices");
+        address_to_ecs(request, ECS "DescribeServices");
         buffer_append_format(&request->body, "{\"cluster\":\"%s\",\"services\":[\"%s\"]}",
-                             place->cluster, place->name);
+                             location->cluster, location->name);
     } else {
-        to_scaling(request, SCALING "DescribeScalableTargets");
-        buffer_append_format(&request->body, "\"ResourceIds\":[\"service/%s/%s\"]}", place->cluster,
-                             place->name);
+        address_to_scaling(request, SCALING "DescribeScalableTargets");
+        buffer_append_format(&request->body, "\"ResourceIds\":[\"service/%s/%s\"]}",
+                             location->cluster, location->name);
     }
 }
 
@@ -75,16 +77,17 @@ static void find_obstacle(const json_t *service, struct scaler_reading *reading)
     }
 }
 
-/* Without a rollback the failed deployment stays PRIMARY, and starts no more tasks. */
-static void block_by(const json_t *deployment, struct scaler_reading *reading) {
+/* Without a rollback, a failed deployment stays PRIMARY and starts no more tasks. */
+static void note_failed_deployment(const json_t *deployment, struct scaler_reading *reading) {
     char words[sizeof reading->blocked];
     (void)snprintf(words, sizeof words, "the deployment has failed and starts no tasks. %.200s",
                    json_member_text(deployment, "rolloutStateReason"));
     driver_copy_words(reading->blocked, sizeof reading->blocked, words);
 }
 
-/* A deployment replaces every task; it is over when no older one is left. After a rollback the
- * newest deployment is the failed one, and an older one is PRIMARY again. */
+/* Finds the latest restart. A deployment replaces every task, and is finished when no older
+ * deployment is left. After a rollback the newest deployment is the failed one, and an older
+ * deployment is PRIMARY again. */
 static void find_deployment(const json_t *service, struct scaler_reading *reading) {
     const json_t *deployments = json_object_get(service, "deployments");
     size_t i;
@@ -95,7 +98,7 @@ static void find_deployment(const json_t *service, struct scaler_reading *readin
         bool has_failed = text_equal(json_member_text(deployment, "rolloutState"), "FAILED");
         bool is_primary = text_equal(json_member_text(deployment, "status"), "PRIMARY");
         if (has_failed && is_primary) {
-            block_by(deployment, reading);
+            note_failed_deployment(deployment, reading);
         }
         if ((has_failed || is_primary) && created_ms > reading->restart_ms) {
             reading->restart_ms = created_ms;
@@ -106,8 +109,8 @@ static void find_deployment(const json_t *service, struct scaler_reading *readin
                             reading->ready >= reading->desired;
 }
 
-static enum error_code hear_of_service(const json_t *answer, struct scaler_reading *reading,
-                                       struct error *error) {
+static enum error_code read_service(const json_t *answer, struct scaler_reading *reading,
+                                    struct error *error) {
     const json_t *service = json_array_get(json_object_get(answer, "services"), 0);
     if (!text_equal(json_member_text(service, "status"), "ACTIVE")) {
         return error_set(error, ERROR_NOT_FOUND, "the cluster has no such service, or no more");
@@ -116,7 +119,7 @@ static enum error_code hear_of_service(const json_t *answer, struct scaler_readi
         read_number(service, "runningCount", &reading->ready, error) != ERROR_OK) {
         return ERROR_PROTOCOL;
     }
-    /* Without the number, tasks may be starting. */
+    /* If pendingCount is missing, assume that tasks are starting. */
     uint32_t pending = 1;
     (void)read_number(service, "pendingCount", &pending, NULL);
     reading->is_starting = pending > 0;
@@ -127,8 +130,8 @@ static enum error_code hear_of_service(const json_t *answer, struct scaler_readi
     return ERROR_OK;
 }
 
-static enum error_code hear_of_scaling(const json_t *answer, struct scaler_reading *reading,
-                                       struct error *error) {
+static enum error_code read_scalable_target(const json_t *answer, struct scaler_reading *reading,
+                                            struct error *error) {
     const json_t *target = json_array_get(json_object_get(answer, "ScalableTargets"), 0);
     reading->is_scaled = target != NULL;
     if (target != NULL &&
@@ -139,37 +142,37 @@ static enum error_code hear_of_scaling(const json_t *answer, struct scaler_readi
     return ERROR_OK;
 }
 
-static enum error_code hear(unsigned question, const char *body, size_t size_bytes,
-                            struct scaler_reading *reading, struct error *error) {
+static enum error_code read_ecs_answer(unsigned question, const char *body, size_t size_bytes,
+                                       struct scaler_reading *reading, struct error *error) {
     json_t *answer = json_loadb(body, size_bytes, 0, NULL);
     enum error_code code = ERROR_OK;
     if (!json_is_object(answer)) {
         code = error_set(error, ERROR_PROTOCOL, "the answer is no JSON: is a proxy in between?");
     } else if (question == SERVICE) {
-        code = hear_of_service(answer, reading, error);
+        code = read_service(answer, reading, error);
     } else {
-        code = hear_of_scaling(answer, reading, error);
+        code = read_scalable_target(answer, reading, error);
     }
     json_decref(answer);
     return code;
 }
 
-static void change(const struct aws_place *place, const struct scaler_numbers *numbers,
-                   struct scaler_request *request) {
+static void write_ecs_change(const struct aws_place *location, const struct scaler_numbers *numbers,
+                             struct scaler_request *request) {
     struct buffer *body = &request->body;
     if (numbers != NULL && numbers->floor != NONE_INDEX) {
-        to_scaling(request, SCALING "RegisterScalableTarget");
+        address_to_scaling(request, SCALING "RegisterScalableTarget");
         buffer_append_format(body, "\"ResourceId\":\"service/%s/%s\",\"MinCapacity\":%u",
-                             place->cluster, place->name, (unsigned)numbers->floor);
+                             location->cluster, location->name, (unsigned)numbers->floor);
         if (numbers->ceiling != NONE_INDEX) {
             buffer_append_format(body, ",\"MaxCapacity\":%u", (unsigned)numbers->ceiling);
         }
         buffer_append_text(body, "}");
         return;
     }
-    to_ecs(request, ECS "UpdateService");
-    buffer_append_format(body, "{\"cluster\":\"%s\",\"service\":\"%s\",", place->cluster,
-                         place->name);
+    address_to_ecs(request, ECS "UpdateService");
+    buffer_append_format(body, "{\"cluster\":\"%s\",\"service\":\"%s\",", location->cluster,
+                         location->name);
     if (numbers == NULL) {
         buffer_append_text(body, "\"forceNewDeployment\":true}");
     } else {
@@ -177,7 +180,8 @@ static void change(const struct aws_place *place, const struct scaler_numbers *n
     }
 }
 
-const struct scaler_kind ecs_kind = {QUESTION_COUNT, ask, hear, change};
+const struct scaler_kind ecs_kind = {QUESTION_COUNT, write_ecs_question, read_ecs_answer,
+                                     write_ecs_change};
 
 enum error_code ecs_create(const struct capacity_options *options, struct driver **ret_driver,
                            struct error *error) {

@@ -1,4 +1,5 @@
-/* What a node needs for ECS services. */
+/* Lists the IAM permissions and hosts that a node needs to scale ECS services. `noctuactl spec
+ * needs` prints the list (driver/needs.h). */
 #include "driver/needs.h"
 
 #include <stdio.h>
@@ -6,25 +7,25 @@
 #include "base/text.h"
 #include "place.h"
 
-static void tell(const struct needs *needs, const char *settings, const char *region) {
-    struct aws_place place;
-    char arn[sizeof place.cluster + sizeof place.name + 128];
-    if (aws_settings_read(settings, region, &place, NULL) != ERROR_OK) {
+static void list_ecs_needs(const struct needs *needs, const char *settings, const char *region) {
+    struct aws_place location;
+    char arn[sizeof location.cluster + sizeof location.name + 128];
+    if (aws_settings_read(settings, region, &location, NULL) != ERROR_OK) {
         return;
     }
     (void)snprintf(arn, sizeof arn, "arn:%s:ecs:%s:*:service/%s/%s", needs_partition(needs), region,
-                   place.cluster, place.name);
+                   location.cluster, location.name);
     const struct aws_need rights[] = {
-        {place.role, place.external_id, .actions = {"ecs:DescribeServices", "ecs:UpdateService"},
-         .resource = arn},
-        {place.role, place.external_id,
+        {location.role, location.external_id,
+         .actions = {"ecs:DescribeServices", "ecs:UpdateService"}, .resource = arn},
+        {location.role, location.external_id,
          .actions = {"application-autoscaling:DescribeScalableTargets"}, .resource = "*"},
-        {place.role, place.external_id,
+        {location.role, location.external_id,
          .actions = {"application-autoscaling:RegisterScalableTarget"}, .resource = "*",
          .condition_key = "application-autoscaling:service-namespace", .condition_value = "ecs"},
         /* Noctua never calls these. RegisterScalableTarget checks that its caller has them
          * (Application Auto Scaling user guide, "Permissions validation"). */
-        {place.role, place.external_id,
+        {location.role, location.external_id,
          .actions = {"cloudwatch:DescribeAlarms", "cloudwatch:PutMetricAlarm",
                      "cloudwatch:DeleteAlarms"},
          .resource = "*"},
@@ -37,5 +38,5 @@ static void tell(const struct needs *needs, const char *settings, const char *re
 }
 
 void ecs_needs(const struct needs *needs, uint32_t service) {
-    needs_each_capacity(needs, service, KIND_ECS, tell);
+    needs_each_capacity(needs, service, KIND_ECS, list_ecs_needs);
 }

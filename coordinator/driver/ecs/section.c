@@ -1,4 +1,5 @@
-/* `ecs: {...}` of a capacity. */
+/* Reads and documents the section `ecs: {...}` of a capacity in the spec. The spec reader calls it
+ * through ecs_section; aws/place.c checks the values. */
 #include "section.h"
 
 static const struct value_row rows[] = {
@@ -10,9 +11,9 @@ static const struct value_row rows[] = {
 };
 const struct value_table ecs_keys = {rows, ARRAY_LENGTH(rows), "an ECS service"};
 
-static void read(const struct service_reader *s, const struct yaml_node *node,
-                 char settings[CAPACITY_SETTINGS_SIZE]) {
-    aws_section_read(s, node, &ecs_keys, settings);
+static void read_ecs_section(const struct service_reader *service_reader,
+                             const struct yaml_node *node, char settings[CAPACITY_SETTINGS_SIZE]) {
+    aws_section_read(service_reader, node, &ecs_keys, settings);
 }
 
-const struct capacity_section ecs_section = {KIND_ECS, "ecs", read};
+const struct capacity_section ecs_section = {KIND_ECS, "ecs", read_ecs_section};

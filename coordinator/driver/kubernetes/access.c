@@ -1,3 +1,5 @@
+/* Chooses the way to log in to a cluster (access.h): a kubeconfig or the pod's own service account
+ * (login.c), or EKS (eks.c). It owns the caches of EKS clusters and of `exec` plugins. */
 #include "access.h"
 
 #include <assert.h>
@@ -18,6 +20,7 @@ struct kubernetes_access {
 
 void kubernetes_access_get(struct kubernetes_access *access, const struct kubernetes_place *place,
                            bool refused, kubernetes_connection_cb on_connection, void *context) {
+    assert(on_connection != NULL);
     if (access->closing) {
         struct error cancelled;
         error_set(&cancelled, ERROR_CANCELLED, "cancelled");

@@ -1,4 +1,5 @@
-/* How to reach the API of one cluster: from a kubeconfig, from inside the cluster, or by EKS. */
+/* Finds the address of a cluster's API and the credentials for it: from a kubeconfig, from the
+ * pod's service account, or from EKS. driver.c asks for a connection before each request. */
 #ifndef DRIVER_KUBERNETES_ACCESS_H
 #define DRIVER_KUBERNETES_ACCESS_H
 
@@ -8,15 +9,17 @@
 #include "driver/capacity.h"
 #include "base/buffer.h"
 
-/* Secret, and only for the call: zeroed afterwards. */
+/* Everything that a request to the API needs. It holds secrets, and is valid only during the
+ * callback; the secrets may be wiped afterwards. */
 struct kubernetes_connection {
-    char server[512];          /* https://HOST[:PORT][/PATH], without a slash at its end */
-    const char *authorization; /* "Authorization: Bearer ..."; NULL: none (a client certificate) */
-    const char *namespace;     /* of the kubeconfig's context; NULL: none */
-    struct http_tls tls;       /* http_client.h */
+    char server[512]; /* https://HOST[:PORT][/PATH], without a slash at its end */
+    /* "Authorization: Bearer ..."; NULL if there is no such header, as with a client certificate */
+    const char *authorization;
+    const char *namespace; /* of the kubeconfig's context; NULL if there is none */
+    struct http_tls tls;   /* see http/client.h */
 };
 
-/* error: NULL when it went well; connection: NULL otherwise. Neither outlives the call. */
+/* On success `error` is NULL; on failure `connection` is NULL. Neither outlives the call. */
 typedef void (*kubernetes_connection_cb)(void *context, const struct error *error,
                                          const struct kubernetes_connection *connection);
 
@@ -26,19 +29,19 @@ enum error_code kubernetes_access_create(const struct capacity_options *options,
                                          struct kubernetes_access **ret_access,
                                          struct error *error);
 
-/* on_connection fires exactly once, perhaps from inside the call. `refused`: the API answered 401
- * to the last one, so a token that was kept is fetched anew. */
+/* Calls on_connection exactly once, perhaps from inside this call. Set `refused` if the API
+ * answered 401 to the previous credentials, so that a cached token is replaced. */
 void kubernetes_access_get(struct kubernetes_access *access, const struct kubernetes_place *place,
                            bool refused, kubernetes_connection_cb on_connection, void *context);
 
-/* What is under way ends as CANCELLED; then on_closed fires, and it is freed. */
+/* Ends all open calls with ERROR_CANCELLED, frees `access`, and then calls on_closed. */
 void kubernetes_access_close(struct kubernetes_access *access, void (*on_closed)(void *context),
                              void *context);
 
 /* --- base64.c --- */
 
-/* Appends the text that was encoded; blanks and line ends between don't count. False: it is no
- * base64, or has a NUL in it. */
+/* Decodes `encoded` and appends the result to `text`. Spaces and line ends are ignored. Returns
+ * false if the input is not base64, or the result contains a NUL. */
 bool base64_decode(const char *encoded, struct buffer *text);
 
 enum base64_form { BASE64_PLAIN, BASE64_URL /* with - and _, and without = at its end */ };

@@ -1,4 +1,5 @@
-/* Base64 (RFC 4648), as kubeconfigs, Basic authentication and EKS tokens have it. */
+/* Base64 (RFC 4648) on top of OpenSSL, for kubeconfigs, Basic authentication and EKS tokens. The
+ * functions are declared in access.h. */
 #include "access.h"
 
 #include <limits.h>

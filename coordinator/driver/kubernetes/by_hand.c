@@ -1,4 +1,5 @@
-/* Raises a Deployment or StatefulSet with kubectl. */
+/* Writes the lines of `plan --shell` that scale up a Deployment or StatefulSet with kubectl, for an
+ * operator who must move a service without Noctua (driver/by_hand.h). */
 #include "driver/by_hand.h"
 
 #include <inttypes.h>
@@ -23,54 +24,55 @@ static const char raise_lines[] =
     "    [ \"$now\" -ge \"$copies\" ] ||\n"
     "      kubectl \"$@\" scale \"$kind/$object\" --replicas \"$copies\"\n";
 
-/* `cluster`: eks/NAME, or arn:PARTITION:eks:REGION:ACCOUNT:cluster/NAME; settings.c has checked. */
-static void write_eks(const struct by_hand *move, const struct kubernetes_place *place) {
+/* Writes the lines that create a kubeconfig for an EKS cluster. settings.c has checked that
+ * `cluster` is eks/NAME or arn:PARTITION:eks:REGION:ACCOUNT:cluster/NAME. */
+static void write_eks(const struct by_hand *move, const struct kubernetes_place *location) {
     char region[NAME_SIZE];
-    const char *from = text_starts_with(place->cluster, "arn:")
-                           ? strstr(place->cluster, ":eks:") + strlen(":eks:")
-                           : place->region;
+    const char *from = text_starts_with(location->cluster, "arn:")
+                           ? strstr(location->cluster, ":eks:") + strlen(":eks:")
+                           : location->region;
     (void)snprintf(region, sizeof region, "%.*s", (int)strcspn(from, ":"), from);
     by_hand_set(move, "region", region);
-    by_hand_set(move, "cluster", strrchr(place->cluster, '/') + 1);
-    by_hand_assume(move, place->role, place->external_id);
+    by_hand_set(move, "cluster", strrchr(location->cluster, '/') + 1);
+    by_hand_assume(move, location->role, location->external_id);
     buffer_append_text(move->script, "    aws eks update-kubeconfig --region \"$region\" --name "
                                      "\"$cluster\" --kubeconfig \"$work/kubeconfig\"\n"
                                      "    set -- --kubeconfig \"$work/kubeconfig\"\n");
 }
 
-/* Leaves kubectl's options in "$@". */
-static void write_access(const struct by_hand *move, const struct kubernetes_place *place) {
-    if (place->kubeconfig[0] != '\0') {
-        by_hand_set(move, "file", place->kubeconfig + strlen("file:"));
-        by_hand_set(move, "context", place->context);
+/* Writes the lines that put kubectl's options into "$@". */
+static void write_access(const struct by_hand *move, const struct kubernetes_place *location) {
+    if (location->kubeconfig[0] != '\0') {
+        by_hand_set(move, "file", location->kubeconfig + strlen("file:"));
+        by_hand_set(move, "context", location->context);
         buffer_append_text(
             move->script,
             "    set -- --kubeconfig \"${NOCTUA_SECRETS:-/etc/noctua/secrets}/$file\" "
             "${context:+--context \"$context\"}\n");
-    } else if (text_equal(place->cluster, "in-cluster")) {
+    } else if (text_equal(location->cluster, "in-cluster")) {
         buffer_append_text(move->script, "    set -- # kubectl's current context\n");
     } else {
-        write_eks(move, place);
+        write_eks(move, location);
     }
     buffer_append_text(move->script, "    set -- \"$@\" --namespace \"$namespace\"\n");
 }
 
-enum error_code kubernetes_by_hand(const struct by_hand *move, uint32_t place,
+enum error_code kubernetes_by_hand(const struct by_hand *move, uint32_t target_number,
                                    struct error *error) {
-    uint32_t capacity = place - PLACE_OF_CAPACITY;
-    struct kubernetes_place where;
+    uint32_t capacity = target_number - PLACE_OF_CAPACITY;
+    struct kubernetes_place location;
     enum error_code code =
         kubernetes_settings_read(move->spec->services[move->service].capacity[capacity].settings,
-                                 move->spec->regions[move->to].name, &where, error);
+                                 move->spec->regions[move->to].name, &location, error);
     if (code != ERROR_OK) {
         return code;
     }
     buffer_append_format(move->script, "    copies=%" PRIu32 "\n", move->copies[capacity]);
-    by_hand_set(move, "namespace", where.namespace);
+    by_hand_set(move, "namespace", location.namespace);
     by_hand_set(move, "kind",
-                text_equal(where.resource, "deployments") ? "Deployment" : "StatefulSet");
-    by_hand_set(move, "object", where.name);
-    write_access(move, &where);
+                text_equal(location.resource, "deployments") ? "Deployment" : "StatefulSet");
+    by_hand_set(move, "object", location.name);
+    write_access(move, &location);
     buffer_append_text(move->script, raise_lines);
     return ERROR_OK;
 }

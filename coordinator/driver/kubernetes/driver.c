@@ -1,9 +1,10 @@
-/* Kubernetes as capacity: how many replicas of a Deployment or StatefulSet run in a region.
+/* The capacity driver for Kubernetes (driver/capacity.h): it reads and sets the number of replicas
+ * of a Deployment or StatefulSet in a region. want.c interprets the replies and writes the patches.
  *
- * The driver: reads the object, then the namespace's autoscalers, and sends what is to be changed.
- * A rehearsal sends the same patches with dryRun=All: they pass authorization, validation and
- * admission webhooks, and are not stored. Then it reads the quotas. One operation has one request
- * under way: with the access, which finds the way to the cluster, or with the HTTP client. */
+ * An operation reads the object, then the namespace's autoscalers, and then sends the patches. A
+ * rehearsal sends the same patches with dryRun=All, so that they pass authorization, validation and
+ * admission webhooks but are not stored, and then reads the quotas. An operation waits for one
+ * thing at a time: for credentials (access.h), or for the HTTP client. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -27,37 +28,38 @@ struct kubernetes_driver {
     struct http_client *http;
     struct kubernetes_access *access;
     bool closing;
-    unsigned open_parts; /* of both above, while closing */
+    unsigned open_parts; /* while closing: how many of `http` and `access` are still open */
     driver_closed_cb on_closed;
     void *closed_context;
 };
 
+/* The order matters: the steps from CHANGE_AUTOSCALER on send patches. */
 enum step { READ_OBJECT, READ_AUTOSCALERS, READ_QUOTAS, CHANGE_AUTOSCALER, CHANGE_OBJECT };
 
 struct operation {
     struct kubernetes_driver *driver;
-    struct kubernetes_place place;
+    struct kubernetes_place location;
     struct kubernetes_want want;
     char eid[EID_SIZE];
     /* The kubeconfig's namespace, if it differs and Noctua uses `default`; else "". */
     char other_namespace[KUBERNETES_NAMESPACE_SIZE];
     enum step step;
-    unsigned turn;             /* of the part that is changed next */
+    unsigned turn;             /* selects the next part to change: see kubernetes_part_in_turn */
     bool rehearses;            /* a look that tries the patches */
     bool lacks_v2;             /* the server is older than 1.23, and has autoscaling/v1 */
-    bool asked_again;          /* after a 401, with fresh credentials */
-    bool has_reread;           /* after a conflict */
+    bool asked_again;          /* a request was repeated with fresh credentials after a 401 */
+    bool has_reread;           /* the objects were read again after a conflict */
     bool has_changed;          /* one of the changes was accepted */
     json_t *object, *scalers;  /* as read */
-    struct capacity_seen seen; /* what they say */
+    struct capacity_seen seen; /* what `object` and `scalers` show */
     struct buffer patch;
     uint64_t deadline_ms;
-    capacity_look_cb on_look; /* or */
+    capacity_look_cb on_look; /* set for a look; an act has on_sent instead */
     driver_send_cb on_sent;
     void *context;
 };
 
-/* --- the end --- */
+/* --- ending an operation --- */
 
 static void free_operation(struct operation *op) {
     json_decref(op->object);
@@ -66,8 +68,8 @@ static void free_operation(struct operation *op) {
     free(op);
 }
 
-/* kubectl would work in the kubeconfig's namespace, so the spec's author may expect that of us.
- * The settings don't tell whether the spec names `default` or names no namespace. */
+/* kubectl would use the kubeconfig's namespace, so the spec's author may expect Noctua to do the
+ * same. The settings don't show whether the spec names `default` or names no namespace. */
 #define OTHER_NAMESPACE "Noctua uses the namespace default, but the kubeconfig means %s"
 
 static void end_look(struct operation *op, const struct error *error) {
@@ -91,8 +93,9 @@ static void end_act(struct operation *op, const struct driver_sent *sent) {
     on_sent(context, sent);
 }
 
-/* The reading stands, whatever became of the dry run. A patch that met another change says nothing
- * of the next one. */
+/* Ends a rehearsal whose dry run failed. The reading is still valid, so the look succeeds, with a
+ * warning. A conflict with another change says nothing about the next patch, and gives no
+ * warning. */
 static void end_rehearsal(struct operation *op, const struct kubernetes_refusal *refusal) {
     char *warning = op->seen.warning;
     if (refusal->error.code != ERROR_CONFLICT) {
@@ -104,7 +107,8 @@ static void end_rehearsal(struct operation *op, const struct kubernetes_refusal 
     end_look(op, NULL);
 }
 
-/* A raise needs no right to quotas, so the reading stands. */
+/* Ends a rehearsal that couldn't read the quotas. A raise needs no permission to read them, so the
+ * look still succeeds. */
 static void end_without_quotas(struct operation *op, const struct error *error) {
     if (error->code == ERROR_DENIED) {
         driver_caution(&op->seen,
@@ -132,7 +136,7 @@ static void end_refused(struct operation *op, const struct kubernetes_refusal *r
         end_look(op, &refusal->error);
         return;
     }
-    if (op->step < CHANGE_AUTOSCALER) { /* reading sends nothing that counts */
+    if (op->step < CHANGE_AUTOSCALER) { /* the act has only read so far, and changed nothing */
         sent.reply = DRIVER_REPLY_NOT_SENT;
         sent.for_good = false;
     } else if (op->has_changed && sent.reply == DRIVER_REPLY_NOT_SENT) {
@@ -154,15 +158,17 @@ static bool is_at_object(const struct operation *op) {
 }
 
 static const char *resource_of(const struct operation *op) {
-    return is_at_object(op) ? op->place.resource : op->step == READ_QUOTAS ? QUOTAS : AUTOSCALERS;
+    return is_at_object(op)          ? op->location.resource
+           : op->step == READ_QUOTAS ? QUOTAS
+                                     : AUTOSCALERS;
 }
 
 static const json_t *autoscaler_of(const struct operation *op) {
     return kubernetes_find_autoscaler(op->scalers, op->object);
 }
 
-/* A patch through autoscaling/v1 converts the whole autoscaler there and back, and not every metric
- * survives that. */
+/* Returns the API path for the current step. autoscaling/v2 is preferred, because a patch through
+ * v1 converts the whole autoscaler to v1 and back, which loses some metrics. */
 static const char *api_of(const struct operation *op) {
     if (op->step == READ_QUOTAS) {
         return "api/v1";
@@ -174,13 +180,13 @@ static const char *api_of(const struct operation *op) {
 
 static bool write_url(const struct operation *op, const char *server, char url[URL_MAX]) {
     const json_t *metadata = json_object_get(autoscaler_of(op), "metadata");
-    const char *name = is_at_object(op) ? op->place.name
+    const char *name = is_at_object(op) ? op->location.name
                        : op->step == CHANGE_AUTOSCALER
                            ? json_string_value(json_object_get(metadata, "name"))
                            : "";
     bool is_dry = op->rehearses && op->step >= CHANGE_AUTOSCALER;
     int length = snprintf(url, URL_MAX, "%s/%s/namespaces/%s/%s%s%s%s", server, api_of(op),
-                          op->place.namespace, resource_of(op), name[0] == '\0' ? "" : "/", name,
+                          op->location.namespace, resource_of(op), name[0] == '\0' ? "" : "/", name,
                           is_dry ? "?dryRun=All" : "");
     return length < URL_MAX;
 }
@@ -218,7 +224,8 @@ static void send_request(struct operation *op, const struct kubernetes_connectio
 
 static const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
 
-/* Perhaps from inside the caller's own call: then an error has to wait for the loop's next turn. */
+/* This callback may run inside the call that began the operation. So an error goes through
+ * http_client_fail, which delivers it on the loop's next turn. */
 static void on_connection(void *context, const struct error *error,
                           const struct kubernetes_connection *connection) {
     struct operation *op = context;
@@ -227,8 +234,8 @@ static void on_connection(void *context, const struct error *error,
     } else if (error != NULL) {
         http_client_fail(op->driver->http, error, on_response, op);
     } else {
-        if (text_equal(op->place.namespace, "default") && connection->namespace != NULL &&
-            !text_equal(connection->namespace, op->place.namespace)) {
+        if (text_equal(op->location.namespace, "default") && connection->namespace != NULL &&
+            !text_equal(connection->namespace, op->location.namespace)) {
             driver_copy_words(op->other_namespace, sizeof op->other_namespace,
                               connection->namespace);
         }
@@ -236,18 +243,20 @@ static void on_connection(void *context, const struct error *error,
     }
 }
 
-static void ask(struct operation *op, enum step step, bool refused) {
+static void start_step(struct operation *op, enum step step, bool refused) {
+    assert(step != CHANGE_AUTOSCALER || op->scalers != NULL);
     op->step = step;
     if (op->driver->closing) {
         end_failed(op, &cancelled);
         return;
     }
-    kubernetes_access_get(op->driver->access, &op->place, refused, on_connection, op);
+    kubernetes_access_get(op->driver->access, &op->location, refused, on_connection, op);
 }
 
 /* --- from one request to the next --- */
 
-/* What was read is as the aim wants it, or here is the patch that is left. */
+/* Sends the patch for the next part that needs one. If no part is left, the operation ends, or a
+ * rehearsal goes on to read the quotas. */
 static void change_next(struct operation *op) {
     const struct kubernetes_reading reading = {op->object, autoscaler_of(op)};
     struct driver_sent sent = {.reply = DRIVER_REPLY_ACCEPTED};
@@ -261,12 +270,13 @@ static void change_next(struct operation *op) {
             return;
         }
         if (op->patch.size_bytes > 0) {
-            ask(op, part == KUBERNETES_AUTOSCALER ? CHANGE_AUTOSCALER : CHANGE_OBJECT, false);
+            start_step(op, part == KUBERNETES_AUTOSCALER ? CHANGE_AUTOSCALER : CHANGE_OBJECT,
+                       false);
             return;
         }
     }
     if (op->rehearses && op->seen.copies.ready < op->want.number) {
-        ask(op, READ_QUOTAS, false);
+        start_step(op, READ_QUOTAS, false);
         return;
     }
     if (op->rehearses) {
@@ -277,6 +287,7 @@ static void change_next(struct operation *op) {
     end_act(op, &sent);
 }
 
+/* Runs when both the object and the autoscalers have been read. */
 static void conclude_reading(struct operation *op) {
     const struct kubernetes_reading reading = {op->object, autoscaler_of(op)};
     struct kubernetes_objection objection = kubernetes_objection(&reading, &op->want);
@@ -299,7 +310,7 @@ static void conclude_reading(struct operation *op) {
     }
 }
 
-static void take_reading(struct operation *op, const struct http_response *response) {
+static void handle_read_reply(struct operation *op, const struct http_response *response) {
     json_t *json = json_loadb(response->body, response->body_size_bytes, 0, NULL);
     if (!json_is_object(json)) {
         struct error error;
@@ -310,7 +321,7 @@ static void take_reading(struct operation *op, const struct http_response *respo
         end_failed(op, &error);
     } else if (op->step == READ_OBJECT) {
         op->object = json;
-        ask(op, READ_AUTOSCALERS, false);
+        start_step(op, READ_AUTOSCALERS, false);
     } else if (op->step == READ_QUOTAS) {
         kubernetes_check_quotas(json, op->object, op->want.number, &op->seen);
         json_decref(json);
@@ -321,8 +332,9 @@ static void take_reading(struct operation *op, const struct http_response *respo
     }
 }
 
-/* A raise that met another change begins again, once: it can't undo that one. A lowering could. */
-static bool read_again(struct operation *op, const struct kubernetes_refusal *refusal) {
+/* If a raise conflicts with another change, the operation starts again once, and this function
+ * returns true. A raise can't undo the other change. A lowering could, so it is not repeated. */
+static bool retry_after_conflict(struct operation *op, const struct kubernetes_refusal *refusal) {
     if (refusal->error.code != ERROR_CONFLICT || op->want.aim != CAPACITY_RAISED ||
         op->has_reread) {
         return false;
@@ -331,7 +343,7 @@ static bool read_again(struct operation *op, const struct kubernetes_refusal *re
     json_decref(op->scalers);
     op->object = op->scalers = NULL;
     op->has_reread = true;
-    ask(op, READ_OBJECT, false);
+    start_step(op, READ_OBJECT, false);
     return true;
 }
 
@@ -340,32 +352,33 @@ static void on_response(void *context, const struct http_response *response) {
     struct kubernetes_refusal refusal;
     if (response->status == 401 && !op->asked_again) {
         op->asked_again = true;
-        ask(op, op->step, true);
+        start_step(op, op->step, true);
     } else if (response->status == 404 && op->step == READ_AUTOSCALERS && !op->lacks_v2) {
         op->lacks_v2 = true;
-        ask(op, READ_AUTOSCALERS, false);
-    } else if (kubernetes_is_refused(response, &op->place, resource_of(op), &refusal)) {
-        if (!read_again(op, &refusal)) {
+        start_step(op, READ_AUTOSCALERS, false);
+    } else if (kubernetes_is_refused(response, &op->location, resource_of(op), &refusal)) {
+        if (!retry_after_conflict(op, &refusal)) {
             end_refused(op, &refusal);
         }
     } else if (op->step < CHANGE_AUTOSCALER) {
-        take_reading(op, response);
+        handle_read_reply(op, response);
     } else {
         op->has_changed = true;
         change_next(op);
     }
 }
 
-/* --- the beginning --- */
+/* --- starting an operation --- */
 
-/* A callback must come, and none may come from inside this call. */
-static void begin(struct driver *base, const struct capacity_target *target,
-                  const struct operation *what, const char *eid) {
+/* Starts an operation from the template `initial`. The callback must be called even if the settings
+ * are invalid, but never from inside this call. */
+static void begin_operation(struct driver *base, const struct capacity_target *target,
+                            const struct operation *initial, const char *eid) {
     struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
     struct error error;
     assert(!driver->closing);
     struct operation *op = allocate_zeroed(sizeof *op);
-    *op = *what;
+    *op = *initial;
     op->driver = driver;
     op->want.number = target->number;
     op->want.outage = target->outage;
@@ -373,34 +386,35 @@ static void begin(struct driver *base, const struct capacity_target *target,
     buffer_init(&op->patch, PATCH_MAX);
     bool fits = TEXT_COPY(op->eid, eid);
     assert(fits);
-    if (kubernetes_settings_read(target->settings, target->region, &op->place, &error) !=
+    if (kubernetes_settings_read(target->settings, target->region, &op->location, &error) !=
         ERROR_OK) {
         http_client_fail(driver->http, &error, on_response, op);
         return;
     }
-    ask(op, READ_OBJECT, false);
+    start_step(op, READ_OBJECT, false);
 }
 
-static void look(struct driver *driver, const struct capacity_target *target, enum capacity_aim aim,
-                 const char *eid, capacity_look_cb on_look, void *context) {
-    const struct operation what = {.want = {.aim = aim},
-                                   .rehearses = target->rehearses && aim == CAPACITY_RAISED,
-                                   .on_look = on_look,
-                                   .context = context};
-    begin(driver, target, &what, eid);
+static void look_at_workload(struct driver *driver, const struct capacity_target *target,
+                             enum capacity_aim aim, const char *eid, capacity_look_cb on_look,
+                             void *context) {
+    const struct operation initial = {.want = {.aim = aim},
+                                      .rehearses = target->rehearses && aim == CAPACITY_RAISED,
+                                      .on_look = on_look,
+                                      .context = context};
+    begin_operation(driver, target, &initial, eid);
 }
 
-static void act(struct driver *driver, const struct capacity_target *target, enum capacity_aim aim,
-                const char *eid, uint64_t deadline_boottime_ms, driver_send_cb on_sent,
-                void *context) {
-    const struct operation what = {.want = {.aim = aim},
-                                   .on_sent = on_sent,
-                                   .context = context,
-                                   .deadline_ms = deadline_boottime_ms};
-    begin(driver, target, &what, eid);
+static void act_on_workload(struct driver *driver, const struct capacity_target *target,
+                            enum capacity_aim aim, const char *eid, uint64_t deadline_boottime_ms,
+                            driver_send_cb on_sent, void *context) {
+    const struct operation initial = {.want = {.aim = aim},
+                                      .on_sent = on_sent,
+                                      .context = context,
+                                      .deadline_ms = deadline_boottime_ms};
+    begin_operation(driver, target, &initial, eid);
 }
 
-/* Only the access is to do its work. */
+/* Preparing only fills the caches of credentials and addresses, so the result is ignored. */
 static void on_prepared(void *context, const struct error *error,
                         const struct kubernetes_connection *connection) {
     (void)context;
@@ -408,13 +422,13 @@ static void on_prepared(void *context, const struct error *error,
     (void)connection;
 }
 
-static void prepare(struct driver *driver, const struct driver_target *target) {
+static void prepare_credentials(struct driver *driver, const struct driver_target *target) {
     const struct kubernetes_driver *own = (struct kubernetes_driver *)driver;
-    struct kubernetes_place place;
+    struct kubernetes_place location;
     assert(!own->closing);
-    if (kubernetes_settings_read(target->capacity.settings, target->capacity.region, &place,
+    if (kubernetes_settings_read(target->capacity.settings, target->capacity.region, &location,
                                  NULL) == ERROR_OK) {
-        kubernetes_access_get(own->access, &place, false, on_prepared, NULL);
+        kubernetes_access_get(own->access, &location, false, on_prepared, NULL);
     }
 }
 
@@ -431,7 +445,8 @@ static void on_part_closed(void *context) {
     }
 }
 
-/* Both end what they have under way, and nothing begins any more: so every operation ends. */
+/* The access and the HTTP client cancel their open calls, and no new request starts. So every
+ * operation ends. */
 static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
     struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
     driver->closing = true;
@@ -448,9 +463,9 @@ static void on_unused_closed(void *context) {
 
 enum error_code kubernetes_create(const struct capacity_options *options,
                                   struct driver **ret_driver, struct error *error) {
-    static const struct capacity_ops capacity = {.look = look, .act = act};
+    static const struct capacity_ops capacity = {.look = look_at_workload, .act = act_on_workload};
     static const struct driver_ops ops = {
-        .capacity = &capacity, .prepare = prepare, .close = close_driver};
+        .capacity = &capacity, .prepare = prepare_credentials, .close = close_driver};
     struct kubernetes_driver *driver = calloc(1, sizeof *driver);
     if (driver == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the driver of Kubernetes");

@@ -20,15 +20,16 @@
      sizeof((struct eks_name *)0)->cluster + 32)
 
 enum {
-    CLUSTER_MAX = 1024, /* known at once */
+    CLUSTER_MAX = 1024, /* clusters that are cached at the same time */
     ACCOUNT_DIGITS = 12,
     FILE_MAX_BYTES = 64 * 1024,
     REQUEST_TIMEOUT_MS = 10000,
     CONNECT_TIMEOUT_MS = 3000,
-    ASK_AGAIN_MS = 10 * 60 * 1000,
-    RETRY_MS = 60 * 1000,       /* while there is an old answer */
-    DOUBT_AGAIN_MS = 60 * 1000, /* a cluster that doesn't know us refuses all keys */
-    TOKEN_SPARE_MS = 60 * 1000, /* it is sent, and the cluster asks about it */
+    REFRESH_MS = 10 * 60 * 1000, /* between refreshes of a cluster's address */
+    RETRY_MS = 60 * 1000,        /* after a failed refresh, while the old address is in use */
+    INVALIDATE_AGAIN_MS =
+        60 * 1000,              /* limits refreshes after a 401: a cluster may refuse every key */
+    TOKEN_SPARE_MS = 60 * 1000, /* time for a token to reach the cluster and be checked at STS */
 };
 
 static const struct aws_service eks_service = {
@@ -38,18 +39,20 @@ struct entry {
     struct entry *next;
     struct eks *owner;
     struct eks_name name;
-    char role[ARN_SIZE], external_id[128]; /* who asks; "": the node's own identity */
+    char role[ARN_SIZE], external_id[128]; /* "" for the node's own identity */
     struct eks_cluster cluster;
-    bool have, asking, is_old;
-    uint64_t ask_at_ms, doubt_at_ms; /* CLOCK_BOOTTIME, as all times here */
+    bool has_cluster;                         /* `cluster` is valid */
+    bool is_describing;                       /* DescribeCluster is under way */
+    bool is_old;                              /* the last refresh failed, and that was logged */
+    uint64_t refresh_at_ms, invalidate_at_ms; /* CLOCK_BOOTTIME, like all times here */
     struct call *waiters;
-    /* "Authorization: Bearer TOKEN", and the keys that it was signed with. */
+    /* "Authorization: Bearer TOKEN", and the ID of the key that signed the token. */
     struct buffer authorization;
     char access_key_id[AWS_ACCESS_KEY_SIZE];
     uint64_t token_until_ms;
 };
 
-/* One eks_get. */
+/* One call of eks_get whose callback is still to come. */
 struct call {
     struct call *next;
     struct entry *entry;
@@ -74,8 +77,9 @@ static uint64_t now_ms(const struct eks *eks) {
 
 /* --- the file of a cluster ------------------------------------------------------------------ */
 
-/* Clusters of two accounts may have one name, so the file of one that a role reaches names the
- * role's account: arn:PARTITION:iam::ACCOUNT:role/NAME. */
+/* Builds the path of the file that caches the cluster's address. Clusters in two accounts may have
+ * the same name, so if a role is used, the path includes the account from the role's ARN,
+ * arn:PARTITION:iam::ACCOUNT:role/NAME. */
 static void write_path(const struct entry *entry, char path[PATH_SIZE]) {
     const char *before = strstr(entry->role, "::");
     const char *account = before == NULL ? "" : before + 2;
@@ -85,20 +89,20 @@ static void write_path(const struct entry *entry, char path[PATH_SIZE]) {
                    digits < ACCOUNT_DIGITS ? (int)digits : ACCOUNT_DIGITS, account);
 }
 
-/* One that can't be read is as good as none. */
+/* Loads the cached address. A file that can't be read is treated as missing. */
 static void load_cluster(struct entry *entry) {
     char path[PATH_SIZE], *text = NULL;
     size_t size_bytes = 0;
     struct error error;
     write_path(entry, path);
     if (file_read(path, FILE_MAX_BYTES, &text, &size_bytes, &error) == ERROR_OK) {
-        entry->have =
+        entry->has_cluster =
             eks_cluster_read(text, size_bytes, &entry->name, &entry->cluster, &error) == ERROR_OK;
         free(text);
     }
 }
 
-static void tell_old(struct entry *entry, const struct error *error) {
+static void log_stale_address(struct entry *entry, const struct error *error) {
     if (!entry->is_old) {
         LOG_EVENT(CLUSTER_ADDRESS_OLD, LOG_TEXT("cluster", entry->name.cluster),
                   LOG_TEXT("region", entry->name.region), LOG_TEXT("why", error->message));
@@ -110,9 +114,9 @@ static void store_cluster(struct entry *entry, const struct eks_cluster *cluster
     char path[PATH_SIZE];
     struct buffer text;
     struct error error;
-    bool is_known = entry->have && memcmp(&entry->cluster, cluster, sizeof *cluster) == 0;
+    bool is_known = entry->has_cluster && memcmp(&entry->cluster, cluster, sizeof *cluster) == 0;
     entry->cluster = *cluster;
-    entry->have = true;
+    entry->has_cluster = true;
     entry->is_old = false;
     if (is_known) {
         return;
@@ -157,9 +161,10 @@ static void call_end(struct call *call, const struct error *error) {
 
 static void on_keys(void *context, const struct error *error, const struct aws_keys *keys);
 
-/* With an answer there is a token to be signed: by keys of now, and by AWS's clock, which the reply
- * may have shown. */
-static void go_on(struct entry *entry, const struct error *error) {
+/* Resumes the calls that waited for DescribeCluster. On success each call fetches the keys again,
+ * because its token must be signed with current keys and with AWS's time, which the reply may have
+ * corrected. */
+static void resume_waiters(struct entry *entry, const struct error *error) {
     struct call *call = entry->waiters;
     entry->waiters = NULL;
     while (call != NULL) {
@@ -173,17 +178,18 @@ static void go_on(struct entry *entry, const struct error *error) {
     }
 }
 
-static void end_question(struct entry *entry, const struct error *error) {
+static void finish_describe_cluster(struct entry *entry, const struct error *error) {
     struct eks *eks = entry->owner;
-    entry->asking = false;
-    entry->ask_at_ms = now_ms(eks) + (error == NULL ? ASK_AGAIN_MS : RETRY_MS);
-    if (error != NULL && entry->have && !eks->closing) {
-        tell_old(entry, error);
+    assert(entry->is_describing);
+    entry->is_describing = false;
+    entry->refresh_at_ms = now_ms(eks) + (error == NULL ? REFRESH_MS : RETRY_MS);
+    if (error != NULL && entry->has_cluster && !eks->closing) {
+        log_stale_address(entry, error);
     }
-    go_on(entry, entry->have ? NULL : error);
+    resume_waiters(entry, entry->has_cluster ? NULL : error);
 }
 
-static void on_reply(void *context, const struct aws_reply *reply) {
+static void on_describe_cluster_reply(void *context, const struct aws_reply *reply) {
     struct entry *entry = context;
     struct error error = reply->error;
     struct eks_cluster cluster;
@@ -194,7 +200,7 @@ static void on_reply(void *context, const struct aws_reply *reply) {
     if (error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
         error_prefix(&error, "EKS in %s", entry->name.region);
     }
-    end_question(entry, error.code == ERROR_OK ? NULL : &error);
+    finish_describe_cluster(entry, error.code == ERROR_OK ? NULL : &error);
 }
 
 static enum error_code write_describe_cluster(void *context, struct aws_call_request *request,
@@ -211,6 +217,8 @@ static enum error_code write_describe_cluster(void *context, struct aws_call_req
 
 /* --- a call --------------------------------------------------------------------------------- */
 
+/* Finishes the call at once if the cluster's address is known, and otherwise queues the call. Also
+ * starts DescribeCluster if the address is missing or due for a refresh. */
 static void on_keys(void *context, const struct error *error, const struct aws_keys *keys) {
     struct call *call = context;
     struct entry *entry = call->entry;
@@ -220,38 +228,41 @@ static void on_keys(void *context, const struct error *error, const struct aws_k
         call_end(call, error);
         return;
     }
-    bool is_due = !entry->asking && (!entry->have || now_ms(eks) >= entry->ask_at_ms);
-    if (entry->have) {
+    bool is_due =
+        !entry->is_describing && (!entry->has_cluster || now_ms(eks) >= entry->refresh_at_ms);
+    if (entry->has_cluster) {
         call_end(call, sign_token(entry, keys, &problem) == ERROR_OK ? NULL : &problem);
     } else {
         call->next = entry->waiters;
         entry->waiters = call;
     }
-    if (is_due && !eks->closing) { /* the callback may have closed */
-        entry->asking = true;
-        aws_call(eks->aws, entry->role, entry->external_id, write_describe_cluster, on_reply,
-                 entry);
+    if (is_due && !eks->closing) { /* the callback may have closed `eks` */
+        entry->is_describing = true;
+        aws_call(eks->aws, entry->role, entry->external_id, write_describe_cluster,
+                 on_describe_cluster_reply, entry);
     }
 }
 
 static bool is_entry_of(const struct entry *entry, const struct eks_name *name,
-                        const struct kubernetes_place *place) {
-    return memcmp(&entry->name, name, sizeof *name) == 0 && text_equal(entry->role, place->role) &&
-           text_equal(entry->external_id, place->external_id);
+                        const struct kubernetes_place *location) {
+    return memcmp(&entry->name, name, sizeof *name) == 0 &&
+           text_equal(entry->role, location->role) &&
+           text_equal(entry->external_id, location->external_id);
 }
 
+/* Finds or creates the entry for a cluster and role. Returns NULL if the cache is full. */
 static struct entry *find_entry(struct eks *eks, const struct eks_name *name,
-                                const struct kubernetes_place *place) {
+                                const struct kubernetes_place *location) {
     struct entry *entry = eks->entries;
-    while (entry != NULL && !is_entry_of(entry, name, place)) {
+    while (entry != NULL && !is_entry_of(entry, name, location)) {
         entry = entry->next;
     }
     if (entry == NULL && eks->entry_count < CLUSTER_MAX) {
         entry = allocate_zeroed(sizeof *entry);
         entry->owner = eks;
         entry->name = *name;
-        (void)TEXT_COPY(entry->role, place->role);
-        (void)TEXT_COPY(entry->external_id, place->external_id);
+        (void)TEXT_COPY(entry->role, location->role);
+        (void)TEXT_COPY(entry->external_id, location->external_id);
         buffer_init(&entry->authorization, 0);
         entry->next = eks->entries;
         eks->entries = entry;
@@ -261,26 +272,27 @@ static struct entry *find_entry(struct eks *eks, const struct eks_name *name,
     return entry;
 }
 
-/* The cluster may have been made anew, or our keys be known no more. */
-static void doubt(struct entry *entry) {
+/* Called after a 401: the cluster may have been recreated, or the node's keys may no longer be
+ * valid. Drops the token, and at most once a minute also refreshes the keys and the address. */
+static void invalidate_after_refusal(struct entry *entry) {
     struct eks *eks = entry->owner;
     uint64_t now = now_ms(eks);
     entry->token_until_ms = 0;
-    if (now >= entry->doubt_at_ms) {
-        entry->doubt_at_ms = now + DOUBT_AGAIN_MS;
-        entry->ask_at_ms = 0;
+    if (now >= entry->invalidate_at_ms) {
+        entry->invalidate_at_ms = now + INVALIDATE_AGAIN_MS;
+        entry->refresh_at_ms = 0;
         aws_drop_keys(eks->aws, entry->role, entry->external_id);
     }
 }
 
-void eks_get(struct eks *eks, const struct kubernetes_place *place, bool refused,
+void eks_get(struct eks *eks, const struct kubernetes_place *location, bool refused,
              kubernetes_connection_cb on_connection, void *context) {
     struct eks_name name;
     struct error error;
     struct entry *entry = NULL;
     assert(!eks->closing);
-    if (eks_name_read(place->cluster, place->region, &name, &error) == ERROR_OK) {
-        entry = find_entry(eks, &name, place);
+    if (eks_name_read(location->cluster, location->region, &name, &error) == ERROR_OK) {
+        entry = find_entry(eks, &name, location);
         if (entry == NULL) {
             error_set(&error, ERROR_LIMIT, "more than %d EKS clusters", CLUSTER_MAX);
         }
@@ -290,14 +302,14 @@ void eks_get(struct eks *eks, const struct kubernetes_place *place, bool refused
         return;
     }
     if (refused) {
-        doubt(entry);
+        invalidate_after_refusal(entry);
     }
     struct call *call = allocate_zeroed(sizeof *call);
     *call = (struct call){.entry = entry, .on_connection = on_connection, .context = context};
     aws_get_keys(eks->aws, entry->role, entry->external_id, on_keys, call);
 }
 
-/* --- life ----------------------------------------------------------------------------------- */
+/* --- creating and closing ------------------------------------------------------------------ */
 
 enum error_code eks_create(const struct capacity_options *options, struct eks **ret_eks,
                            struct error *error) {

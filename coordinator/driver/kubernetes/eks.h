@@ -1,6 +1,7 @@
-/* The way to EKS clusters: where they are is asked for, kept in memory and in a file, and used for
- * as long as EKS is silent: its region may be in the middle of an outage, and this node may have
- * just restarted. Tokens need nobody: they are signed here. */
+/* Provides connections to EKS clusters for access.c. A cluster's address comes from EKS, and is
+ * cached in memory and in a file. The cached address is used for as long as EKS doesn't answer,
+ * because its region may be in an outage and this node may have just restarted. Tokens are signed
+ * locally, without any request. */
 #ifndef DRIVER_KUBERNETES_EKS_H
 #define DRIVER_KUBERNETES_EKS_H
 
@@ -11,11 +12,11 @@ struct eks;
 enum error_code eks_create(const struct capacity_options *options, struct eks **ret_eks,
                            struct error *error);
 
-/* As kubernetes_access_get, for a place with a `cluster`. */
-void eks_get(struct eks *eks, const struct kubernetes_place *place, bool refused,
+/* Like kubernetes_access_get, for settings whose `cluster` names an EKS cluster. */
+void eks_get(struct eks *eks, const struct kubernetes_place *location, bool refused,
              kubernetes_connection_cb on_connection, void *context);
 
-/* As kubernetes_access_close. */
+/* Like kubernetes_access_close. */
 void eks_close(struct eks *eks, void (*on_closed)(void *context), void *context);
 
 #endif

@@ -1,3 +1,5 @@
+/* Parses the names of EKS clusters and the replies to DescribeCluster, and signs tokens. See
+ * eks_cluster.h; the requests and the cache are in eks.c. */
 #include "eks_cluster.h"
 
 #include <assert.h>
@@ -12,7 +14,7 @@
 #include "http/client.h"
 #include "settings.h"
 
-/* As the AWS CLI has it; STS takes such a URL for 15 minutes all the same. */
+/* The same value as in the AWS CLI. STS accepts such a URL for 15 minutes regardless. */
 #define EKS_URL_LIFE_S 60
 
 /* --- names ---------------------------------------------------------------------------------- */
@@ -37,7 +39,7 @@ enum error_code eks_name_read(const char *text, const char *region, struct eks_n
     bool is_arn = text_starts_with(text, "arn:");
     bool ok = is_arn ? split_arn(text, &name) : TEXT_COPY(name.region, region);
     const char *slash = strchr(text, '/');
-    assert(slash != NULL); /* it is one of the two forms */
+    assert(slash != NULL); /* both valid forms have a slash */
     ok = ok && TEXT_COPY(name.cluster, slash + 1);
     if (!ok || aws_partition_find(name.region) == NULL) {
         return error_set(error, ERROR_INVALID,
@@ -129,10 +131,10 @@ enum error_code eks_append_token(const struct eks_name *name, const struct aws_k
     static const struct aws_parameter parameters[] = {{"Action", "GetCallerIdentity"},
                                                       {"Version", "2011-06-15"}};
     const struct aws_partition *partition = aws_partition_find(name->region);
-    assert(partition != NULL); /* eks_name_read */
+    assert(partition != NULL); /* eks_name_read has checked the region */
     char base[256], header[128];
-    /* Not what the environment says (AWS_ENDPOINT_URL_STS): the cluster asks, and takes no other.
-     */
+    /* AWS_ENDPOINT_URL_STS is ignored here: the cluster sends this request, and accepts only the
+     * real STS endpoint. */
     (void)snprintf(base, sizeof base, "https://sts.%s.%s/", name->region, partition->domain);
     (void)snprintf(header, sizeof header, "x-k8s-aws-id: %s", name->cluster);
     struct http_request request = {.method = "GET", .url = base, .headers = {header}};

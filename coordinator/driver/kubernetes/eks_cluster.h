@@ -1,5 +1,6 @@
-/* An EKS cluster: its name, where it is, and the token that it takes. Pure.
- * Source: EKS API reference, DescribeCluster; `aws eks get-token` of the AWS CLI. */
+/* The pure parts of logging in to an EKS cluster, for eks.c: the cluster's name, its address, and
+ * the token that it accepts. Source: EKS API reference, DescribeCluster; `aws eks get-token` of the
+ * AWS CLI. */
 #ifndef DRIVER_KUBERNETES_EKS_CLUSTER_H
 #define DRIVER_KUBERNETES_EKS_CLUSTER_H
 
@@ -12,12 +13,13 @@
 #include "base/error.h"
 
 struct eks_name {
-    char region[AWS_REGION_SIZE]; /* one of AWS's */
+    char region[AWS_REGION_SIZE]; /* an AWS region */
     char cluster[101];
-    char arn[256]; /* as given; "": it was named by its name */
+    char arn[256]; /* as in the spec; "" if the spec has eks/NAME */
 };
 
-/* `text`: "eks/NAME", or a cluster's ARN, which names its own region. ERROR_INVALID. */
+/* Parses "eks/NAME", a cluster in `region`, or a cluster's ARN, which names its own region. Returns
+ * ERROR_INVALID for anything else. */
 enum error_code eks_name_read(const char *text, const char *region, struct eks_name *ret_name,
                               struct error *error);
 
@@ -29,15 +31,17 @@ struct eks_cluster {
     char ca[EKS_CA_SIZE]; /* PEM */
 };
 
-/* From DescribeCluster's reply, or what eks_cluster_write made of one. ERROR_UNAVAILABLE: it has no
- * address yet; ERROR_DENIED: it is the cluster of another account. */
+/* Parses a reply to DescribeCluster, or the output of eks_cluster_write. Returns ERROR_UNAVAILABLE
+ * if the cluster has no address yet, and ERROR_DENIED if its ARN differs from the ARN in `name`, as
+ * for a cluster of another account. */
 enum error_code eks_cluster_read(const char *json, size_t size_bytes, const struct eks_name *name,
                                  struct eks_cluster *ret_cluster, struct error *error);
 bool eks_cluster_write(const struct eks_cluster *cluster, struct buffer *json);
 
 #define EKS_TOKEN_LIFE_MS ((uint64_t)14 * 60 * 1000)
 
-/* Appends the token: a signed question to STS, which the cluster asks to learn who we are. */
+/* Appends the token. It is a signed GetCallerIdentity request, which the cluster sends to STS to
+ * learn this node's identity. */
 enum error_code eks_append_token(const struct eks_name *name, const struct aws_keys *keys,
                                  uint64_t wall_ms, struct buffer *token, struct error *error);
 

@@ -1,3 +1,6 @@
+/* Runs the `exec` credential plugins of kubeconfigs, and caches what they print (exec_plugin.h).
+ * There is one `struct plugin` for each distinct command line and environment. Callers that need a
+ * new credential wait in the plugin's list until its program ends. */
 #include "exec_plugin.h"
 
 #include <assert.h>
@@ -16,7 +19,7 @@
 enum {
     PLUGIN_MAX = 1024,
     ENVIRONMENT_MAX = 1024,   /* variables that a program gets */
-    RUN_AGAIN_MS = 10 * 1000, /* for an API that refuses whatever comes */
+    RUN_AGAIN_MS = 10 * 1000, /* the least time between runs if the API refuses every credential */
     /* A token is renewed early: the service that issues it may be down when it expires. */
     EARLY_MS = 2 * 60 * 1000,
 };
@@ -30,13 +33,13 @@ struct waiter {
 struct plugin {
     struct exec_plugins *owner;
     struct plugin *next;
-    struct buffer run; /* what is run: words and variables, each with its NUL */
+    struct buffer run; /* the command's words and then its variables, each ending in a NUL */
     char name[64];     /* for messages */
     char api_version[64];
-    struct credential_program *program; /* under way */
+    struct credential_program *program; /* NULL unless the program is running */
     struct waiter *waiters;
     struct exec_credential credential;
-    bool have;
+    bool has_credential;
     uint64_t begun_ms, until_ms; /* CLOCK_BOOTTIME */
 };
 
@@ -50,7 +53,7 @@ struct exec_plugins {
     void *close_context;
 };
 
-/* --- what it prints ------------------------------------------------------------------------- */
+/* --- the program's output ------------------------------------------------------------------ */
 
 static void forget_text(char **text) {
     if (*text != NULL) {
@@ -66,14 +69,14 @@ static void forget_credential(struct exec_credential *credential) {
     forget_text(&credential->key);
 }
 
-/* NULL: it isn't there, or is empty. */
+/* Returns a copy of the string, or NULL if the string is missing or empty. */
 static char *copy_text(const json_t *object, const char *key) {
     const char *text = json_string_value(json_object_get(object, key));
     return text == NULL || text[0] == '\0' ? NULL : strdup(text);
 }
 
-static enum error_code take_status(struct plugin *plugin, const json_t *status,
-                                   struct error *error) {
+static enum error_code store_credential(struct plugin *plugin, const json_t *status,
+                                        struct error *error) {
     const struct clock *clock = plugin->owner->clock;
     const char *expires = json_string_value(json_object_get(status, "expirationTimestamp"));
     uint64_t expires_wall_ms = 0, now_wall_ms = clock_wall_ms(clock);
@@ -96,14 +99,14 @@ static enum error_code take_status(struct plugin *plugin, const json_t *status,
     }
     forget_credential(&plugin->credential);
     plugin->credential = credential;
-    plugin->have = true;
+    plugin->has_credential = true;
     plugin->until_ms = expires == NULL ? UINT64_MAX : clock_boottime_ms(clock);
     plugin->until_ms += expires_wall_ms > now_wall_ms ? expires_wall_ms - now_wall_ms : 0;
     return ERROR_OK;
 }
 
-static enum error_code take_output(struct plugin *plugin, const char *printed, size_t size_bytes,
-                                   struct error *error) {
+static enum error_code parse_plugin_output(struct plugin *plugin, const char *printed,
+                                           size_t size_bytes, struct error *error) {
     json_t *root = json_loadb(printed, size_bytes, 0, NULL);
     const char *kind = json_string_value(json_object_get(root, "kind"));
     const char *version = json_string_value(json_object_get(root, "apiVersion"));
@@ -114,13 +117,13 @@ static enum error_code take_output(struct plugin *plugin, const char *printed, s
         code = error_set(error, ERROR_PROTOCOL,
                          "it answers with %.60s: write that as `apiVersion` of `exec`", version);
     } else {
-        code = take_status(plugin, json_object_get(root, "status"), error);
+        code = store_credential(plugin, json_object_get(root, "status"), error);
     }
     json_decref(root);
     return code;
 }
 
-/* --- running it ----------------------------------------------------------------------------- */
+/* --- running the program ------------------------------------------------------------------- */
 
 static void serve_waiters(struct plugin *plugin, const struct error *error) {
     struct waiter *waiter = plugin->waiters;
@@ -150,8 +153,8 @@ static void finish_close(struct exec_plugins *plugins) {
     on_closed(context);
 }
 
-static void on_end(void *context, const struct error *failure, const char *printed,
-                   size_t printed_bytes) {
+static void on_plugin_exit(void *context, const struct error *failure, const char *printed,
+                           size_t printed_bytes) {
     struct plugin *plugin = context;
     struct exec_plugins *owner = plugin->owner;
     struct error error = {.code = ERROR_OK};
@@ -159,7 +162,7 @@ static void on_end(void *context, const struct error *failure, const char *print
     if (failure != NULL) {
         error = *failure;
     } else {
-        (void)take_output(plugin, printed, printed_bytes, &error);
+        (void)parse_plugin_output(plugin, printed, printed_bytes, &error);
     }
     if (error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
         error_prefix(&error, "the kubeconfig's `exec`, %s", plugin->name);
@@ -171,9 +174,12 @@ static void on_end(void *context, const struct error *failure, const char *print
     }
 }
 
-static void start(struct plugin *plugin, uint32_t word_count) {
+/* Starts the program. The first `word_count` strings of plugin->run are its command line. The other
+ * strings are variables, which override those of the node's own environment. */
+static void start_plugin(struct plugin *plugin, uint32_t word_count) {
     char *words[KUBECONFIG_EXEC_MAX + 2] = {NULL}, *environment[ENVIRONMENT_MAX + 1] = {NULL};
     char *at = plugin->run.data, *end = at + plugin->run.size_bytes;
+    assert(plugin->program == NULL && word_count <= KUBECONFIG_EXEC_MAX + 1);
     size_t own_count = 0, count = 0;
     for (uint32_t i = 0; i < word_count; i++, at += strlen(at) + 1) {
         words[i] = at;
@@ -194,7 +200,7 @@ static void start(struct plugin *plugin, uint32_t word_count) {
     plugin->begun_ms = clock_boottime_ms(plugin->owner->clock);
     plugin->owner->running_count++;
     plugin->program = credential_program_start(plugin->owner->loop, words, environment,
-                                               EXEC_PLUGIN_TIMEOUT_MS, on_end, plugin);
+                                               EXEC_PLUGIN_TIMEOUT_MS, on_plugin_exit, plugin);
 }
 
 /* --- what is run ---------------------------------------------------------------------------- */
@@ -205,7 +211,7 @@ static void set_text(json_t *object, const char *key, const char *text) {
     }
 }
 
-/* KUBERNETES_EXEC_INFO */
+/* Appends the variable KUBERNETES_EXEC_INFO, which describes the request to the plugin. */
 static void append_info(struct buffer *run, const struct kubeconfig *config, const char *ca) {
     json_t *spec = json_pack("{s:b}", "interactive", 0);
     if (config->exec.wants_cluster) {
@@ -234,7 +240,8 @@ static void append_info(struct buffer *run, const struct kubeconfig *config, con
     json_decref(root);
 }
 
-/* A path is the kubeconfig's neighbour; a name is found by PATH. */
+/* Appends the command line and the variables. A relative path starts at the kubeconfig's directory;
+ * a bare name is looked up in PATH. */
 static void append_run(struct buffer *run, const struct kubeconfig *config, const char *ca,
                        const char *directory) {
     const struct kubeconfig_exec *exec = &config->exec;
@@ -294,17 +301,18 @@ void exec_plugins_get(struct exec_plugins *plugins, const struct kubeconfig *con
         return;
     }
     uint64_t now = clock_boottime_ms(plugins->clock);
-    bool is_new = plugin->have && now < plugin->begun_ms + RUN_AGAIN_MS;
-    bool is_good = plugin->have && now < plugin->until_ms && (!refused || is_new);
-    if (!is_good) {
+    bool ran_recently = plugin->has_credential && now < plugin->begun_ms + RUN_AGAIN_MS;
+    bool is_usable = plugin->has_credential && now < plugin->until_ms && (!refused || ran_recently);
+    if (!is_usable) {
         struct waiter *waiter = allocate_zeroed(sizeof *waiter);
         *waiter = (struct waiter){plugin->waiters, on_credential, context};
         plugin->waiters = waiter;
     }
-    if (plugin->program == NULL && (!is_good || (!is_new && plugin->until_ms - now < EARLY_MS))) {
-        start(plugin, config->exec.argument_count + 1);
+    if (plugin->program == NULL &&
+        (!is_usable || (!ran_recently && plugin->until_ms - now < EARLY_MS))) {
+        start_plugin(plugin, config->exec.argument_count + 1);
     }
-    if (is_good) { /* last: the callback may close */
+    if (is_usable) { /* this comes last, because the callback may close `plugins` */
         on_credential(context, NULL, &plugin->credential);
     }
 }

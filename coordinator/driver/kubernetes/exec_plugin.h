@@ -1,7 +1,7 @@
-/* The program that a kubeconfig names for a user (`exec`): it prints a token or a client
- * certificate, which is kept until it ends, and
- * fetched anew a little earlier. A program that several contexts run alike runs once.
- * Source: Kubernetes, "client-go credential plugins"; client.authentication.k8s.io/v1. */
+/* Runs the program that a kubeconfig names for a user (`exec`), on behalf of login.c. The program
+ * prints a token or a client certificate, which is cached and renewed shortly before it expires.
+ * Contexts that run a program in the same way share one run and its result. Source: Kubernetes,
+ * "client-go credential plugins"; client.authentication.k8s.io/v1. */
 #ifndef DRIVER_KUBERNETES_EXEC_PLUGIN_H
 #define DRIVER_KUBERNETES_EXEC_PLUGIN_H
 
@@ -12,12 +12,12 @@
 
 #define EXEC_PLUGIN_TIMEOUT_MS 10000
 
-/* Each may be NULL, but not all. Certificate and key are PEM, and there together. */
+/* There is a token, a certificate with its key (both PEM), or all three. The others are NULL. */
 struct exec_credential {
     char *token, *certificate, *key;
 };
 
-/* error: NULL when it went well; credential: NULL otherwise. Neither outlives the call. */
+/* On success `error` is NULL; on failure `credential` is NULL. Neither outlives the call. */
 typedef void (*exec_credential_cb)(void *context, const struct error *error,
                                    const struct exec_credential *credential);
 
@@ -25,15 +25,16 @@ struct exec_plugins;
 
 struct exec_plugins *exec_plugins_create(uv_loop_t *loop, const struct clock *clock);
 
-/* config: with an `exec`. ca: the cluster's, PEM; NULL: none. directory: the kubeconfig's.
- * `refused`: the API took the last one for nobody's. All is copied. on_credential fires exactly
- * once, perhaps from inside the call. */
+/* Gets a credential from the `exec` of `config`, and calls on_credential exactly once, perhaps from
+ * inside this call. `ca` is the cluster's CA in PEM, or NULL. `directory` is the kubeconfig's
+ * directory. Set `refused` if the API didn't accept the previous credential. All arguments are
+ * copied. */
 void exec_plugins_get(struct exec_plugins *plugins, const struct kubeconfig *config, const char *ca,
                       const char *directory, bool refused, exec_credential_cb on_credential,
                       void *context);
 
-/* Ends the programs: who waits gets CANCELLED. Then on_closed fires, perhaps from inside the call,
- * and it is freed. */
+/* Stops the programs; waiting callers get ERROR_CANCELLED. Then frees `plugins` and calls
+ * on_closed, perhaps from inside this call. */
 void exec_plugins_close(struct exec_plugins *plugins, void (*on_closed)(void *context),
                         void *context);
 

@@ -1,3 +1,5 @@
+/* Parses one context of a kubeconfig, with its cluster and user (kubeconfig.h). The functions
+ * record the first error in `struct reader` and carry on, so most callers needn't check results. */
 #include "kubeconfig.h"
 
 #include <inttypes.h>
@@ -11,53 +13,56 @@
 #include "http/client.h"
 
 #define EXEC_API "client.authentication.k8s.io/"
-#define NAME_MAX_COUNT 64 /* that a message chooses from */
+#define NAME_MAX_COUNT 64 /* the most names from which an error message suggests one */
 
 struct reader {
     const char *file_name;
-    struct spec_findings findings; /* of the YAML itself */
+    struct spec_findings findings; /* the YAML parser's errors and warnings */
     struct kubeconfig *config;
-    struct error error; /* the first */
+    struct error error; /* the first error; later errors are dropped */
 };
 
 /* --- messages ------------------------------------------------------------------------------- */
 
-/* What passes for another character is only a warning, since names may have it; but it is the
- * likely reason of an error on its line. */
-static const struct finding *find_warning(const struct reader *r, uint32_t line) {
-    for (uint32_t i = 0; i < r->findings.count; i++) {
-        if (r->findings.items[i].line == line) {
-            return &r->findings.items[i];
+/* Returns the parser's finding on that line, or NULL. A character that looks like another is only a
+ * warning, since names may contain it. But it is the likely cause of an error on its line. */
+static const struct finding *find_warning(const struct reader *reader, uint32_t line) {
+    for (uint32_t i = 0; i < reader->findings.count; i++) {
+        if (reader->findings.items[i].line == line) {
+            return &reader->findings.items[i];
         }
     }
     return NULL;
 }
 
-__attribute__((format(printf, 4, 5))) static void fail(struct reader *r, enum error_code code,
-                                                       const struct yaml_node *node,
-                                                       const char *format, ...) {
+__attribute__((format(printf, 4, 5))) static void record_error(struct reader *reader,
+                                                               enum error_code code,
+                                                               const struct yaml_node *node,
+                                                               const char *format, ...) {
     char words[ERROR_MESSAGE_MAX];
     va_list arguments;
-    if (r->error.code != ERROR_OK) {
+    if (reader->error.code != ERROR_OK) {
         return;
     }
     va_start(arguments, format);
     (void)vsnprintf(words, sizeof words, format, arguments);
     va_end(arguments);
     uint32_t line = node == NULL ? 0 : node->line;
-    const struct finding *warning = find_warning(r, line);
+    const struct finding *warning = find_warning(reader, line);
     if (line == 0) {
-        error_set(&r->error, code, "%.100s: %s", r->file_name, words);
+        error_set(&reader->error, code, "%.100s: %s", reader->file_name, words);
     } else {
-        error_set(&r->error, code, "%.100s:%" PRIu32 ": %s", r->file_name, line,
+        error_set(&reader->error, code, "%.100s:%" PRIu32 ": %s", reader->file_name, line,
                   warning != NULL ? warning->message : words);
     }
 }
 
 /* --- values --------------------------------------------------------------------------------- */
 
-static const struct yaml_node *find(struct reader *r, const struct yaml_node *mapping,
-                                    const char *key, enum yaml_kind kind) {
+/* Returns the value of `key`, or NULL if it is missing. A value of another kind is an error, unless
+ * the value is null. `mapping` may be NULL. */
+static const struct yaml_node *find_value(struct reader *reader, const struct yaml_node *mapping,
+                                          const char *key, enum yaml_kind kind) {
     static const char *const kinds[] = {"one value", "a list", "keys with values"};
     const struct yaml_node *node =
         mapping == NULL || mapping->kind != YAML_MAPPING ? NULL : yaml_find(mapping, key);
@@ -65,136 +70,144 @@ static const struct yaml_node *find(struct reader *r, const struct yaml_node *ma
         return NULL;
     }
     if (node->kind != kind) {
-        fail(r, ERROR_INVALID, node, "`%s` must be %s", key, kinds[kind]);
+        record_error(reader, ERROR_INVALID, node, "`%s` must be %s", key, kinds[kind]);
         return NULL;
     }
     return node;
 }
 
-/* NULL: it isn't there, or is empty, as kubectl writes what is left out. */
-static const char *read_text(struct reader *r, const struct yaml_node *mapping, const char *key) {
-    const struct yaml_node *node = find(r, mapping, key, YAML_SCALAR);
+/* Returns NULL if the value is missing, or is empty: kubectl writes "" for what is left out. */
+static const char *read_text(struct reader *reader, const struct yaml_node *mapping,
+                             const char *key) {
+    const struct yaml_node *node = find_value(reader, mapping, key, YAML_SCALAR);
     if (node != NULL &&
         (text_equal(node->text, "REDACTED") || text_equal(node->text, "DATA+OMITTED") ||
          text_equal(node->text, "DATA OMITTED"))) {
-        fail(r, ERROR_INVALID, node,
-             "`%s` was left out: write the file with kubectl config view --raw", key);
+        record_error(reader, ERROR_INVALID, node,
+                     "`%s` was left out: write the file with kubectl config view --raw", key);
     }
     return node == NULL || node->text[0] == '\0' ? NULL : node->text;
 }
 
-/* Becomes a part of a header. */
-static const char *read_secret(struct reader *r, const struct yaml_node *mapping, const char *key) {
-    const char *text = read_text(r, mapping, key);
+/* Reads a value that goes into an HTTP header, and so must be printable ASCII without spaces. */
+static const char *read_secret(struct reader *reader, const struct yaml_node *mapping,
+                               const char *key) {
+    const char *text = read_text(reader, mapping, key);
     for (const char *at = text; at != NULL && *at != '\0'; at++) {
         if ((unsigned char)*at <= ' ' || (unsigned char)*at >= 0x7f) {
-            fail(r, ERROR_INVALID, yaml_find(mapping, key),
-                 "`%s` has a blank or a strange character in it: copy it again", key);
+            record_error(reader, ERROR_INVALID, yaml_find(mapping, key),
+                         "`%s` has a blank or a strange character in it: copy it again", key);
             return NULL;
         }
     }
     return text;
 }
 
-static bool read_bool(struct reader *r, const struct yaml_node *mapping, const char *key) {
-    const char *text = read_text(r, mapping, key);
+static bool read_bool(struct reader *reader, const struct yaml_node *mapping, const char *key) {
+    const char *text = read_text(reader, mapping, key);
     bool is_true = text != NULL && strcasecmp(text, "true") == 0;
     if (text != NULL && !is_true && strcasecmp(text, "false") != 0) {
-        fail(r, ERROR_INVALID, yaml_find(mapping, key), "`%s` is true or false", key);
+        record_error(reader, ERROR_INVALID, yaml_find(mapping, key), "`%s` is true or false", key);
     }
     return is_true;
 }
 
-/* Of the list `kind`s ("contexts"), the one of that name: what stands below its key `kind`. Fails
- * with the nearest name, at `where`. */
-static const struct yaml_node *find_named(struct reader *r, const char *kind, const char *name,
+/* Finds the item called `name` in the list for `kind` ("contexts" for "context"), and returns the
+ * mapping under the item's key `kind`. If there is no such item, records an error at `where` that
+ * suggests the nearest name. */
+static const struct yaml_node *find_named(struct reader *reader, const char *kind, const char *name,
                                           const struct yaml_node *where) {
     char list_key[16], words[GUESS_SIZE];
     const char *names[NAME_MAX_COUNT];
     uint32_t count = 0;
     (void)snprintf(list_key, sizeof list_key, "%ss", kind);
-    const struct yaml_node *list = find(r, r->config->tree.root, list_key, YAML_SEQUENCE);
+    const struct yaml_node *list =
+        find_value(reader, reader->config->tree.root, list_key, YAML_SEQUENCE);
     for (const struct yaml_node *item = list == NULL ? NULL : list->first; item != NULL;
          item = item->next) {
-        const char *its_name = read_text(r, item, "name");
-        if (its_name != NULL && text_equal(its_name, name)) {
-            const struct yaml_node *found = find(r, item, kind, YAML_MAPPING);
+        const char *item_name = read_text(reader, item, "name");
+        if (item_name != NULL && text_equal(item_name, name)) {
+            const struct yaml_node *found = find_value(reader, item, kind, YAML_MAPPING);
             if (found == NULL) {
-                fail(r, ERROR_INVALID, item, "the %s '%.64s' is empty", kind, name);
+                record_error(reader, ERROR_INVALID, item, "the %s '%.64s' is empty", kind, name);
             }
             return found;
         }
-        if (its_name != NULL && count < NAME_MAX_COUNT) {
-            names[count++] = its_name;
+        if (item_name != NULL && count < NAME_MAX_COUNT) {
+            names[count++] = item_name;
         }
     }
-    fail(r, ERROR_NOT_FOUND, where, "%s", guess_sentence(kind, name, names, count, words));
+    record_error(reader, ERROR_NOT_FOUND, where, "%s",
+                 guess_sentence(kind, name, names, count, words));
     return NULL;
 }
 
 /* --- the cluster ---------------------------------------------------------------------------- */
 
-static void read_server(struct reader *r, const struct yaml_node *cluster) {
-    struct kubeconfig *config = r->config;
+static void read_server(struct reader *reader, const struct yaml_node *cluster) {
+    struct kubeconfig *config = reader->config;
     struct error error;
-    const struct yaml_node *node = find(r, cluster, "server", YAML_SCALAR);
-    const char *server = read_text(r, cluster, "server");
+    const struct yaml_node *node = find_value(reader, cluster, "server", YAML_SCALAR);
+    const char *server = read_text(reader, cluster, "server");
     if (server == NULL) {
-        fail(r, ERROR_INVALID, cluster, "the cluster has no `server`: write https://HOST:PORT");
+        record_error(reader, ERROR_INVALID, cluster,
+                     "the cluster has no `server`: write https://HOST:PORT");
         return;
     }
     bool has_scheme = strstr(server, "://") != NULL;
     if (snprintf(config->server, sizeof config->server, "%s%s", has_scheme ? "" : "https://",
                  server) >= (int)sizeof config->server) {
-        fail(r, ERROR_LIMIT, node, "`server` is longer than %zu characters",
-             sizeof config->server - 1);
+        record_error(reader, ERROR_LIMIT, node, "`server` is longer than %zu characters",
+                     sizeof config->server - 1);
     } else if (http_check_url(config->server, false, &error) != ERROR_OK) {
-        fail(r, error.code, node, "`server`: %s", error.message);
+        record_error(reader, error.code, node, "`server`: %s", error.message);
     }
     for (size_t end = strlen(config->server); end > 0 && config->server[end - 1] == '/'; end--) {
         config->server[end - 1] = '\0';
     }
 }
 
-static void read_cluster(struct reader *r, const struct yaml_node *cluster) {
-    struct kubeconfig *config = r->config;
-    read_server(r, cluster);
-    config->ca_data = read_text(r, cluster, "certificate-authority-data");
-    config->ca_file = read_text(r, cluster, "certificate-authority");
-    config->server_name = read_text(r, cluster, "tls-server-name");
-    config->proxy = read_text(r, cluster, "proxy-url");
-    config->insecure = read_bool(r, cluster, "insecure-skip-tls-verify");
+static void read_cluster(struct reader *reader, const struct yaml_node *cluster) {
+    struct kubeconfig *config = reader->config;
+    read_server(reader, cluster);
+    config->ca_data = read_text(reader, cluster, "certificate-authority-data");
+    config->ca_file = read_text(reader, cluster, "certificate-authority");
+    config->server_name = read_text(reader, cluster, "tls-server-name");
+    config->proxy = read_text(reader, cluster, "proxy-url");
+    config->insecure = read_bool(reader, cluster, "insecure-skip-tls-verify");
     if (config->insecure && (config->ca_data != NULL || config->ca_file != NULL)) {
-        fail(r, ERROR_INVALID, yaml_find(cluster, "insecure-skip-tls-verify"),
-             "insecure-skip-tls-verify and a certificate-authority: take one of them out");
+        record_error(reader, ERROR_INVALID, yaml_find(cluster, "insecure-skip-tls-verify"),
+                     "insecure-skip-tls-verify and a certificate-authority: take one of them out");
     }
 }
 
 /* --- the user ------------------------------------------------------------------------------- */
 
-static void read_arguments(struct reader *r, const struct yaml_node *node) {
-    struct kubeconfig_exec *exec = &r->config->exec;
-    const struct yaml_node *list = find(r, node, "args", YAML_SEQUENCE);
+static void read_arguments(struct reader *reader, const struct yaml_node *node) {
+    struct kubeconfig_exec *exec = &reader->config->exec;
+    const struct yaml_node *list = find_value(reader, node, "args", YAML_SEQUENCE);
     for (const struct yaml_node *item = list == NULL ? NULL : list->first; item != NULL;
          item = item->next) {
         if (item->kind != YAML_SCALAR || exec->argument_count == KUBECONFIG_EXEC_MAX) {
-            fail(r, ERROR_INVALID, item, "`args` are at most %d texts", KUBECONFIG_EXEC_MAX);
+            record_error(reader, ERROR_INVALID, item, "`args` are at most %d texts",
+                         KUBECONFIG_EXEC_MAX);
             return;
         }
         exec->arguments[exec->argument_count++] = item->text;
     }
 }
 
-static void read_variables(struct reader *r, const struct yaml_node *node) {
-    struct kubeconfig_exec *exec = &r->config->exec;
-    const struct yaml_node *list = find(r, node, "env", YAML_SEQUENCE);
+static void read_variables(struct reader *reader, const struct yaml_node *node) {
+    struct kubeconfig_exec *exec = &reader->config->exec;
+    const struct yaml_node *list = find_value(reader, node, "env", YAML_SEQUENCE);
     for (const struct yaml_node *item = list == NULL ? NULL : list->first; item != NULL;
          item = item->next) {
-        const char *name = read_text(r, item, "name"), *value = read_text(r, item, "value");
+        const char *name = read_text(reader, item, "name"),
+                   *value = read_text(reader, item, "value");
         if (name == NULL || strchr(name, '=') != NULL ||
             exec->variable_count == KUBECONFIG_EXEC_MAX) {
-            fail(r, ERROR_INVALID, item, "`env` are at most %d pairs of `name` and `value`",
-                 KUBECONFIG_EXEC_MAX);
+            record_error(reader, ERROR_INVALID, item,
+                         "`env` are at most %d pairs of `name` and `value`", KUBECONFIG_EXEC_MAX);
             return;
         }
         exec->variables[exec->variable_count++] =
@@ -202,133 +215,142 @@ static void read_variables(struct reader *r, const struct yaml_node *node) {
     }
 }
 
-static void read_exec(struct reader *r, const struct yaml_node *node) {
-    struct kubeconfig_exec *exec = &r->config->exec;
-    const char *mode = read_text(r, node, "interactiveMode");
-    exec->command = read_text(r, node, "command");
-    exec->api_version = read_text(r, node, "apiVersion");
-    exec->wants_cluster = read_bool(r, node, "provideClusterInfo");
-    read_arguments(r, node);
-    read_variables(r, node);
+static void read_exec(struct reader *reader, const struct yaml_node *node) {
+    struct kubeconfig_exec *exec = &reader->config->exec;
+    const char *mode = read_text(reader, node, "interactiveMode");
+    exec->command = read_text(reader, node, "command");
+    exec->api_version = read_text(reader, node, "apiVersion");
+    exec->wants_cluster = read_bool(reader, node, "provideClusterInfo");
+    read_arguments(reader, node);
+    read_variables(reader, node);
     if (exec->command == NULL) {
-        fail(r, ERROR_INVALID, node, "`exec` has no `command`");
+        record_error(reader, ERROR_INVALID, node, "`exec` has no `command`");
     } else if (exec->api_version == NULL || (!text_equal(exec->api_version, EXEC_API "v1") &&
                                              !text_equal(exec->api_version, EXEC_API "v1beta1"))) {
-        fail(r, ERROR_UNSUPPORTED, node,
-             "the `apiVersion` of `exec` must be " EXEC_API "v1 or v1beta1: update the program "
-             "`command`, and let it write the kubeconfig again");
+        record_error(reader, ERROR_UNSUPPORTED, node,
+                     "the `apiVersion` of `exec` must be " EXEC_API
+                     "v1 or v1beta1: update the program "
+                     "`command`, and let it write the kubeconfig again");
     } else if (mode != NULL && text_equal(mode, "Always")) {
-        fail(r, ERROR_UNSUPPORTED, yaml_find(node, "interactiveMode"),
-             "this `exec` asks a person: use a token or a client certificate");
+        record_error(reader, ERROR_UNSUPPORTED, yaml_find(node, "interactiveMode"),
+                     "this `exec` asks a person: use a token or a client certificate");
     }
 }
 
-/* What kubectl would do, and we don't. Left out, it would be another user's request. */
-static void refuse_others(struct reader *r, const struct yaml_node *user) {
+/* Refuses features that kubectl has and Noctua lacks. If they were ignored, requests would be made
+ * as another user. */
+static void refuse_unsupported_login(struct reader *reader, const struct yaml_node *user) {
     static const char *const impersonation[] = {"as", "as-uid", "as-groups", "as-user-extra"};
     const struct yaml_node *provider = yaml_find(user, "auth-provider");
     if (provider != NULL && !yaml_is_null(provider)) {
-        fail(r, ERROR_UNSUPPORTED, provider,
-             "Kubernetes has dropped `auth-provider`: use `exec` (gke-gcloud-auth-plugin, "
-             "kubelogin), or a service account's token");
+        record_error(reader, ERROR_UNSUPPORTED, provider,
+                     "Kubernetes has dropped `auth-provider`: use `exec` (gke-gcloud-auth-plugin, "
+                     "kubelogin), or a service account's token");
     }
     for (size_t i = 0; i < ARRAY_LENGTH(impersonation); i++) {
         const struct yaml_node *node = yaml_find(user, impersonation[i]);
         if (node != NULL && !yaml_is_null(node)) {
-            fail(r, ERROR_UNSUPPORTED, node, "`%s` isn't supported: log in as that user",
-                 impersonation[i]);
+            record_error(reader, ERROR_UNSUPPORTED, node,
+                         "`%s` isn't supported: log in as that user", impersonation[i]);
         }
     }
 }
 
-static void read_user(struct reader *r, const struct yaml_node *user, const char *name) {
-    struct kubeconfig *config = r->config;
-    refuse_others(r, user);
-    config->token = read_secret(r, user, "token");
-    config->token_file = read_text(r, user, "tokenFile");
-    config->username = read_text(r, user, "username");
-    config->password = read_text(r, user, "password");
-    config->certificate_data = read_text(r, user, "client-certificate-data");
-    config->certificate_file = read_text(r, user, "client-certificate");
-    config->key_data = read_text(r, user, "client-key-data");
-    config->key_file = read_text(r, user, "client-key");
-    const struct yaml_node *exec = find(r, user, "exec", YAML_MAPPING);
+static void read_user(struct reader *reader, const struct yaml_node *user, const char *name) {
+    struct kubeconfig *config = reader->config;
+    refuse_unsupported_login(reader, user);
+    config->token = read_secret(reader, user, "token");
+    config->token_file = read_text(reader, user, "tokenFile");
+    config->username = read_text(reader, user, "username");
+    config->password = read_text(reader, user, "password");
+    config->certificate_data = read_text(reader, user, "client-certificate-data");
+    config->certificate_file = read_text(reader, user, "client-certificate");
+    config->key_data = read_text(reader, user, "client-key-data");
+    config->key_file = read_text(reader, user, "client-key");
+    const struct yaml_node *exec = find_value(reader, user, "exec", YAML_MAPPING);
     if (exec != NULL) {
-        read_exec(r, exec);
+        read_exec(reader, exec);
     }
     bool has_certificate = config->certificate_data != NULL || config->certificate_file != NULL;
     bool has_key = config->key_data != NULL || config->key_file != NULL;
     bool has_token = config->token != NULL || config->token_file != NULL;
     if (has_certificate != has_key) {
-        fail(r, ERROR_INVALID, user, "the user '%.64s' has a client %s, but no client %s", name,
-             has_key ? "key" : "certificate", has_key ? "certificate" : "key");
+        record_error(reader, ERROR_INVALID, user,
+                     "the user '%.64s' has a client %s, but no client %s", name,
+                     has_key ? "key" : "certificate", has_key ? "certificate" : "key");
     } else if (has_token && config->username != NULL) {
-        fail(r, ERROR_INVALID, user, "the user '%.64s' has a token and a username: keep one", name);
+        record_error(reader, ERROR_INVALID, user,
+                     "the user '%.64s' has a token and a username: keep one", name);
     } else if (!has_certificate && !has_token && config->username == NULL && exec == NULL &&
                text_starts_with(config->server, "https:")) {
-        fail(r, ERROR_INVALID, user,
-             "the user '%.64s' has no credentials: a token, a client certificate or `exec`", name);
+        record_error(reader, ERROR_INVALID, user,
+                     "the user '%.64s' has no credentials: a token, a client certificate or `exec`",
+                     name);
     }
 }
 
 /* -------------------------------------------------------------------------------------------- */
 
-static void read_context(struct reader *r, const char *name) {
-    const struct yaml_node *root = r->config->tree.root, *where = NULL;
+static void read_context(struct reader *reader, const char *name) {
+    const struct yaml_node *root = reader->config->tree.root, *where = NULL;
     if (root == NULL || root->kind != YAML_MAPPING ||
         (yaml_find(root, "clusters") == NULL && yaml_find(root, "contexts") == NULL)) {
-        fail(r, ERROR_INVALID, NULL, "it is no kubeconfig: there are no `clusters` in it");
+        record_error(reader, ERROR_INVALID, NULL,
+                     "it is no kubeconfig: there are no `clusters` in it");
         return;
     }
     if (name[0] == '\0') {
-        name = read_text(r, root, "current-context");
+        name = read_text(reader, root, "current-context");
         where = yaml_find(root, "current-context");
     }
     if (name == NULL) {
-        fail(r, ERROR_INVALID, where,
-             "it has no `current-context`: name the context beside the kubeconfig");
+        record_error(reader, ERROR_INVALID, where,
+                     "it has no `current-context`: name the context beside the kubeconfig");
         return;
     }
-    const struct yaml_node *context = find_named(r, "context", name, where);
-    const char *cluster_name = read_text(r, context, "cluster");
-    const char *user_name = read_text(r, context, "user");
+    const struct yaml_node *context = find_named(reader, "context", name, where);
+    const char *cluster_name = read_text(reader, context, "cluster");
+    const char *user_name = read_text(reader, context, "user");
     if (context == NULL) {
         return;
     }
     if (cluster_name == NULL) {
-        fail(r, ERROR_INVALID, context, "the context '%.64s' names no `cluster`", name);
+        record_error(reader, ERROR_INVALID, context, "the context '%.64s' names no `cluster`",
+                     name);
         return;
     }
     const struct yaml_node *cluster =
-        find_named(r, "cluster", cluster_name, yaml_find(context, "cluster"));
+        find_named(reader, "cluster", cluster_name, yaml_find(context, "cluster"));
     if (cluster == NULL) {
         return;
     }
-    read_cluster(r, cluster);
-    /* Only for a warning: whatever stands there is no error. */
+    read_cluster(reader, cluster);
+    /* The namespace is only used for a warning, so a malformed value is no error. */
     const struct yaml_node *namespace = yaml_find(context, "namespace");
     if (namespace != NULL && namespace->kind == YAML_SCALAR && !yaml_is_null(namespace)) {
-        r->config->namespace = namespace->text;
+        reader->config->namespace = namespace->text;
     }
     if (user_name != NULL) {
-        const struct yaml_node *user = find_named(r, "user", user_name, yaml_find(context, "user"));
+        const struct yaml_node *user =
+            find_named(reader, "user", user_name, yaml_find(context, "user"));
         if (user != NULL) {
-            read_user(r, user, user_name);
+            read_user(reader, user, user_name);
         }
-    } else if (text_starts_with(r->config->server, "https:")) {
-        fail(r, ERROR_INVALID, context, "the context '%.64s' names no `user`", name);
+    } else if (text_starts_with(reader->config->server, "https:")) {
+        record_error(reader, ERROR_INVALID, context, "the context '%.64s' names no `user`", name);
     }
 }
 
-static void read_yaml(struct reader *r, const char *text, size_t size_bytes) {
-    findings_init(&r->findings, r->file_name);
-    enum error_code code =
-        yaml_tree_read(text, size_bytes, KUBECONFIG_SIZE_MAX, &r->config->tree, &r->findings);
-    for (uint32_t i = 0; i < r->findings.count && r->error.code == ERROR_OK; i++) {
-        const struct finding *finding = &r->findings.items[i];
+static void read_yaml(struct reader *reader, const char *text, size_t size_bytes) {
+    findings_init(&reader->findings, reader->file_name);
+    enum error_code code = yaml_tree_read(text, size_bytes, KUBECONFIG_SIZE_MAX,
+                                          &reader->config->tree, &reader->findings);
+    for (uint32_t i = 0; i < reader->findings.count && reader->error.code == ERROR_OK; i++) {
+        const struct finding *finding = &reader->findings.items[i];
         if (finding->severity == FINDING_ERROR) {
             struct yaml_node where = {.line = finding->line};
-            fail(r, code == ERROR_NO_MEMORY ? code : ERROR_INVALID, &where, "%s", finding->message);
+            record_error(reader, code == ERROR_NO_MEMORY ? code : ERROR_INVALID, &where, "%s",
+                         finding->message);
         }
     }
 }
@@ -337,14 +359,14 @@ enum error_code kubeconfig_read(const char *text, size_t size_bytes, const char 
                                 const char *context, struct kubeconfig *ret_config,
                                 struct error *error) {
     struct kubeconfig config = {.server = ""};
-    struct reader r = {.file_name = file_name, .config = &config};
-    read_yaml(&r, text, size_bytes);
-    if (r.error.code == ERROR_OK) {
-        read_context(&r, context);
+    struct reader reader = {.file_name = file_name, .config = &config};
+    read_yaml(&reader, text, size_bytes);
+    if (reader.error.code == ERROR_OK) {
+        read_context(&reader, context);
     }
-    if (r.error.code != ERROR_OK) {
+    if (reader.error.code != ERROR_OK) {
         kubeconfig_finish(&config);
-        return error_set(error, r.error.code, "%s", r.error.message);
+        return error_set(error, reader.error.code, "%s", reader.error.message);
     }
     *ret_config = config;
     return ERROR_OK;

@@ -1,6 +1,6 @@
-/* A kubeconfig: YAML or JSON that says where clusters are and how a user logs in. Read as kubectl
- * reads it; what is wrong there is told with its line. Pure.
- * Source: client-go, tools/clientcmd/api/v1, and validation.go beside it. */
+/* Parses a kubeconfig for login.c: the YAML or JSON file that says where clusters are and how a
+ * user logs in. The file is read as kubectl reads it, and errors name their line. Pure. Source:
+ * client-go, tools/clientcmd/api/v1, and validation.go beside it. */
 #ifndef DRIVER_KUBERNETES_KUBECONFIG_H
 #define DRIVER_KUBERNETES_KUBECONFIG_H
 
@@ -8,10 +8,10 @@
 #include "yaml/tree.h"
 
 #define KUBECONFIG_SIZE_MAX ((size_t)1024 * 1024)
-#define KUBECONFIG_EXEC_MAX 64 /* arguments, and variables */
+#define KUBECONFIG_EXEC_MAX 64 /* the most arguments, and the most variables, of an `exec` */
 
 struct kubeconfig_exec {
-    const char *command; /* NULL: there is no plugin */
+    const char *command; /* NULL if the user has no `exec` */
     const char *api_version;
     const char *arguments[KUBECONFIG_EXEC_MAX];
     struct kubeconfig_variable {
@@ -21,12 +21,13 @@ struct kubeconfig_exec {
     bool wants_cluster; /* provideClusterInfo */
 };
 
-/* Of one context. Texts are the tree's; NULL: not given. File names are as written there. */
+/* The settings of one context. The strings point into `tree`, and are NULL if not given. File names
+ * are as the kubeconfig writes them. */
 struct kubeconfig {
     struct yaml_tree tree;
-    char server[512]; /* https://HOST[:PORT][/PATH], or http:// to this machine; no slash at its end
-                       */
-    const char *ca_file, *ca_data; /* data: base64 of PEM, here and below */
+    /* https://HOST[:PORT][/PATH], or http:// to this machine, without a final slash */
+    char server[512];
+    const char *ca_file, *ca_data; /* each *_data member is PEM in base64 */
     const char *server_name, *proxy;
     const char *namespace;
     bool insecure;
@@ -36,8 +37,9 @@ struct kubeconfig {
     struct kubeconfig_exec exec;
 };
 
-/* context "": the current one. On failure the message names the file, the line where there is one,
- * and what to do; never a secret. ERROR_INVALID; NOT_FOUND: no such context; LIMIT; UNSUPPORTED. */
+/* Reads the named context, or the current context if `context` is "". An error message names the
+ * file, the line if there is one, and what to do, but never a secret. Returns ERROR_INVALID,
+ * ERROR_LIMIT, ERROR_UNSUPPORTED, or ERROR_NOT_FOUND for an unknown context, cluster or user. */
 enum error_code kubeconfig_read(const char *text, size_t size_bytes, const char *file_name,
                                 const char *context, struct kubeconfig *ret_config,
                                 struct error *error);

@@ -1,4 +1,5 @@
-/* Reads the files of a login to a cluster (login.h). */
+/* Reads the files of a login to a cluster (login.h), and turns them into a connection. kubeconfig.c
+ * parses the kubeconfig, and exec_plugin.c runs its credential plugin. */
 #include "login.h"
 
 #include <openssl/bio.h>
@@ -19,12 +20,13 @@
 struct login {
     struct kubeconfig config;
     char directory[PATH_SIZE]; /* the kubeconfig's */
-    /* PEM, and a whole header. Nothing in it: none. */
+    /* The first three are PEM, and `authorization` is a whole header line. Each may be empty. */
     struct buffer ca, certificate, key, authorization;
     kubernetes_connection_cb on_connection;
     void *context;
 };
 
+/* Calls the callback, and then wipes the secrets and frees `login`. */
 static void login_end(struct login *login, const struct error *error) {
     struct error no_memory;
     if (error == NULL && (login->ca.failed || login->certificate.failed || login->key.failed ||
@@ -92,7 +94,7 @@ static enum error_code login_append_token(const char *path, struct buffer *autho
     return code;
 }
 
-/* A relative path begins where the kubeconfig is. */
+/* A relative path starts at the kubeconfig's directory. */
 static enum error_code find_path(const struct login *login, const char *name, char path[PATH_SIZE],
                                  struct error *error) {
     int length = snprintf(path, PATH_SIZE, "%s%s%s", name[0] == '/' ? "" : login->directory,
@@ -101,7 +103,7 @@ static enum error_code find_path(const struct login *login, const char *name, ch
                               : error_set(error, ERROR_LIMIT, "%.100s: too long a path", name);
 }
 
-/* What stands in the kubeconfig itself goes before a file. */
+/* Reads a certificate or key. Data in the kubeconfig itself takes precedence over a file. */
 static enum error_code read_pem(const struct login *login, const char *key, const char *data,
                                 const char *file, struct buffer *pem, struct error *error) {
     char path[PATH_SIZE];
@@ -120,13 +122,13 @@ static enum error_code read_pem(const struct login *login, const char *key, cons
     return code == ERROR_OK ? login_append_pem(path, pem, error) : code;
 }
 
-/* --- who we are ----------------------------------------------------------------------------- */
+/* --- credentials --------------------------------------------------------------------------- */
 
 static enum error_code read_authorization(struct login *login, struct error *error) {
     const struct kubeconfig *config = &login->config;
     char path[PATH_SIZE];
     enum error_code code = ERROR_OK;
-    if (config->token_file != NULL) { /* the newer one, where there is a `token`, too */
+    if (config->token_file != NULL) { /* preferred to `token`: the file is more recent */
         code = find_path(login, config->token_file, path, error);
         code = code == ERROR_OK ? login_append_token(path, &login->authorization, error) : code;
     }
@@ -193,7 +195,7 @@ static enum error_code read_files(struct login *login, struct error *error) {
 }
 
 void kubeconfig_login(struct exec_plugins *plugins, const char *secrets,
-                      const struct kubernetes_place *place, bool refused,
+                      const struct kubernetes_place *location, bool refused,
                       kubernetes_connection_cb on_connection, void *context) {
     struct login *login = allocate_zeroed(sizeof *login);
     struct secret_reference reference = {.name = ""};
@@ -201,7 +203,7 @@ void kubeconfig_login(struct exec_plugins *plugins, const char *secrets,
     struct error error;
     login->on_connection = on_connection;
     login->context = context;
-    enum error_code code = secret_reference_parse(place->kubeconfig, &reference, &error);
+    enum error_code code = secret_reference_parse(location->kubeconfig, &reference, &error);
     if (code == ERROR_OK && reference.kind != SECRET_FILE) {
         code = error_set(&error, ERROR_INVALID, "a kubeconfig is a file: write file:NAME");
     }
@@ -209,14 +211,14 @@ void kubeconfig_login(struct exec_plugins *plugins, const char *secrets,
         code = error_set(&error, ERROR_LIMIT, "%.100s: too long a path", secrets);
     }
     code = code == ERROR_OK ? find_path(login, reference.name, path, &error) : code;
-    code = code == ERROR_OK ? read_config(login, path, place->context, &error) : code;
+    code = code == ERROR_OK ? read_config(login, path, location->context, &error) : code;
     if (code == ERROR_OK) {
         code = read_files(login, &error);
         if (code != ERROR_OK) {
             (void)error_prefix(&error, "kubeconfig %s", reference.name);
         }
     }
-    /* As in kubectl, what is written there goes before the program. */
+    /* As in kubectl, credentials in the kubeconfig take precedence over its `exec` program. */
     if (code != ERROR_OK || login->config.exec.command == NULL ||
         login->authorization.size_bytes > 0 || login->certificate.size_bytes > 0) {
         login_end(login, code == ERROR_OK ? NULL : &error);

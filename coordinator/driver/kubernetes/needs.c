@@ -1,4 +1,5 @@
-/* What a node needs for Deployments and StatefulSets. */
+/* Lists the permissions, hosts and secrets that a node needs to scale a service's Deployments and
+ * StatefulSets. `noctuactl spec needs` prints the list (driver/needs.h). */
 #include "driver/needs.h"
 
 #include <stdio.h>
@@ -10,59 +11,60 @@
 #define AUTOSCALERS "horizontalpodautoscalers"
 #define LABEL_SIZE (2 * URL_SIZE + 16)
 
-/* `arn`: arn:PARTITION:eks:REGION:ACCOUNT:cluster/NAME, as settings.c has checked it. */
-static void tell_eks(const struct needs *needs, const struct kubernetes_place *place,
-                     const char *arn) {
+/* `arn` has the form arn:PARTITION:eks:REGION:ACCOUNT:cluster/NAME; settings.c has checked it. */
+static void list_eks_needs(const struct needs *needs, const struct kubernetes_place *location,
+                           const char *arn) {
     const char *from = strstr(arn, ":eks:") + strlen(":eks:");
     char region[NAME_SIZE];
     (void)snprintf(region, sizeof region, "%.*s", (int)strcspn(from, ":"), from);
-    needs_aws(needs, &(struct aws_need){place->role, place->external_id,
+    needs_aws(needs, &(struct aws_need){location->role, location->external_id,
                                         .actions = {"eks:DescribeCluster"}, .resource = arn});
     needs_aws_host(needs, "eks", region, "cluster", "EKS");
 }
 
-/* Tells what the login needs, and writes what people call the cluster. */
-static void tell_access(const struct needs *needs, const struct kubernetes_place *place,
-                        char label[LABEL_SIZE]) {
+/* Lists what the login needs, and writes a name of the cluster for people into `label`. */
+static void list_login_needs(const struct needs *needs, const struct kubernetes_place *location,
+                             char label[LABEL_SIZE]) {
     char arn[LABEL_SIZE];
-    (void)text_copy(label, LABEL_SIZE, place->cluster);
-    if (place->kubeconfig[0] != '\0') {
-        (void)snprintf(label, LABEL_SIZE, "%s%s%s", place->kubeconfig,
-                       place->context[0] == '\0' ? "" : ", context ", place->context);
-        needs_secret(needs, place->kubeconfig, "kubeconfig");
-    } else if (text_starts_with(place->cluster, "arn:")) {
-        tell_eks(needs, place, place->cluster);
-    } else if (text_starts_with(place->cluster, "eks/")) {
-        (void)snprintf(label, LABEL_SIZE, "%s in %s", place->cluster, place->region);
+    (void)text_copy(label, LABEL_SIZE, location->cluster);
+    if (location->kubeconfig[0] != '\0') {
+        (void)snprintf(label, LABEL_SIZE, "%s%s%s", location->kubeconfig,
+                       location->context[0] == '\0' ? "" : ", context ", location->context);
+        needs_secret(needs, location->kubeconfig, "kubeconfig");
+    } else if (text_starts_with(location->cluster, "arn:")) {
+        list_eks_needs(needs, location, location->cluster);
+    } else if (text_starts_with(location->cluster, "eks/")) {
+        (void)snprintf(label, LABEL_SIZE, "%s in %s", location->cluster, location->region);
         (void)snprintf(arn, sizeof arn, "arn:%s:eks:%s:*:cluster/%s", needs_partition(needs),
-                       place->region, place->cluster + strlen("eks/"));
-        tell_eks(needs, place, arn);
+                       location->region, location->cluster + strlen("eks/"));
+        list_eks_needs(needs, location, arn);
     }
 }
 
-static void tell(const struct needs *needs, const char *settings, const char *region) {
-    struct kubernetes_place place;
+static void list_workload_needs(const struct needs *needs, const char *settings,
+                                const char *region) {
+    struct kubernetes_place location;
     char label[LABEL_SIZE];
     char words[LABEL_SIZE + 32];
-    if (kubernetes_settings_read(settings, region, &place, NULL) != ERROR_OK) {
+    if (kubernetes_settings_read(settings, region, &location, NULL) != ERROR_OK) {
         return;
     }
-    tell_access(needs, &place, label);
-    bool by_file = place.kubeconfig[0] != '\0';
+    list_login_needs(needs, &location, label);
+    bool by_file = location.kubeconfig[0] != '\0';
     (void)snprintf(words, sizeof words, "the API server of %s", label);
     needs->on_host(needs->context, &(struct host_need){NULL, by_file ? 0 : 443,
                                                        by_file ? "kubeconfig" : "cluster", words});
     needs->on_rbac(needs->context,
-                   &(struct rbac_need){label, place.namespace, "apps", place.resource, place.name,
-                                       .verbs = {"get", "patch"}});
+                   &(struct rbac_need){label, location.namespace, "apps", location.resource,
+                                       location.name, .verbs = {"get", "patch"}});
     /* The spec doesn't name the autoscaler: the driver finds it in the list. */
     needs->on_rbac(needs->context,
-                   &(struct rbac_need){label, place.namespace, "autoscaling", AUTOSCALERS, NULL,
+                   &(struct rbac_need){label, location.namespace, "autoscaling", AUTOSCALERS, NULL,
                                        .verbs = {"list", "patch"}});
-    needs->on_rbac(needs->context, &(struct rbac_need){label, place.namespace, "", "resourcequotas",
-                                                       NULL, .verbs = {"list"}});
+    needs->on_rbac(needs->context, &(struct rbac_need){label, location.namespace, "",
+                                                       "resourcequotas", NULL, .verbs = {"list"}});
 }
 
 void kubernetes_needs(const struct needs *needs, uint32_t service) {
-    needs_each_capacity(needs, service, KIND_KUBERNETES, tell);
+    needs_each_capacity(needs, service, KIND_KUBERNETES, list_workload_needs);
 }

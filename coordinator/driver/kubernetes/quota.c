@@ -1,5 +1,6 @@
-/* Whether a namespace's ResourceQuotas have room for a raise. Pure.
- * Source: Kubernetes documentation, "Resource Quotas"; API reference, Quantity. */
+/* Estimates whether a namespace's ResourceQuotas have room for a raise. driver.c calls this at the
+ * end of a rehearsal (want.h). Pure. Source: Kubernetes documentation, "Resource Quotas"; API
+ * reference, Quantity. */
 #include "want.h"
 
 #include <inttypes.h>
@@ -8,9 +9,9 @@
 
 #include "base/text.h"
 
-#define ROUNDING 1e-6 /* of a pod: 0.3 / 0.1 is a little less than 3 in binary */
+#define ROUNDING 1e-6 /* in pods: 0.3 / 0.1 is a little less than 3 in binary */
 
-/* "500m", "2Gi", "1e3". Negative: that is no quantity. */
+/* Parses a quantity such as "500m", "2Gi" or "1e3". Returns -1 if the value is not a quantity. */
 static double read_quantity(const json_t *json) {
     static const struct {
         const char *suffix;
@@ -37,8 +38,8 @@ static const json_t *part_of(const json_t *json, const char *part, const char *k
     return json_object_get(json_object_get(json, part), key);
 }
 
-/* What one pod takes of a quota's resource: "pods", "cpu", "requests.memory", "limits.cpu". A
- * container without a request requests its limit. */
+/* Returns how much one pod uses of a quota's resource, such as "pods", "cpu", "requests.memory" or
+ * "limits.cpu". A container without a request requests its limit. */
 static double use_of_pod(const json_t *object, const char *resource) {
     if (text_equal(resource, "pods") || text_equal(resource, "count/pods")) {
         return 1;
@@ -59,7 +60,7 @@ static double use_of_pod(const json_t *object, const char *resource) {
     return sum;
 }
 
-/* How many more pods one resource of a quota allows; COPIES_MAX: it sets no known bound. */
+/* Returns how many more pods one resource of a quota allows, or COPIES_MAX if no limit is known. */
 static uint32_t count_room(const json_t *quota, const json_t *object, const char *resource) {
     const json_t *status = json_object_get(quota, "status");
     double hard = read_quantity(part_of(status, "hard", resource));

@@ -1,4 +1,5 @@
-/* What it means when a cluster's API doesn't do what it was asked, in words that say what to do. */
+/* Classifies the failed requests to a cluster's API for driver.c (want.h): whether a change may
+ * have taken effect, and whether to retry. The error messages tell the operator what to do. */
 #include "want.h"
 
 #include <jansson.h>
@@ -10,8 +11,8 @@
 #define WORDS_SIZE 512
 #define NO_REASON "no reason given" /* no Status object: a proxy may have answered */
 
-/* The server's own words (a Status object). `ret_is_invalid`: they are about wrong values, not
- * about a failed test, which has the same status (422). */
+/* Reads the message of the server's Status object. *ret_is_invalid tells whether the server
+ * complains about invalid values rather than a failed `test` in the patch; both have status 422. */
 static void read_status(const struct http_response *response, char words[WORDS_SIZE],
                         bool *ret_is_invalid) {
     json_t *status = json_loadb(response->body, response->body_size_bytes, 0, NULL);
@@ -22,12 +23,13 @@ static void read_status(const struct http_response *response, char words[WORDS_S
     json_decref(status);
 }
 
-/* RBAC names the user, to which the rule has to be bound: "deployments.apps "a" is forbidden: User
- * "b" cannot patch resource ...". Webhooks and quotas refuse with 403, too. */
-static void explain_forbidden(const struct kubernetes_place *place, const char *resource,
+/* Explains a 403. An RBAC refusal names the user to which the missing rule must be bound:
+ * "deployments.apps "a" is forbidden: User "b" cannot patch resource ...". Webhooks and quotas also
+ * refuse with 403, but without this wording. */
+static void explain_forbidden(const struct kubernetes_place *location, const char *resource,
                               const char *words, struct kubernetes_refusal *ret) {
     const char *user = strstr(words, "User \"");
-    bool is_object = text_equal(resource, place->resource);
+    bool is_object = text_equal(resource, location->resource);
     if (user == NULL || strstr(user, " cannot ") == NULL) {
         (void)error_set(&ret->error, ERROR_REFUSED, "refused (403): %s", words);
         return;
@@ -36,11 +38,11 @@ static void explain_forbidden(const struct kubernetes_place *place, const char *
                     "add {apiGroups: [%s], resources: [%s], verbs: [%s, patch]} to Noctua's Role "
                     "in namespace %s (deploy/kubernetes/rbac.yaml): %s",
                     is_object ? "apps" : "autoscaling", resource, is_object ? "get" : "list",
-                    place->namespace, user);
+                    location->namespace, user);
 }
 
 static void explain_status(const struct http_response *response,
-                           const struct kubernetes_place *place, const char *resource,
+                           const struct kubernetes_place *location, const char *resource,
                            const char *cluster, struct kubernetes_refusal *ret) {
     char words[WORDS_SIZE];
     bool is_invalid;
@@ -48,19 +50,19 @@ static void explain_status(const struct http_response *response,
     struct error *error = &ret->error;
     read_status(response, words, &is_invalid);
     ret->reply = status >= 500 ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_REFUSED;
-    bool has_met_another = status == 409 || (status == 422 && !is_invalid);
-    ret->retry_later = status == 429 || status == 503 || has_met_another;
+    bool is_conflict = status == 409 || (status == 422 && !is_invalid);
+    ret->retry_later = status == 429 || status == 503 || is_conflict;
     if (status == 401) {
         (void)error_set(error, ERROR_DENIED,
                         "%s doesn't know Noctua (401): on EKS add an access entry for its role, "
                         "elsewhere renew what the kubeconfig logs in with",
                         cluster);
     } else if (status == 403) {
-        explain_forbidden(place, resource, words, ret);
+        explain_forbidden(location, resource, words, ret);
     } else if (status == 404 && !text_equal(words, NO_REASON)) {
         (void)error_set(error, ERROR_NOT_FOUND, "%.120s (namespace %s of %s)", words,
-                        place->namespace, cluster);
-    } else if (has_met_another) {
+                        location->namespace, cluster);
+    } else if (is_conflict) {
         (void)error_set(error, ERROR_CONFLICT,
                         "somebody changed it at the same time, so nothing was written");
     } else if (status >= 500 || status == 429 || status == 404) {
@@ -72,15 +74,16 @@ static void explain_status(const struct http_response *response,
 }
 
 bool kubernetes_is_refused(const struct http_response *response,
-                           const struct kubernetes_place *place, const char *resource,
+                           const struct kubernetes_place *location, const char *resource,
                            struct kubernetes_refusal *ret) {
     char cluster[128];
     (void)snprintf(cluster, sizeof cluster, "%.70s in %.50s",
-                   place->cluster[0] != '\0' ? place->cluster : place->kubeconfig, place->region);
+                   location->cluster[0] != '\0' ? location->cluster : location->kubeconfig,
+                   location->region);
     *ret = (struct kubernetes_refusal){.error = response->error};
     if (response->error.code != ERROR_OK) {
         ret->reply = response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT;
-        if (place->region[0] != '\0') { /* else the settings are what is wrong */
+        if (location->region[0] != '\0') { /* the region is empty if the settings were invalid */
             ret->error = driver_error_on_the_way(&response->error);
             (void)error_prefix(&ret->error, "%s", cluster);
         }
@@ -89,6 +92,6 @@ bool kubernetes_is_refused(const struct http_response *response,
     if (response->status >= 200 && response->status < 300) {
         return false;
     }
-    explain_status(response, place, resource, cluster, ret);
+    explain_status(response, location, resource, cluster, ret);
     return true;
 }

@@ -1,3 +1,5 @@
+/* Checks the values of a Kubernetes capacity, and reads its stored settings for one region
+ * (settings.h). The same table serves the spec reader (section.c) and the driver. */
 #include "settings.h"
 
 #include <string.h>
@@ -16,7 +18,7 @@ static bool is_alphanumeric(char c) {
     return c != '\0' && strchr(LOWER DIGITS, c) != NULL;
 }
 
-/* Kubernetes, "Object Names and IDs": a namespace is a DNS label (RFC 1123) ... */
+/* A namespace must be a DNS label (RFC 1123). See Kubernetes, "Object Names and IDs". */
 static bool is_label(const char *value) {
     size_t length = strlen(value);
     return length > 0 && length < KUBERNETES_NAMESPACE_SIZE &&
@@ -24,7 +26,7 @@ static bool is_label(const char *value) {
            is_alphanumeric(value[length - 1]);
 }
 
-/* ... and the objects have names of such parts with dots between, each of any length. */
+/* An object's name consists of such labels, each of any length, separated by dots. */
 static bool is_subdomain(const char *value) {
     size_t length = strlen(value);
     for (size_t i = 0; i < length; i++) {
@@ -70,7 +72,7 @@ static bool is_file(const char *value) {
            secret_reference_parse(value, &reference, NULL) == ERROR_OK;
 }
 
-/* Whatever a kubeconfig calls it. */
+/* A context may have any name that is one line without surrounding spaces. */
 static bool is_context(const char *value) {
     size_t length = strlen(value);
     return length > 0 && text_is_line(value) && value[0] != ' ' && value[length - 1] != ' ';
@@ -101,20 +103,20 @@ enum error_code kubernetes_check_value(const char *key, const char *value, struc
 
 enum error_code kubernetes_settings_read(const char *settings, const char *region,
                                          struct kubernetes_place *ret, struct error *error) {
-    struct kubernetes_place place = {.cluster = ""};
-    if (!TEXT_COPY(place.region, region)) {
+    struct kubernetes_place location = {.cluster = ""};
+    if (!TEXT_COPY(location.region, region)) {
         return error_set(error, ERROR_INVALID, "the region's name is too long");
     }
-    if (settings_read(&kubernetes_settings, settings, region, &place, error) != ERROR_OK) {
+    if (settings_read(&kubernetes_settings, settings, region, &location, error) != ERROR_OK) {
         return ERROR_INVALID;
     }
-    bool has_cluster = (place.cluster[0] != '\0') != (place.kubeconfig[0] != '\0');
-    if (!has_cluster || place.namespace[0] == '\0' || place.name[0] == '\0') {
+    bool has_cluster = (location.cluster[0] != '\0') != (location.kubeconfig[0] != '\0');
+    if (!has_cluster || location.namespace[0] == '\0' || location.name[0] == '\0') {
         return error_set(error, ERROR_INVALID, "the settings name no cluster, or no object in it");
     }
-    /* It is never the first line. */
+    /* This key is never on the first line, so a newline precedes it. */
     bool is_stateful = strstr(settings, "\nstatefulset ") != NULL;
-    (void)TEXT_COPY(place.resource, is_stateful ? "statefulsets" : "deployments");
-    *ret = place;
+    (void)TEXT_COPY(location.resource, is_stateful ? "statefulsets" : "deployments");
+    *ret = location;
     return ERROR_OK;
 }

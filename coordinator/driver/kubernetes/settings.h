@@ -1,5 +1,6 @@
-/* Which object in which cluster: what section.c writes into a capacity's settings (core/spec.h), as
- * "KEY VALUE" lines, and how it is read again for one region. Pure; `noctuactl` links it, too. */
+/* The settings that say which object in which cluster is scaled. section.c stores them in the
+ * capacity (core/spec.h) as "KEY VALUE" lines, and the driver reads them back for one region. Pure;
+ * `noctuactl` links this code, too. */
 #ifndef DRIVER_KUBERNETES_SETTINGS_H
 #define DRIVER_KUBERNETES_SETTINGS_H
 
@@ -9,25 +10,25 @@
 #define KUBERNETES_NAMESPACE_SIZE 64
 #define KUBERNETES_NAME_SIZE 254
 
-/* For one region: settings with $region expanded. */
+/* The settings for one region, with $region expanded. */
 struct kubernetes_place {
-    char cluster[URL_SIZE];    /* "eks/NAME", an EKS cluster's ARN, "in-cluster"; "": kubeconfig */
-    char kubeconfig[URL_SIZE]; /* "file:NAME", in the secrets directory; "": none */
-    char context[URL_SIZE];    /* of that kubeconfig; "": its current one */
-    char region[NAME_SIZE];    /* Noctua's name of the region: where an EKS cluster is asked for */
+    /* "eks/NAME", an EKS cluster's ARN or "in-cluster"; "" if `kubeconfig` is used */
+    char cluster[URL_SIZE];
+    char kubeconfig[URL_SIZE]; /* "file:NAME", in the secrets directory; or "" */
+    char context[URL_SIZE];    /* in that kubeconfig; "" for its current context */
+    char region[NAME_SIZE];    /* Noctua's region, also the AWS region of eks/NAME */
     char namespace[KUBERNETES_NAMESPACE_SIZE];
     char resource[16]; /* "deployments", "statefulsets" */
     char name[KUBERNETES_NAME_SIZE];
-    char
-        role[ARN_SIZE]; /* of an EKS cluster: the IAM role to assume; "": the node's own identity */
+    char role[ARN_SIZE]; /* the IAM role for EKS; "" for the node's own identity */
     char external_id[128];
 };
 
-/* Whether the value, in which no variable stands any more, may belong to the key; else INVALID, and
- * a message that says what to write. Names go into URLs: nothing else may pass. */
+/* Checks a key's value, whose variables must be expanded already. Returns ERROR_INVALID with a
+ * message that says what to write. The check is strict because names go into URLs. */
 enum error_code kubernetes_check_value(const char *key, const char *value, struct error *error);
 
-/* INVALID: a later version wrote it, or nobody. */
+/* Returns ERROR_INVALID if the settings are malformed, or were written by a later version. */
 enum error_code kubernetes_settings_read(const char *settings, const char *region,
                                          struct kubernetes_place *ret, struct error *error);
 

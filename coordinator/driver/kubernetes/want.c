@@ -1,3 +1,6 @@
+/* Interprets a Deployment or StatefulSet and its autoscaler, and writes the JSON Patches that
+ * raise, lower or restart it. want.h documents the functions, which driver.c calls. A "mark" is an
+ * annotation that holds the eid of Noctua's last change to an object. */
 #include "want.h"
 
 #include <assert.h>
@@ -20,7 +23,7 @@ static const json_t *part_of(const json_t *json, const char *part, const char *k
     return json_object_get(json_object_get(json, part), key);
 }
 
-/* The API server leaves a 0 out. */
+/* A missing number counts as 0, because the API server omits zeros. */
 static uint32_t number_in(const json_t *json, const char *part, const char *key) {
     return driver_count(json_integer_value(part_of(json, part, key)));
 }
@@ -53,9 +56,10 @@ const json_t *kubernetes_find_autoscaler(const json_t *list, const json_t *objec
     return NULL;
 }
 
-/* --- what it says --- */
+/* --- the object's status --- */
 
-/* Its controllers have looked at the object as it is; before that its status is of an older one. */
+/* Whether the controllers have seen the object's current spec. Until then, the status describes an
+ * older spec. */
 static bool is_observed(const json_t *object) {
     const json_t *observed = part_of(object, "status", "observedGeneration");
     return json_is_integer(observed) &&
@@ -63,7 +67,9 @@ static bool is_observed(const json_t *object) {
                json_integer_value(part_of(object, "metadata", "generation"));
 }
 
-/* Who wrote the field below `spec` last, and when; "": not known. Times are in UTC, of one form. */
+/* Copies the name of the last writer of a field below `spec` into `manager`, and returns the time
+ * of that write, or "" if it is unknown. The times are in UTC and have one format, so they can be
+ * compared as strings. */
 static const char *find_manager(const json_t *json, const char *field, char manager[64]) {
     const char *last = "";
     size_t i;
@@ -91,18 +97,21 @@ static const json_t *find_condition(const json_t *object, const char *type, cons
     return NULL;
 }
 
-/* The cluster refuses the Deployment's pods: a quota, say. */
+/* Returns the condition that says that the cluster refuses the Deployment's pods, for example
+ * because of a quota; or NULL. */
 static const json_t *find_refusal(const json_t *object) {
     return find_condition(object, "ReplicaFailure", "True");
 }
 
-/* No pod became ready for the Deployment's progressDeadlineSeconds. */
+/* Returns the condition that says that no pod became ready for the Deployment's
+ * progressDeadlineSeconds; or NULL. */
 static const json_t *find_standstill(const json_t *object) {
     return find_condition(object, "Progressing", "False");
 }
 
-/* A standstill stays there from an older rollout: it counts when it is newer than the number. A
- * StatefulSet has no conditions. */
+/* Finds out why pods are missing. A standstill may be left over from an older rollout, so it counts
+ * only if it is no older than `written`, the time when the replica count was set. A StatefulSet has
+ * no conditions. */
 static void find_obstacle(const json_t *object, const char *written, struct driver_copies *copies) {
     const json_t *obstacle = find_refusal(object);
     const json_t *standstill = find_standstill(object);
@@ -116,8 +125,9 @@ static void find_obstacle(const json_t *object, const char *written, struct driv
                       json_member_text(obstacle, "message"));
 }
 
-/* A Deployment shares new pods out between the old version and the one that doesn't come up. A
- * StatefulSet starts no pod behind one that isn't ready, unless its policy is Parallel. */
+/* A Deployment with a stuck rollout divides new pods between the old version and the version that
+ * doesn't come up. A StatefulSet starts no pod after a pod that isn't ready, unless its policy is
+ * Parallel. */
 void kubernetes_foresee(const struct kubernetes_reading *reading, char *text, size_t size) {
     const json_t *object = reading->object;
     const json_t *standstill = find_standstill(object);
@@ -147,7 +157,7 @@ static void count_copies(const struct kubernetes_reading *reading, struct driver
     const char *written = find_manager(object, "f:replicas", ret->manager);
     if (reading->autoscaler != NULL) {
         ret->floor = floor_of(reading->autoscaler);
-        /* One that is awake gets there by itself, some seconds later. */
+        /* An autoscaler that is awake raises the replicas to its floor within seconds. */
         ret->asked = replicas > 0 && ret->floor > replicas ? ret->floor : replicas;
         ret->ceiling = number_in(reading->autoscaler, "spec", "maxReplicas");
         if (replicas > 0) { /* 0 is never the autoscaler's number */
@@ -157,18 +167,20 @@ static void count_copies(const struct kubernetes_reading *reading, struct driver
     if (is_observed(object)) {
         ret->ready = number_in(object, "status",
                                is_stateful(object) ? "readyReplicas" : "availableReplicas");
-        if (ret->ready < ret->asked && replicas == ret->asked) { /* else it is of a lower number */
+        /* Look for an obstacle only if the object has the full number already. Otherwise its
+         * conditions are about a lower number. */
+        if (ret->ready < ret->asked && replicas == ret->asked) {
             find_obstacle(object, written, ret);
         }
     }
 }
 
-/* The eid of Noctua's last change; "": there was none. */
+/* Returns the eid of Noctua's last change, or "" if there was none. */
 static const char *mark_of(const json_t *json) {
     return json_member_text(part_of(json, "metadata", "annotations"), MARK);
 }
 
-/* A move of the same service has changed it since the wanted change was decided. */
+/* Whether a move of the same service has changed the object since the change `eid` was decided. */
 static bool is_marked_later(const json_t *json, const char *eid) {
     struct fence own;
     struct fence last;
@@ -179,7 +191,7 @@ static bool is_marked_later(const json_t *json, const char *eid) {
 
 /* --- a restart --- */
 
-/* Of the pods to come. */
+/* Returns the annotations of the pod template, or NULL. */
 static const json_t *template_annotations(const json_t *object) {
     const json_t *spec = json_object_get(object, "spec");
     return json_object_get(part_of(spec, "template", "metadata"), "annotations");
@@ -189,7 +201,7 @@ static bool is_marked_restarted(const struct kubernetes_reading *reading, const 
     return text_equal(json_member_text(template_annotations(reading->object), RESTART_MARK), eid);
 }
 
-/* All copies are of the new template, none of an older one is left, and all can serve. */
+/* Whether all pods come from the new template, no older pod is left, and all can serve. */
 static bool is_restarted(const struct kubernetes_reading *reading, const char *eid,
                          const struct driver_copies *copies) {
     const json_t *object = reading->object;
@@ -203,7 +215,7 @@ static const json_t *strategy_of(const json_t *object) {
     return part_of(object, "spec", is_stateful(object) ? "updateStrategy" : "strategy");
 }
 
-/* Why a rollout would leave pods as they are; NULL: it replaces all of them. */
+/* Returns why a rollout would leave some pods as they are, or NULL if it replaces all pods. */
 static const char *find_pods_left(const json_t *strategy) {
     if (text_equal(json_member_text(strategy, "type"), "OnDelete")) {
         return "its update strategy is OnDelete: delete its pods by hand";
@@ -213,8 +225,8 @@ static const char *find_pods_left(const json_t *strategy) {
                : NULL;
 }
 
-/* The most replicas that a rollout ends all at once. Of a percentage in maxUnavailable, a
- * Deployment rounds the number of pods down, and a StatefulSet rounds it up. */
+/* Returns the largest replica count at which a rollout stops all pods at once. If maxUnavailable is
+ * a percentage, a Deployment rounds the number of pods down, and a StatefulSet rounds it up. */
 static uint32_t count_ended_at_once(const json_t *object) {
     const json_t *strategy = strategy_of(object);
     const json_t *most = part_of(strategy, "rollingUpdate", "maxUnavailable");
@@ -233,8 +245,9 @@ static struct restart_strategy read_strategy(const json_t *object) {
                                      .at_once = count_ended_at_once(object)};
 }
 
-static const char *object_to_restart(const struct kubernetes_reading *reading,
-                                     const struct kubernetes_want *want) {
+/* Returns why the object must not be restarted, or NULL. */
+static const char *find_restart_obstacle(const struct kubernetes_reading *reading,
+                                         const struct kubernetes_want *want) {
     struct restart_strategy strategy = read_strategy(reading->object);
     bool has_begun = is_marked_restarted(reading, want->eid); /* under an earlier leader */
     return restart_refusal(&strategy, replicas_of(reading),
@@ -250,7 +263,7 @@ struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading
                                           is_marked_later(reading->autoscaler, want->eid))) {
         objection.words = "a later move has raised it, so nothing was lowered";
     } else if (want->aim == CAPACITY_RESTARTED) {
-        objection.words = object_to_restart(reading, want);
+        objection.words = find_restart_obstacle(reading, want);
         objection.for_good = objection.words != NULL;
         if (!objection.for_good && json_is_true(part_of(reading->object, "spec", "paused"))) {
             objection.words = "its rollouts are paused: run kubectl rollout resume";
@@ -260,6 +273,7 @@ struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading
 }
 
 enum kubernetes_part kubernetes_part_in_turn(enum capacity_aim aim, unsigned turn) {
+    assert(turn < KUBERNETES_PART_COUNT);
     return (aim == CAPACITY_LOWERED) == (turn == 0) ? KUBERNETES_OBJECT : KUBERNETES_AUTOSCALER;
 }
 
@@ -268,8 +282,10 @@ static uint32_t floor_for(const struct kubernetes_want *want) {
     return want->number > 0 ? want->number : 1;
 }
 
-/* The floor of an autoscaler that sleeps, or is put to sleep, keeps no pod running. It is taken
- * back only where Noctua wrote it: whoever starts one pod there would get as many as the move. */
+/* Whether a lowering must lower the autoscaler's floor. The floor of an autoscaler that sleeps, or
+ * is being put to sleep, keeps no pod running. Such a floor is lowered only if Noctua has marked
+ * the autoscaler: otherwise a person who later starts one pod would get as many pods as the move
+ * asked for. */
 static bool is_floor_too_high(const struct kubernetes_reading *reading,
                               const struct kubernetes_want *want) {
     bool stays_awake = want->number > 0 && replicas_of(reading) > 0;
@@ -277,8 +293,8 @@ static bool is_floor_too_high(const struct kubernetes_reading *reading,
            (stays_awake || mark_of(reading->autoscaler)[0] != '\0');
 }
 
-/* Whether a part has to get the wanted number. An autoscaler that is awake raises by itself, but
- * never goes down to 0; at 0 it sleeps. */
+/* Whether the wanted number must be written to this part. An autoscaler that is awake raises the
+ * replicas by itself, but never lowers them to 0. At 0 replicas the autoscaler sleeps. */
 static bool is_to_change(const struct kubernetes_reading *reading,
                          const struct kubernetes_want *want, enum kubernetes_part part) {
     uint32_t replicas = replicas_of(reading);
@@ -293,8 +309,8 @@ static bool is_to_change(const struct kubernetes_reading *reading,
            (want->aim == CAPACITY_LOWERED && replicas > number && (!is_scaled || number == 0));
 }
 
-static bool holds(const struct kubernetes_reading *reading, const struct kubernetes_want *want,
-                  const struct driver_copies *copies) {
+static bool aim_holds(const struct kubernetes_reading *reading, const struct kubernetes_want *want,
+                      const struct driver_copies *copies) {
     if (want->aim == CAPACITY_RESTARTED) {
         return is_restarted(reading, want->eid, copies);
     }
@@ -302,8 +318,8 @@ static bool holds(const struct kubernetes_reading *reading, const struct kuberne
            !is_to_change(reading, want, KUBERNETES_OBJECT);
 }
 
-static void write_words(const struct kubernetes_reading *reading,
-                        const struct kubernetes_want *want, struct capacity_seen *seen) {
+static void describe_reading(const struct kubernetes_reading *reading,
+                             const struct kubernetes_want *want, struct capacity_seen *seen) {
     char restarted[64] = "";
     if (seen->is_undone) {
         (void)TEXT_COPY(seen->words, "the pod template has lost this restart's annotation: "
@@ -317,7 +333,8 @@ static void write_words(const struct kubernetes_reading *reading,
     driver_describe_copies(seen, restarted);
 }
 
-/* What a patch is made of is there, and plain. */
+/* Whether the object has the fields from which a patch is built, and its resourceVersion can go
+ * into JSON without escaping. */
 static bool is_scalable(const json_t *json, const char *number) {
     return json_is_integer(part_of(json, "spec", number)) &&
            json_is_string(part_of(json, "metadata", "name")) &&
@@ -339,10 +356,10 @@ enum error_code kubernetes_see(const struct kubernetes_reading *reading,
     *ret = (struct capacity_seen){.holds = false};
     count_copies(reading, &ret->copies);
     ret->copies.restart = read_strategy(reading->object);
-    ret->holds = holds(reading, want, &ret->copies);
+    ret->holds = aim_holds(reading, want, &ret->copies);
     ret->needs_waking = ret->copies.obstacle[0] != '\0' && find_refusal(reading->object) != NULL;
     ret->is_undone = want->aim == CAPACITY_RESTARTED && !is_marked_restarted(reading, want->eid);
-    write_words(reading, want, ret);
+    describe_reading(reading, want, ret);
     return ERROR_OK;
 }
 
@@ -360,38 +377,40 @@ static void add_text(struct buffer *patch, const char *name, const char *path, c
     add_operation(patch, name, path, value);
 }
 
-/* A number that the server has filled in by itself (minReplicas) may be missing, and can't be
- * tested then. */
+/* Appends a test of the number's old value, and then the new value. A field with a default
+ * (minReplicas) may be missing, and then can't be tested. */
 static void add_number(struct buffer *patch, const json_t *json, const char *key, uint32_t number) {
-    const json_t *now = part_of(json, "spec", key);
+    const json_t *old_value = part_of(json, "spec", key);
     char path[64];
     char value[32];
     (void)snprintf(path, sizeof path, "/spec/%s", key);
-    if (now != NULL) {
-        (void)snprintf(value, sizeof value, "%" JSON_INTEGER_FORMAT, json_integer_value(now));
+    if (old_value != NULL) {
+        (void)snprintf(value, sizeof value, "%" JSON_INTEGER_FORMAT, json_integer_value(old_value));
         add_operation(patch, "test", path, value);
     }
     (void)snprintf(value, sizeof value, "%" PRIu32, number);
     add_operation(patch, "add", path, value);
 }
 
-/* Writes an annotation after a test of what was there. No test says "nothing is there" on every
- * version; that the object is wholly unchanged says it, too, but also fails for any new status. So
- * a raise does without, unless it would take somebody else's annotations away. */
+/* Appends a test of the annotation's old value, and then the new value. No test for "the annotation
+ * is absent" works on every version of Kubernetes. A test of resourceVersion covers that case, but
+ * also fails after any update of the status. So a raise omits this test, unless the patch creates
+ * the map of annotations and could thereby erase another writer's annotations. */
 static void add_mark(struct buffer *patch, const json_t *json, const json_t *annotations,
                      const char *path, const char *key, const struct kubernetes_want *want) {
     char value[2 * DRIVER_FENCE_MAX];
-    char place[128];
+    char mark_path[128];
     const char *mark = json_member_text(annotations, key);
-    (void)snprintf(place, sizeof place, "%s/noctua.io~1%s", path, strchr(key, '/') + 1);
+    assert(text_starts_with(key, "noctua.io/"));
+    (void)snprintf(mark_path, sizeof mark_path, "%s/noctua.io~1%s", path, strchr(key, '/') + 1);
     if (driver_fence_is_valid(mark)) {
-        add_text(patch, "test", place, mark);
+        add_text(patch, "test", mark_path, mark);
     } else if (annotations == NULL || want->aim != CAPACITY_RAISED) {
         add_text(patch, "test", "/metadata/resourceVersion",
                  json_member_text(json_object_get(json, "metadata"), "resourceVersion"));
     }
     if (annotations != NULL) {
-        add_text(patch, "add", place, want->eid);
+        add_text(patch, "add", mark_path, want->eid);
     } else {
         (void)snprintf(value, sizeof value, "{\"%s\":\"%s\"}", key, want->eid);
         add_operation(patch, "add", path, value);
@@ -407,8 +426,8 @@ static void write_restart(const struct kubernetes_reading *reading,
     }
 }
 
-/* A raise marks what is high enough already, too: a lowering that comes late tests the mark that it
- * has read, and is refused then. */
+/* A raise also marks an object whose number is high enough already. A lowering that arrives late
+ * tests the mark that it has read, and is then refused. */
 static bool is_to_mark(const json_t *json, const struct kubernetes_want *want) {
     return want->aim == CAPACITY_RAISED && json != NULL && !text_equal(mark_of(json), want->eid);
 }

@@ -1,6 +1,7 @@
-/* Moves the primary with mongosh, as elect.c does: the primary steps down, and then a member
- * of the region stands for election. With `steer: config` the lines raise the region's priorities
- * first. They never force a config: only a person may declare members dead. */
+/* Writes the lines of `plan --shell` that move the primary with mongosh. As in elect.c, the primary
+ * steps down, and then a member in the destination stands for election. With `steer: config`, the
+ * lines first raise the destination's priorities. They never force a config, because only a person
+ * may declare members dead. */
 #include "driver/by_hand.h"
 
 #include <ctype.h>
@@ -63,7 +64,8 @@ static const char elect_lines[] =
     "  sleep(500);\n"
     "}\n";
 
-/* The spec's own URI may name secrets. This one has only the hosts and the set's name. */
+/* Sets $uri in the script. The spec's URI may name secrets, so this URI has only the hosts, the
+ * set's name, and the options needed to find the members. */
 static void write_uri(const struct by_hand *move, const struct mongo_uri *uri) {
     struct buffer text;
     buffer_init(&text, 0);
@@ -95,10 +97,11 @@ static struct mongo_region region_of_move(const struct by_hand *move) {
     return mongo_region_at(names, move->spec->region_count, move->to);
 }
 
-enum error_code mongo_by_hand(const struct by_hand *move, uint32_t place, struct error *error) {
+enum error_code mongo_by_hand(const struct by_hand *move, uint32_t target_number,
+                              struct error *error) {
     const struct spec_mongo *mongo = &move->spec->services[move->service].mongo;
     struct mongo_uri uri;
-    (void)place;
+    (void)target_number;
     const char *wrong = mongo_uri_parse(mongo->uri, &uri);
     if (wrong != NULL) {
         return error_set(error, ERROR_INVALID, "uri: it %s", wrong);

@@ -1,5 +1,5 @@
-/* The config of a replica set, read and written again with some things changed: what
- * set_config.c and set_config_change.c share. */
+/* Helpers that read a replica set's config as BSON, and copy the config with some fields changed.
+ * They are defined in set_config.c, and also used by set_config_change.c and force.c. */
 #ifndef DRIVER_MONGO_CONFIG_REWRITE_H
 #define DRIVER_MONGO_CONFIG_REWRITE_H
 
@@ -7,42 +7,47 @@
 
 #define CONFIG_MEMBER_MAX 50
 
-/* What becomes of one member. Zero: it stays as it is. */
+/* The changes to one member. A zeroed struct leaves the member as it is. */
 struct member_rewrite {
     double priority;
-    const char *was;        /* of the tag MONGO_WAS_TAG; NULL: without it */
-    const char *delay_name; /* the field of its delay gets this name; NULL: it keeps its name */
+    const char *was;        /* the new value of the tag MONGO_WAS_TAG; NULL removes the tag */
+    const char *delay_name; /* the new name of the member's delay field; NULL keeps the name */
     int32_t votes;
     bool left_out;
     bool sets_priority, sets_votes, sets_was;
 };
 
+/* The changes that config_write makes while it copies a config. */
 struct rewrite {
-    bool keeps_fence;                     /* else it is taken out, or replaced by ... */
-    const char *fence;                    /* ... this; NULL: none */
-    bool keeps_term;                      /* else it is left out */
-    uint64_t version;                     /* 0: as it is */
-    const struct member_rewrite *members; /* by place; NULL: as they are */
-    /* Members of another config that come behind them. */
+    bool keeps_fence;                     /* if false, the old fence is removed */
+    const char *fence;                    /* the new fence, unless keeps_fence; NULL for no fence */
+    bool keeps_term;                      /* if false, the field `term` is left out */
+    uint64_t version;                     /* 0 keeps the version */
+    const struct member_rewrite *members; /* in the config's order; NULL changes no member */
+    /* An array of further members to append, or NULL, and the changes to those members. */
     const bson_t *others;
     const struct member_rewrite *others_rewrite;
 };
 
+/* Appends the changed copy of `config` to `to`. Returns false if the config is malformed or too
+ * large. */
 bool config_write(const bson_t *config, const struct rewrite *how, bson_t *to);
-/* ERROR_LIMIT: too large. */
+/* Copies the config's bytes into *ret. Returns ERROR_LIMIT if they don't fit. */
 enum error_code config_keep_state(const bson_t *config, struct driver_blob *ret,
                                   struct error *error);
-/* ERROR_CORRUPT, in words. */
+/* Sets and returns ERROR_CORRUPT, with the message that the config can't be read. */
 enum error_code config_is_none(struct error *error);
 
-/* Views: they live as long as what they are of. */
+/* These functions copy nothing: a result is valid only as long as the data that it was taken from.
+ * They return false or NULL if the value is missing or has another type. */
 bool config_view_state(const struct driver_blob *state, bson_t *ret);
 bool config_view_members(const bson_t *config, bson_t *ret);
 bool config_view_inner(const bson_iter_t *iter, bson_t *ret);
 const char *config_text(const bson_t *document, const char *key);
-const char *config_tag(const bson_t *member, const char *name); /* NULL: none */
+const char *config_tag(const bson_t *member, const char *name);
 bool config_is_arbiter(const bson_t *member);
-/* slaveDelay before 5.0, secondaryDelaySecs from then on: each server refuses the other name. */
+/* Whether `key` names a member's delay. The field is slaveDelay before MongoDB 5.0, and
+ * secondaryDelaySecs from then on. Each server refuses the other name. */
 bool config_is_delay_name(const char *key);
 double config_priority(const bson_t *member);
 int32_t config_votes(const bson_t *member);

@@ -1,3 +1,6 @@
+/* The replica set driver; driver/mongo.h explains its rules. This file starts and ends the
+ * operations, sends requests that must not be repeated, and reads and changes the config with its
+ * fence. Each operation first scans the set (scan.c). op.h lists the files that do the rest. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,12 +12,13 @@
 #include "core/mongo_count.h"
 #include "op.h"
 
-/* 4.4 answers ok when a majority has the config, a heartbeat (2 s) later or two; before that it
- * asks every member, and one that hangs costs it 32 to 64 s. Asking again would begin that anew. */
+/* MongoDB 4.4 answers ok when a majority has the config, which takes one or two heartbeats of 2 s.
+ * Before that, the primary contacts every member, and a hung member costs 32 to 64 s. A second
+ * request would start this wait again, so the timeout is long. */
 #define RECONFIG_TIMEOUT_MS 100000
-/* What a connection of its own may take, in blocking steps of the target's timeout. */
+/* Opening a new connection may take this many blocking steps, each as long as the set's timeout. */
 #define CONNECT_STEPS 2
-/* To the version of a forced config a server adds as much, and up to MONGO_FORCE_JUMP. */
+/* A server adds between this number and MONGO_FORCE_JUMP to the version of a forced config. */
 #define FORCE_JUMP_LEAST 10000
 
 /* --- the end of an operation --- */
@@ -40,8 +44,9 @@ static void on_timer_closed(uv_handle_t *handle) {
     finish_if_closed(driver);
 }
 
-/* Before the answer: whoever gets it may close the driver. */
-static void leave(struct mongo_op *op) {
+/* Releases the operation's links, and unlinks it from the driver. This must precede the operation's
+ * callback, which may close the driver. `op` itself is freed later, when its timer has closed. */
+static void release_op(struct mongo_op *op) {
     TAILQ_REMOVE(&op->driver->ops, op, link);
     assert(op->driver->closing || op->open_freezes == 0);
     if (!op->driver->closing) {
@@ -60,7 +65,7 @@ void mongo_op_answer(struct mongo_op *op, struct driver_sent *sent) {
         (void)snprintf(sent->change_id, sizeof sent->change_id, "version %" PRIu64, op->version);
     }
     sent->asked_step_down = op->election.asked_step_down;
-    leave(op);
+    release_op(op);
     op->on_sent(op->context, sent);
 }
 
@@ -72,19 +77,19 @@ void mongo_op_answer_sent(struct mongo_op *op, enum driver_reply reply, bool ret
 }
 
 void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
-    struct error kept = *error;
+    struct error error_copy = *error;
     switch (op->kind) {
     case OP_READ:
-        leave(op);
-        op->on_read(op->context, &kept, NULL);
+        release_op(op);
+        op->on_read(op->context, &error_copy, NULL);
         break;
     case OP_LOOK:
-        leave(op);
-        op->on_look(op->context, &kept, NULL);
+        release_op(op);
+        op->on_look(op->context, &error_copy, NULL);
         break;
     case OP_SEND:
     case OP_ACT:
-        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, kept.message);
+        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, error_copy.message);
         break;
     }
 }
@@ -92,14 +97,15 @@ void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
 void mongo_op_answer_look(struct mongo_op *op, bool holds, const char *words) {
     struct database_seen seen = {.holds = holds};
     (void)snprintf(seen.words, sizeof seen.words, "%s", words);
-    leave(op);
+    release_op(op);
     op->on_look(op->context, NULL, &seen);
 }
 
 /* --- sending --- */
 
-/* What a reply to something that was sent once says. */
-static enum driver_reply reply_of(enum mongo_result result) {
+/* Tells from the result of a request whether the request took effect, was refused, was never sent,
+ * or has an unknown outcome. */
+static enum driver_reply classify_result(enum mongo_result result) {
     switch (result) {
     case MONGO_RESULT_OK:
         return DRIVER_REPLY_ACCEPTED;
@@ -121,7 +127,7 @@ static enum driver_reply reply_of(enum mongo_result result) {
 
 void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
-    struct driver_sent sent = {.reply = reply_of(reply->result)};
+    struct driver_sent sent = {.reply = classify_result(reply->result)};
     if (reply->result != MONGO_RESULT_CANCELLED) {
         mongo_refusal_explain(op->host, reply, &sent);
         mongo_op_answer(op, &sent);
@@ -132,7 +138,7 @@ static struct mongo_link *open_link(const struct mongo_op *op) {
     return scan_open_link(&op->scan, op->host);
 }
 
-/* A link of its own: an old connection may hold an older request back. */
+/* The request gets a new link, because an older request may still be stuck in an old connection. */
 bool mongo_op_open_sender(struct mongo_op *op, const char *host) {
     (void)TEXT_COPY(op->host, host);
     mongo_link_destroy(op->sender);
@@ -140,9 +146,11 @@ bool mongo_op_open_sender(struct mongo_op *op, const char *host) {
     return op->sender != NULL;
 }
 
-static void listen_again(struct mongo_op *op, uint32_t wait_ms);
+static void schedule_listener(struct mongo_op *op, uint32_t wait_ms);
 
-static void on_sign_of_life(void *context, const struct mongo_reply *reply) {
+/* Handles the reply to the listener's `hello`. After `fall` silences in a row, the operation stops
+ * waiting for its request, and ends with an unknown outcome. */
+static void on_listener_reply(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
     char message[256];
     if (reply->result == MONGO_RESULT_CANCELLED) {
@@ -160,23 +168,24 @@ static void on_sign_of_life(void *context, const struct mongo_reply *reply) {
         mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, message);
         return;
     }
-    listen_again(op, waited ? 0 : op->scan.target.timeout_ms);
+    schedule_listener(op, waited ? 0 : op->scan.target.timeout_ms);
 }
 
-static void on_listen(uv_timer_t *timer) {
+static void send_listener_hello(uv_timer_t *timer) {
     struct mongo_op *op = timer->data;
     bson_t question = BSON_INITIALIZER;
     BSON_APPEND_INT32(&question, "hello", 1);
+    assert(op->sender != NULL);
     op->listener = op->listener == NULL ? open_link(op) : op->listener;
     if (op->listener != NULL) {
         mongo_link_ask(op->listener, "admin", &question, MONGO_REPEATABLE,
-                       op->scan.target.timeout_ms, on_sign_of_life, op);
+                       op->scan.target.timeout_ms, on_listener_reply, op);
     }
     bson_destroy(&question);
 }
 
-static void listen_again(struct mongo_op *op, uint32_t wait_ms) {
-    (void)uv_timer_start(&op->timer, on_listen, wait_ms, 0);
+static void schedule_listener(struct mongo_op *op, uint32_t wait_ms) {
+    (void)uv_timer_start(&op->timer, send_listener_hello, wait_ms, 0);
 }
 
 void mongo_op_stop_listening(struct mongo_op *op) {
@@ -186,7 +195,8 @@ void mongo_op_stop_listening(struct mongo_op *op) {
     op->silences = 0;
 }
 
-/* No byte may leave after the deadline: connecting has to fit in front of it as well. */
+/* No byte may be sent after the deadline, so the time to connect must fit before the deadline as
+ * well. */
 bool mongo_op_ends_too_late(struct mongo_op *op) {
     uint64_t now_ms = clock_boottime_ms(op->driver->options.clock);
     if (now_ms + CONNECT_STEPS * (uint64_t)op->scan.target.timeout_ms <= op->deadline_ms) {
@@ -202,15 +212,17 @@ void mongo_op_send_once(struct mongo_op *op, const char *database, const bson_t 
     if (mongo_op_ends_too_late(op)) {
         return;
     }
-    /* A member may take its time, also over others that hang; not when it hangs itself. */
-    listen_again(op, op->scan.target.timeout_ms);
+    /* The member may need a long time, for example because other members hang. The listener ends
+     * the wait if the member itself hangs. */
+    schedule_listener(op, op->scan.target.timeout_ms);
     mongo_link_ask(op->sender, database, command, MONGO_ONCE, timeout_ms, callback, op);
 }
 
 /* --- the fence and the config --- */
 
-/* From 4.4 on a primary takes a new config only when a majority has its writes. Until then it
- * would keep each request, also after the sender has given up. */
+/* From MongoDB 4.4 on, a primary accepts a new config only when a majority has the primary's
+ * writes. Until then the primary would keep each request waiting, even after the sender has given
+ * up. So this state is recorded as an obstacle. */
 static void find_stalled_writes(const struct mongo_op *op, const struct scan_member *primary,
                                 struct driver_reading *ret) {
     struct mongo_view view;
@@ -226,9 +238,9 @@ static void find_stalled_writes(const struct mongo_op *op, const struct scan_mem
     }
 }
 
-/* A readmission beside an arbiter takes two configs (mongo_config_readmit). The first one carries
- * the fence. Until the second one is there, the fence is not in sync, and its touch is that second
- * config. */
+/* A readmission beside an arbiter takes two configs (mongo_config_readmit), and the first carries
+ * the fence. Until the set has the second config, the driver says that the fence is not in sync.
+ * The executor then touches the fence, and that touch sends the second config. */
 static bool lacks_second_config(const struct mongo_op *op, const struct driver_reading *reading) {
     struct fence fence;
     return op->target.change == DRIVER_SET_READMIT && reading->fence_present &&
@@ -244,7 +256,7 @@ static enum error_code read_config(const struct mongo_op *op, struct driver_read
         return error->code;
     }
     const struct scan_member *primary = scan_primary(&op->scan, &ret->database.primary_region);
-    ret->sync = DRIVER_SYNC_INSYNC; /* read on a majority */
+    ret->sync = DRIVER_SYNC_INSYNC; /* a majority of the voters has this config */
     ret->database.write_concern = primary == NULL ? MONGO_CONCERN_UNNEEDED : primary->concern;
     for (uint32_t i = 0; i < op->scan.set.member_count; i++) {
         ret->database.has_arbiter =
@@ -275,7 +287,7 @@ static void after_scan_to_read(struct mongo_op *op) {
         mongo_op_answer_error(op, &error);
         return;
     }
-    leave(op);
+    release_op(op);
     op->on_read(op->context, NULL, &reading);
 }
 
@@ -283,23 +295,26 @@ static bool same_blob(const struct driver_blob *a, const struct driver_blob *b) 
     return a->size_bytes == b->size_bytes && memcmp(a->bytes, b->bytes, a->size_bytes) == 0;
 }
 
-/* The target refuses only another version; what it doesn't compare is compared here. */
+/* Whether the set still has the fence and the state that the change expects. MongoDB only checks
+ * the version, so the driver compares the rest. */
 static bool is_as_expected(const struct mongo_op *op, const struct driver_reading *reading) {
     return reading->fence_present == op->expects_fence &&
            text_equal(reading->fence, op->fence_before) &&
            (!op->has_states || same_blob(&reading->state, op->before));
 }
 
-/* Also above whatever a forced one that was sent may become: it then is refused where a server
- * compares, and loses to this one where it landed on a member that comes back. */
+/* Returns the next version, which is also above any version that an earlier forced config may have
+ * got. A server with the new config then refuses the forced config if it compares versions. And if
+ * a returning member has the forced config, the new config wins. */
 static uint64_t next_version(const struct driver_blob *state, uint64_t forced_version) {
     uint64_t next = mongo_config_version(state) + 1;
     uint64_t least = forced_version == 0 ? 0 : forced_version + MONGO_FORCE_JUMP + 1;
     return next > least ? next : least;
 }
 
-/* An old side that somebody adopts must win also against the forced side, whose versions have gone
- * on from next_version: before 4.4 versions alone decide, and with equal ones both would stay. */
+/* When a person adopts the old side of a forced reconfiguration, its config must also win against
+ * the forced side, whose versions have continued from next_version. Before MongoDB 4.4 only
+ * versions decide, and two configs with equal versions would both stay. */
 static uint64_t version_to_send(const struct mongo_op *op, const struct driver_blob *state) {
     uint64_t forced_version = op->target.forced_version;
     uint64_t next = next_version(state, forced_version);
@@ -308,7 +323,8 @@ static uint64_t version_to_send(const struct mongo_op *op, const struct driver_b
     return is_old_side ? next + MONGO_FORCE_JUMP : next;
 }
 
-/* To the primary; a forced one to whom the step has pinned. */
+/* Sends replSetReconfig to `host`. That is the primary, or for a forced config the member that the
+ * step has pinned. */
 static void send_config(struct mongo_op *op, const struct driver_blob *state, const char *host) {
     const char *fence = op->writes_fence ? op->fence_after : NULL;
     bool forces = op->target.change == DRIVER_SET_FORCE;
@@ -357,7 +373,8 @@ static void after_scan_to_send(struct mongo_op *op) {
     }
     if (code != ERROR_OK) {
         mongo_op_answer_error(op, &error);
-    } else if (op->has_states && reading.obstacle[0] != '\0') { /* a burn brings nobody in */
+    } else if (op->has_states && reading.obstacle[0] != '\0') {
+        /* An obstacle doesn't stop a burn, which has no states and adds no member. */
         mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, reading.obstacle_is_temporary,
                              reading.obstacle);
     } else if (!is_as_expected(op, &reading)) {
@@ -391,7 +408,7 @@ static void on_scanned(void *context) {
     }
 }
 
-static void on_begin(uv_timer_t *timer) {
+static void start_scan(uv_timer_t *timer) {
     struct mongo_op *op = timer->data;
     const struct mongo_driver_options *options = &op->driver->options;
     const struct address_book *book =
@@ -402,7 +419,7 @@ static void on_begin(uv_timer_t *timer) {
         op->scan.book = *book;
     }
     op->scan.asks_concern = op->kind == OP_READ;
-    if (op->kind == OP_LOOK || op->kind == OP_ACT) { /* users wait for these */
+    if (op->kind == OP_LOOK || op->kind == OP_ACT) { /* these steps are urgent: users are waiting */
         op->scan.skips_dead = true;
         op->scan.kept = &op->driver->kept;
     }
@@ -410,10 +427,11 @@ static void on_begin(uv_timer_t *timer) {
                op->driver->options.client, &op->target, op->driver->secrets, on_scanned, op);
 }
 
-/* A callback must come, and none may come from inside this call: without memory for the operation
- * the process ends, as in libuv. The next leader goes on. */
-static struct mongo_op *begin(struct driver *base, enum op_kind kind,
-                              const struct database_target *target, void *context) {
+/* Creates an operation, which starts on the loop's next turn. The callback must be called, but not
+ * from inside this call. So if there is no memory for the operation, the process aborts, as it does
+ * in libuv, and the next leader continues. */
+static struct mongo_op *begin_op(struct driver *base, enum op_kind kind,
+                                 const struct database_target *target, void *context) {
     struct mongo_driver *driver = (struct mongo_driver *)base;
     assert(!driver->closing);
     struct mongo_op *op = allocate_zeroed(sizeof *op);
@@ -425,14 +443,14 @@ static struct mongo_op *begin(struct driver *base, enum op_kind kind,
     op->timer.data = op;
     driver->open_count++;
     TAILQ_INSERT_TAIL(&driver->ops, op, link);
-    (void)uv_timer_start(&op->timer, on_begin, 0, 0);
+    (void)uv_timer_start(&op->timer, start_scan, 0, 0);
     return op;
 }
 
 static void read_set(struct driver *base, const struct driver_target *target, const char *change_id,
                      driver_read_cb on_read, void *context) {
-    (void)change_id; /* a read on a majority proves itself */
-    begin(base, OP_READ, &target->database, context)->on_read = on_read;
+    (void)change_id; /* a read on a majority needs no further proof */
+    begin_op(base, OP_READ, &target->database, context)->on_read = on_read;
 }
 
 static struct driver_blob *copy_blob(const struct driver_blob *blob) {
@@ -444,7 +462,7 @@ static struct driver_blob *copy_blob(const struct driver_blob *blob) {
 
 static void send_change(struct driver *base, const struct driver_target *target,
                         const struct driver_change *change, driver_send_cb on_sent, void *context) {
-    struct mongo_op *op = begin(base, OP_SEND, &target->database, context);
+    struct mongo_op *op = begin_op(base, OP_SEND, &target->database, context);
     op->on_sent = on_sent;
     op->expects_fence = change->fence_before != NULL;
     op->writes_fence = change->fence_after != NULL;
@@ -458,18 +476,19 @@ static void send_change(struct driver *base, const struct driver_target *target,
     op->deadline_ms = change->deadline_boottime_ms;
 }
 
-static void look(struct driver *base, const struct database_target *target, enum database_aim aim,
-                 const char *eid, database_look_cb on_look, void *context) {
-    struct mongo_op *op = begin(base, OP_LOOK, target, context);
+static void look_at_set(struct driver *base, const struct database_target *target,
+                        enum database_aim aim, const char *eid, database_look_cb on_look,
+                        void *context) {
+    struct mongo_op *op = begin_op(base, OP_LOOK, target, context);
     op->on_look = on_look;
     op->aim = aim;
     (void)TEXT_COPY(op->eid, eid);
 }
 
-static void act(struct driver *base, const struct database_target *target, enum database_aim aim,
-                const char *eid, uint64_t deadline_boottime_ms, driver_send_cb on_sent,
-                void *context) {
-    struct mongo_op *op = begin(base, OP_ACT, target, context);
+static void act_on_set(struct driver *base, const struct database_target *target,
+                       enum database_aim aim, const char *eid, uint64_t deadline_boottime_ms,
+                       driver_send_cb on_sent, void *context) {
+    struct mongo_op *op = begin_op(base, OP_ACT, target, context);
     op->on_sent = on_sent;
     op->aim = aim;
     op->deadline_ms = deadline_boottime_ms;
@@ -504,7 +523,7 @@ static void close_driver(struct driver *base, driver_closed_cb on_closed, void *
 
 enum error_code mongo_driver_create(const struct mongo_driver_options *options,
                                     struct driver **ret_driver, struct error *error) {
-    static const struct database_ops database = {.look = look, .act = act};
+    static const struct database_ops database = {.look = look_at_set, .act = act_on_set};
     static const struct driver_ops ops = {
         .read = read_set, .send = send_change, .database = &database, .close = close_driver};
     struct mongo_driver *driver = calloc(1, sizeof *driver);
@@ -521,10 +540,13 @@ enum error_code mongo_driver_create(const struct mongo_driver_options *options,
     return ERROR_OK;
 }
 
-static enum error_code desire_forced(const struct database_target *target,
-                                     const struct mongo_region *region,
-                                     const struct driver_blob *as_read, struct driver_blob *ret,
-                                     char *diff, size_t diff_size, struct error *error) {
+/* Computes the state for a forced config: without the dead members, and without the votes of
+ * target->voteless. */
+static enum error_code compute_forced_state(const struct database_target *target,
+                                            const struct mongo_region *region,
+                                            const struct driver_blob *as_read,
+                                            struct driver_blob *ret, char *diff, size_t diff_size,
+                                            struct error *error) {
     struct mongo_hosts dead = {.count = target->host_count};
     struct mongo_hosts voteless = {.count = target->voteless_count};
     struct driver_blob changed;
@@ -547,7 +569,7 @@ enum error_code mongo_driver_desired(const struct database_target *target,
     const struct mongo_region region = mongo_region_at(names, target->region_count, target->to);
     switch (target->change) {
     case DRIVER_SET_FORCE:
-        return desire_forced(target, &region, as_read, ret, diff, diff_size, error);
+        return compute_forced_state(target, &region, as_read, ret, diff, diff_size, error);
     case DRIVER_SET_READMIT:
         return mongo_config_readmit(as_read, target->hosts[0], &target->left_out, tag, &region, ret,
                                     diff, diff_size, error);

@@ -1,8 +1,8 @@
-/* Makes a member of the target region primary. The rules are in docs/internals/protocol.md,
- * "Promotion", and tests/model/promote.pml checks them.
+/* Makes a member in the destination primary, for promote.c. The rules are in
+ * docs/internals/protocol.md, "Promotion", and tests/model/promote.pml checks them.
  *
  * A voter refuses a candidate that lacks the voter's newest write. While a primary takes writes,
- * every candidate lacks one by the time its request arrives. So the primary has to stop first:
+ * every candidate is behind by the time its request arrives. So the primary has to stop first:
  *
  *   1. Freeze the other secondaries, so that the primary can't hand over to one of them.
  *   2. Step the primary down. It stops taking writes, and waits until a majority has them all.
@@ -10,6 +10,7 @@
  *   4. End the new primary's catch-up, if it only waits for dead members.
  *
  * A set without a primary needs only 3 and 4. Between these requests the members are read again. */
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -38,7 +39,7 @@ __attribute__((format(printf, 2, 3))) static void note_obstacle(struct mongo_op 
 
 enum retry { RETRY_AFTER_BACK_OFF, RETRY_NOW };
 
-static void give_up(struct mongo_op *op, enum retry retry) {
+static void give_up_election(struct mongo_op *op, enum retry retry) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .retry_now = retry == RETRY_NOW};
     (void)TEXT_COPY(sent.message, op->election.obstacle);
     mongo_op_answer(op, &sent);
@@ -46,12 +47,13 @@ static void give_up(struct mongo_op *op, enum retry retry) {
 
 /* --- what the members' answers say --- */
 
-static bool is_ahead(const struct mongo_member *member, const struct mongo_member *of) {
-    return mongo_optime_compare(&member->optime, &of->optime) > 0;
+static bool is_ahead(const struct mongo_member *member, const struct mongo_member *other) {
+    return mongo_optime_compare(&member->optime, &other->optime) > 0;
 }
 
-/* An election that can't be won must not begin: the candidate would wait for the votes of dead
- * members for 10 s, and take no other request to stand meanwhile. */
+/* Whether a majority of the voters answers and has no newer write than the candidate. An election
+ * that can't be won must not begin: the candidate would wait 10 s for the votes of dead members,
+ * and would accept no other request to stand meanwhile. */
 static bool would_be_elected(const struct mongo_view *view, const struct mongo_member *candidate) {
     uint32_t voters = 0;
     uint32_t votes = 0;
@@ -63,8 +65,9 @@ static bool would_be_elected(const struct mongo_view *view, const struct mongo_m
     return votes >= mongo_vote_majority(voters);
 }
 
-/* Whether a new primary may still fetch writes from a member that is alive. Of a member that
- * answers only the primary's heartbeats, the newest write isn't known. */
+/* Whether a new primary may still fetch writes from a member that is alive. If a member answers
+ * only the primary's heartbeats and not this node, its newest write is unknown, so it may be
+ * ahead. */
 static bool can_catch_up(const struct mongo_view *view, const struct mongo_member *primary) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
@@ -103,21 +106,21 @@ static const struct mongo_member *choose_candidate(const struct mongo_op *op,
     return chosen;
 }
 
-/* A member that may take writes at any moment, although the view has no writable primary: the
- * member is just elected, or still stepping down, or answers the other members but not this node.
- */
+/* Returns a member that may take writes at any moment although the view has no writable primary, or
+ * NULL. Such a member was just elected, is still stepping down, or answers the other members but
+ * not this node. */
 static const struct mongo_member *find_possible_primary(const struct mongo_op *op,
                                                         const struct mongo_view *view) {
-    uint32_t heard = 0; /* bits of places */
+    uint32_t heard = 0; /* bit i is set if some member with data hears member i */
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
         heard |= mongo_member_has_data(member) ? ~member->unheard : 0;
     }
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
-        bool is_said =
+        bool is_heard_as_primary =
             (heard >> i & 1) != 0 && op->scan.set.members[i].heard_state == MONGO_PRIMARY;
-        if (member->answers ? member->state == MONGO_PRIMARY : is_said) {
+        if (member->answers ? member->state == MONGO_PRIMARY : is_heard_as_primary) {
             return member;
         }
     }
@@ -161,14 +164,15 @@ static void on_request_answered(void *context, const struct mongo_reply *reply) 
     note_obstacle(op, "%s", sent.message);
     if (sent.retry_later && text_equal(op->host, op->election.candidate)) {
         /* A missing right, for example. Asking again at once won't help. */
-        give_up(op, RETRY_AFTER_BACK_OFF);
+        give_up_election(op, RETRY_AFTER_BACK_OFF);
         return;
     }
     (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
 }
 
-/* On the scan's connection, since a new login would lengthen the gap in the writes. A request that
- * arrives twice does no harm, and an election goes on if the reply takes too long. */
+/* Sends the command `name` to the candidate. This uses the scan's connection, since a new login
+ * would lengthen the time without writes. A request that arrives twice does no harm, and an
+ * election continues even if the reply takes too long. */
 static void ask_candidate(struct mongo_op *op, const char *name) {
     if (mongo_op_ends_too_late(op)) {
         return;
@@ -181,7 +185,9 @@ static void ask_candidate(struct mongo_op *op, const char *name) {
     bson_destroy(&command);
 }
 
-/* Whether the election can't go on because of a writable primary; then the operation has ended. */
+/* Called when the set has a writable primary. Returns false if the election continues, because this
+ * is still the old primary and it may be deposed. Otherwise the election is over, and the operation
+ * has succeeded or given up. */
 static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *primary) {
     const struct election_try *election = &op->election;
     bool has_stayed = primary->term == election->old_term;
@@ -193,11 +199,13 @@ static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *prim
         if (!has_stayed) {
             note_obstacle(op, "the set has elected %.120s instead", primary->host);
         }
-        give_up(op, RETRY_AFTER_BACK_OFF);
+        give_up_election(op, RETRY_AFTER_BACK_OFF);
     }
     return true;
 }
 
+/* Runs after each read of the members, and decides whether to finish, send the next request, read
+ * again, or give up. */
 static void continue_election(void *context) {
     struct mongo_op *op = context;
     struct election_try *election = &op->election;
@@ -209,7 +217,7 @@ static void continue_election(void *context) {
     const struct mongo_member *candidate = find_member(&view, election->candidate);
     if (candidate == NULL || !mongo_member_has_data(candidate)) {
         note_obstacle(op, "%.120s can't be promoted any more", election->candidate);
-        give_up(op, RETRY_NOW);
+        give_up_election(op, RETRY_NOW);
         return;
     }
     const struct mongo_member *other = find_possible_primary(op, &view);
@@ -236,7 +244,8 @@ static void continue_election(void *context) {
     if (has_time) {
         (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
     } else {
-        give_up(op, other == NULL || other == candidate ? RETRY_NOW : RETRY_AFTER_BACK_OFF);
+        give_up_election(op,
+                         other == NULL || other == candidate ? RETRY_NOW : RETRY_AFTER_BACK_OFF);
     }
 }
 
@@ -296,7 +305,7 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
                           "writes until that member has caught up",
                           candidate->host, mongo_hold_s(&view->facts));
         }
-        give_up(op, RETRY_AFTER_BACK_OFF);
+        give_up_election(op, RETRY_AFTER_BACK_OFF);
         return;
     }
     (void)TEXT_COPY(op->election.candidate, candidate->host);

@@ -1,6 +1,8 @@
-/* What must be so for a forced reconfiguration, and for one that was left out to come back: the
- * majority is lost, and a person said with whom. Nothing at the set refuses it, so everything is
- * looked at right before. */
+/* Checks the conditions for a forced config, and for readmitting a member that was left out.
+ * driver.c calls these checks after a scan. A config may be forced only if the majority is lost,
+ * and a person has named the dead members. MongoDB never refuses a forced config, so all conditions
+ * are checked again right before the request. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,14 +25,14 @@ static bool is_left_out(const struct mongo_op *op, const char *host) {
     return false;
 }
 
-static bool answers(const struct mongo_op *op, const char *host) {
+static bool member_answers(const struct mongo_op *op, const char *host) {
     const struct scan_member *member = scan_find(&op->scan, host);
     return member != NULL && member->answer.result == MONGO_RESULT_OK &&
            set_answer_stranger(&member->answer, op->scan.set.name) == NULL;
 }
 
-/* What stands against forcing it now; "": nothing. */
-static void find_obstacle(const struct mongo_op *op, char *words, size_t size) {
+/* Writes to `words` why no config may be forced now, or "" if nothing is in the way. */
+static void find_obstacle_to_force(const struct mongo_op *op, char *words, size_t size) {
     const struct mongo_config *config = &op->scan.set.config;
     uint32_t region;
     const struct scan_member *primary = scan_primary(&op->scan, &region);
@@ -46,13 +48,13 @@ static void find_obstacle(const struct mongo_op *op, char *words, size_t size) {
     for (uint32_t i = 0; i < config->member_count && words[0] == '\0'; i++) {
         const char *host = config->members[i].host;
         bool left_out = is_left_out(op, host);
-        if (answers(op, host) == left_out) {
+        if (member_answers(op, host) == left_out) {
             (void)snprintf(words, size, "%.120s %s", host,
                            left_out ? "answers: it isn't dead"
                                     : "doesn't answer, and wasn't declared dead");
         }
     }
-    if (words[0] == '\0' && !answers(op, op->target.pinned)) {
+    if (words[0] == '\0' && !member_answers(op, op->target.pinned)) {
         (void)snprintf(words, size, "%.120s, which is to be asked, doesn't answer",
                        op->target.pinned);
     }
@@ -71,16 +73,16 @@ enum error_code mongo_op_read_survivors(const struct mongo_op *op, struct driver
     (void)snprintf(ret->summary, sizeof ret->summary, "%.60s config %" PRIu64 ", primary %.120s",
                    op->scan.set.name, op->scan.set.config.version,
                    primary == NULL ? "none" : primary->host);
-    find_obstacle(op, ret->obstacle, sizeof ret->obstacle);
+    find_obstacle_to_force(op, ret->obstacle, sizeof ret->obstacle);
     return mongo_config_split(config, ret, error);
 }
 
-/* --- who comes back --- */
+/* --- readmission --- */
 
-/* Whether the member's config names the host. Without a login only hello tells, and hello
- * speaks in the horizon of the connection. */
-static bool names(const struct scan_member *member, const struct address_book *book,
-                  const char *host) {
+/* Whether the member's config names the host. Without a login, only the reply to `hello` lists the
+ * hosts, by their names in the connection's horizon. */
+static bool config_names_host(const struct scan_member *member, const struct address_book *book,
+                              const char *host) {
     const struct set_answer *answer = &member->answer;
     bool named = false;
     for (uint32_t i = 0; answer->has_config && i < answer->config.member_count; i++) {
@@ -92,62 +94,71 @@ static bool names(const struct scan_member *member, const struct address_book *b
     return named;
 }
 
-/* The `uri` may have a left-out member under a name that the book doesn't know. NULL: the member
- * doesn't run with a config that names `coming`. */
+/* Finds the scanned member that is `wanted`, by any of its names: the `uri` may have a left-out
+ * member under a name that the address book doesn't know. Returns NULL unless that member runs with
+ * a config that names `returning`. */
 static const struct scan_member *find_running(const struct mongo_scan *scan,
                                               const struct mongo_config_member *wanted,
-                                              const struct scan_member *coming) {
+                                              const struct scan_member *returning) {
     for (const struct scan_member *member = scan->members; member != NULL; member = member->next) {
         if (mongo_member_has_name(wanted, member->host) &&
-            names(member, &scan->book, coming->host)) {
+            config_names_host(member, &scan->book, returning->host)) {
             return member;
         }
     }
     return NULL;
 }
 
-/* Whoever else still names it has the old config, too; NULL: with those that run it can't elect
- * anybody. */
-static const char *find_partner(const struct mongo_op *op, const struct scan_member *coming) {
-    const struct mongo_config *config = &coming->answer.config;
+/* Any other member that still names the returning member has the old config, too. Returns the host
+ * of such a member if the running members of the old config could elect a primary together.
+ * Otherwise returns NULL. */
+static const char *find_partner(const struct mongo_op *op, const struct scan_member *returning) {
+    const struct mongo_config *config = &returning->answer.config;
     const char *partner = NULL;
     uint32_t voters = 0;
-    uint32_t there = 0;
-    for (uint32_t i = 0; coming->answer.has_config && i < config->member_count; i++) {
-        const struct scan_member *member = find_running(&op->scan, &config->members[i], coming);
+    uint32_t running_voters = 0;
+    for (uint32_t i = 0; returning->answer.has_config && i < config->member_count; i++) {
+        const struct scan_member *member = find_running(&op->scan, &config->members[i], returning);
         bool runs = config->members[i].votes && member != NULL;
         voters += config->members[i].votes;
-        there += runs;
-        partner = runs && member != coming ? member->host : partner;
+        running_voters += runs;
+        partner = runs && member != returning ? member->host : partner;
     }
-    return there >= mongo_vote_majority(voters) ? partner : NULL;
+    return running_voters >= mongo_vote_majority(voters) ? partner : NULL;
 }
 
-/* Optimes are ordered by term before time, and one of a term is taken for the same entry wherever
- * it is. So writes of a term that the set has had without it are not what the set has at that
- * place, or ahead of everything that was acknowledged since: the member would keep what it must
- * roll back, or others would roll back to it, vote or no vote. And one that hangs would hold the
- * reconfiguration up, for up to a minute and a half. An empty member takes the config that it hears
- * first, also the old one of another that was left out: so people start one at a time. Those that
- * run together may elect a primary in a newer term, whose writes would win against what the set has
- * acknowledged. */
-static void find_against_coming(const struct mongo_op *op, const struct scan_member *primary,
-                                struct driver_reading *ret) {
+/* Checks whether a left-out member that answers may safely rejoin, and writes any obstacle to
+ * `ret`.
+ *
+ * MongoDB orders optimes by term and then by time, and assumes that equal optimes mean the same
+ * oplog entry on all members. So the member must have no writes of a term that the set went through
+ * without it. Such writes either differ from the set's entries at that position, or count as newer
+ * than everything acknowledged since. The member would keep writes that it must roll back, or other
+ * members would roll back to match it, even if it has no vote. A member that hangs would hold up
+ * the reconfiguration for up to 90 s.
+ *
+ * A member with an empty data directory accepts the first config that it hears, even the old config
+ * of another left-out member. So operators must start these members one at a time. Left-out members
+ * that run together may elect a primary in a newer term, whose writes would win against the writes
+ * that the set has acknowledged. */
+static void check_returning_member(const struct mongo_op *op, const struct scan_member *primary,
+                                   struct driver_reading *ret) {
     const char *host = op->target.hosts[0];
     char *words = ret->obstacle;
     const size_t size = sizeof ret->obstacle;
     bool has_data = !mongo_driver_is_arbiter(&op->target.left_out);
     const struct scan_member *member = scan_find(&op->scan, host);
-    uint64_t without = op->target.left_out.term;
+    uint64_t term_without_member = op->target.left_out.term;
     uint64_t term = primary->answer.status.term;
+    assert(member != NULL); /* the caller has seen the member answer */
     const char *partner = find_partner(op, member);
-    term = without != 0 && without < term ? without : term;
+    term = term_without_member != 0 && term_without_member < term ? term_without_member : term;
     if (has_data && !member->tells_oplog && member->answer.is_anonymous) {
         (void)snprintf(words, size, "%.120s " NO_LOGIN, host);
     } else if (has_data && !member->tells_oplog) {
         (void)snprintf(words, size, "%.120s doesn't report the end of its oplog (local.oplog.rs)",
                        host);
-        ret->obstacle_is_temporary = true; /* it may be starting */
+        ret->obstacle_is_temporary = true; /* the member may be starting */
     } else if (has_data && member->oplog_term >= term) {
         (void)snprintf(words, size,
                        "%.100s has writes of term %" PRIu64 ", and the set was in term %" PRIu64
@@ -167,13 +178,14 @@ bool mongo_driver_is_arbiter(const struct left_out *left_out) {
            config_is_arbiter(&member);
 }
 
+/* Whether this step of the readmission adds a voter to the set. */
 static bool gives_a_vote(const struct mongo_op *op) {
     const struct left_out *left_out = &op->target.left_out;
-    return left_out->size_bytes == 0 || /* it is in the set already */
+    return left_out->size_bytes == 0 || /* the member is in the config already */
            mongo_driver_is_arbiter(left_out);
 }
 
-static void say_why_silent(const struct mongo_op *op, struct driver_reading *ret) {
+static void explain_silent_member(const struct mongo_op *op, struct driver_reading *ret) {
     const char *host = op->target.hosts[0];
     const struct scan_member *member = scan_find(&op->scan, host);
     const char *trouble =
@@ -188,10 +200,10 @@ static void say_why_silent(const struct mongo_op *op, struct driver_reading *ret
 
 void mongo_op_find_obstacle_to_return(const struct mongo_op *op, const struct scan_member *primary,
                                       struct driver_reading *ret) {
-    if (!answers(op, op->target.hosts[0])) {
-        say_why_silent(op, ret);
+    if (!member_answers(op, op->target.hosts[0])) {
+        explain_silent_member(op, ret);
     } else if (primary != NULL && op->target.left_out.size_bytes > 0) {
-        find_against_coming(op, primary, ret);
+        check_returning_member(op, primary, ret);
     }
     if (ret->obstacle[0] == '\0' && primary != NULL && gives_a_vote(op) &&
         !scan_commits_hold(&op->scan, primary)) {

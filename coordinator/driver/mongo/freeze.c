@@ -1,9 +1,11 @@
-/* Keeps members out of elections with replSetFreeze, and lets them stand again. No read shows a
- * freeze, and every freeze ends by itself. So a member that refuses (a primary does) or is silent
- * isn't asked twice. */
+/* Keeps members out of elections with replSetFreeze, and lets them stand again, for elect.c,
+ * promote.c and driver.c. No read shows a freeze, and every freeze ends by itself. So the request
+ * is not repeated if a member is silent, or refuses as a primary does. */
 #include "op.h"
 
-/* As long as a reconfiguration may take that a hung member holds up, and some more. */
+#include <assert.h>
+
+/* Somewhat longer than a reconfiguration can take when a hung member holds it up. */
 #define RIVAL_FREEZE_S 120
 /* Without `prefer` nothing ends a freeze early, and a frozen member can't replace a primary that
  * fails. So the freeze lasts only until the next attempt of the write. */
@@ -20,6 +22,7 @@ static void continue_if_answered(struct mongo_op *op) {
 static void on_freeze_answered(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
     if (reply->result != MONGO_RESULT_CANCELLED) {
+        assert(op->open_freezes > 0);
         op->open_freezes--;
         continue_if_answered(op);
     }
@@ -56,8 +59,8 @@ static void answer_unfrozen(struct mongo_op *op) {
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "members elsewhere may stand again");
 }
 
-/* Thaws all members elsewhere, not only the rivals: another leader may have frozen others, and a
- * member that rolls back now will be able to stand later. */
+/* Thaws all members outside the destination, not only the rivals. Another leader may have frozen
+ * other members, and a member that is rolling back now will be able to stand later. */
 void mongo_op_thaw_rivals(struct mongo_op *op) {
     struct mongo_view view;
     mongo_op_view(op, &view);

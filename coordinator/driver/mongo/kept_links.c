@@ -1,9 +1,11 @@
-/* Connections to members, kept for some seconds between the operations of a promotion.
+/* Keeps connections to members open for a few seconds between the operations of a promotion. The
+ * driver owns the list, and scans take their links from it (scan.h).
  *
  * A promotion reads the set about six times. With TLS and a login, a new connection takes seven
- * round trips, and a read on a kept connection takes three. */
+ * round trips, while a read on a kept connection takes three. */
 #include "scan.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/allocate.h"
@@ -56,6 +58,7 @@ void kept_links_clear(struct kept_links *kept) {
 
 void kept_links_put(struct kept_links *kept, const struct mongo_target *target,
                     struct mongo_link *link) {
+    assert(link != NULL);
     struct kept_link *entry = allocate_zeroed(sizeof *entry);
     *entry = (struct kept_link){.next = kept->first, .target = *target, .link = link};
     kept->first = entry;
@@ -64,7 +67,7 @@ void kept_links_put(struct kept_links *kept, const struct mongo_target *target,
     }
 }
 
-static bool is_same(const struct mongo_target *a, const struct mongo_target *b) {
+static bool is_same_connection(const struct mongo_target *a, const struct mongo_target *b) {
     return text_equal(a->host, b->host) && text_equal(a->uri, b->uri) &&
            text_equal(a->credentials, b->credentials) &&
            text_equal(a->auth_source, b->auth_source) && a->timeout_ms == b->timeout_ms;
@@ -72,7 +75,7 @@ static bool is_same(const struct mongo_target *a, const struct mongo_target *b) 
 
 struct mongo_link *kept_links_take(struct kept_links *kept, const struct mongo_target *target) {
     for (struct kept_link **at = &kept->first; *at != NULL; at = &(*at)->next) {
-        if (is_same(&(*at)->target, target)) {
+        if (is_same_connection(&(*at)->target, target)) {
             return remove_at(at);
         }
     }

@@ -1,4 +1,5 @@
-/* What a node needs for a service's replica set. */
+/* Lists the hosts, secrets and files that a node needs for a service's replica set. `noctuactl spec
+ * needs` prints the list (driver/needs.h). */
 #include "driver/needs.h"
 
 #include <stdio.h>
@@ -7,8 +8,8 @@
 #include "base/text.h"
 #include "yaml/mongo_uri.h"
 
-/* "name:port" */
-static void tell_seed(const struct needs *needs, char *seed) {
+/* `seed` has the form "name:port". This function cuts the port off in the caller's string. */
+static void list_seed_host(const struct needs *needs, char *seed) {
     char *colon = strrchr(seed, ':');
     uint64_t port = 0;
     if (colon != NULL && text_to_u64(colon + 1, 1, UINT16_MAX, &port)) {
@@ -26,7 +27,7 @@ void mongo_needs(const struct needs *needs, uint32_t service) {
         return;
     }
     for (uint32_t i = 0; i < uri.seed_count && !uri.by_srv; i++) {
-        tell_seed(needs, uri.seeds[i]);
+        list_seed_host(needs, uri.seeds[i]);
     }
     (void)snprintf(words, sizeof words, "every member in rs.conf() of %s, by its host or a horizon",
                    spec->name);

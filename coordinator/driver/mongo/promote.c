@@ -1,4 +1,6 @@
-/* Who is primary, and the write that proves a promotion. elect.c does the promotion. */
+/* Implements the driver's `look` and `act` after the scan (driver/database.h): checks where the
+ * primary is, and sends and finds the test write that proves a promotion. The election itself is in
+ * elect.c. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,8 +9,8 @@
 
 #define WRITE_TIMEOUT_MS 5000
 
-/* What stands in the way of the aim as far as the members' own words tell; true: the writable
- * primary is in the region, or anywhere for a service that promotes nobody. */
+/* Whether, by the members' answers, the writable primary is in the destination. For a service that
+ * never promotes, a primary in any region will do. `words` describes the finding for people. */
 static bool primary_is_there(const struct mongo_op *op, const struct scan_member **ret_primary,
                              char *words, size_t size) {
     uint32_t region;
@@ -25,6 +27,7 @@ static bool primary_is_there(const struct mongo_op *op, const struct scan_member
     return is_there;
 }
 
+/* Splits the spec's write_check, "database.collection". The collection defaults to "noctua". */
 static void split_collection(const struct mongo_op *op, char database[DNS_NAME_SIZE],
                              const char **ret_collection) {
     (void)text_copy(database, DNS_NAME_SIZE, op->target.set.write_check);
@@ -35,16 +38,16 @@ static void split_collection(const struct mongo_op *op, char database[DNS_NAME_S
     }
 }
 
-/* A document of its own for each move: a write of an older one that comes late overwrites nothing.
- */
-static void write_id(const struct mongo_op *op, char id[NAME_SIZE + EID_SIZE]) {
+/* Builds the _id of the test write. Each move has its own document, so that a late write of an
+ * older move overwrites nothing. */
+static void format_write_id(const struct mongo_op *op, char id[NAME_SIZE + EID_SIZE]) {
     (void)snprintf(id, NAME_SIZE + EID_SIZE, "%s/%s", op->driver->cluster, op->eid);
 }
 
 #define WRITTEN_ALONE "w:1 only: no majority has the new primary's writes"
 
-/* {cursor: {firstBatch: [{_id, eid}]}} */
-static void on_found(void *context, const struct mongo_reply *reply) {
+/* Handles the reply to find_write, which has the form {cursor: {firstBatch: [{_id, eid}]}}. */
+static void on_find_write_reply(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
     bson_iter_t iter;
     bson_iter_t at;
@@ -71,7 +74,7 @@ static void find_write(struct mongo_op *op, const struct scan_member *primary) {
     bson_t inner;
     bson_t question = BSON_INITIALIZER;
     split_collection(op, database, &collection);
-    write_id(op, id);
+    format_write_id(op, id);
     BSON_APPEND_UTF8(&question, "find", collection);
     BSON_APPEND_DOCUMENT_BEGIN(&question, "filter", &inner);
     BSON_APPEND_UTF8(&inner, "_id", id);
@@ -83,13 +86,14 @@ static void find_write(struct mongo_op *op, const struct scan_member *primary) {
     bson_append_document_end(&question, &inner);
     BSON_APPEND_INT32(&question, "maxTimeMS", (int32_t)op->scan.target.timeout_ms);
     (void)TEXT_COPY(op->host, primary->host);
-    mongo_link_ask(primary->link, database, &question, MONGO_REPEATABLE, WRITE_TIMEOUT_MS, on_found,
-                   op);
+    mongo_link_ask(primary->link, database, &question, MONGO_REPEATABLE, WRITE_TIMEOUT_MS,
+                   on_find_write_reply, op);
     bson_destroy(&question);
 }
 
-/* Those that a forced config left out elect and write among themselves: what was written since then
- * isn't there. */
+/* Whether the members that answered are the old side: those that a forced config left out. Such
+ * members can elect a primary and write among themselves, but they lack everything that the set has
+ * written since. If so, `error` explains this. */
 static bool is_old_side(const struct mongo_op *op, struct error *error) {
     struct driver_reading reading;
     struct fence fence;
@@ -112,15 +116,17 @@ void mongo_op_look(struct mongo_op *op) {
     struct error error;
     const struct scan_member *primary;
     if (is_old_side(op, &error)) {
-        mongo_op_answer_look(op, false, error.message); /* an answer: a cancel may end by it */
+        /* This is an answer rather than an error, so that a cancelled step can end. */
+        mongo_op_answer_look(op, false, error.message);
         return;
     }
-    bool there = primary_is_there(op, &primary, words, sizeof words);
-    if (!there || op->aim == DATABASE_PROMOTED) {
-        mongo_op_answer_look(op, there, words);
+    bool is_in_destination = primary_is_there(op, &primary, words, sizeof words);
+    if (!is_in_destination || op->aim == DATABASE_PROMOTED) {
+        mongo_op_answer_look(op, is_in_destination, words);
         return;
     }
-    /* Also beside a write: an earlier primary may have taken that one. */
+    /* Check this even if there is a test write, because an earlier primary may have accepted that
+     * write. */
     if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {
         mongo_op_answer_look(op, false, "no majority follows the new primary yet");
         return;
@@ -146,12 +152,13 @@ static void on_write_reply(void *context, const struct mongo_reply *reply) {
     const char *trouble = "";
     if (reply->result == MONGO_RESULT_OK && !mongo_read_write(reply->document, &trouble)) {
         mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false,
-                             trouble); /* ok: 1 alone says nothing */
+                             trouble); /* `ok: 1` doesn't prove the write */
         return;
     }
     mongo_op_on_command_reply(context, reply);
 }
 
+/* Sends the test write to the primary: an upsert of this move's document. */
 static void write_once(struct mongo_op *op) {
     char database[DNS_NAME_SIZE];
     char id[NAME_SIZE + EID_SIZE];
@@ -178,7 +185,7 @@ static void write_once(struct mongo_op *op) {
         return;
     }
     split_collection(op, database, &collection);
-    write_id(op, id);
+    format_write_id(op, id);
     bson_t command = BSON_INITIALIZER;
     BSON_APPEND_UTF8(&command, "update", collection);
     BSON_APPEND_ARRAY_BEGIN(&command, "updates", &list);
@@ -213,8 +220,8 @@ static void answer_promoted(struct mongo_op *op) {
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, words);
 }
 
-/* The rivals are frozen also where the set has elected the primary by itself: the write may take
- * long while members hang, and so may `prefer`. */
+/* The rivals are frozen even if the set has elected the primary by itself, because the test write
+ * and `prefer` may both take long while members hang. */
 void mongo_op_on_promoted(struct mongo_op *op) {
     if (spec_promotes(&op->target.set)) {
         mongo_op_freeze_rivals(op);

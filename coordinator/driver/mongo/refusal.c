@@ -1,4 +1,5 @@
-/* Source of the codes: MongoDB, error_codes.yml. */
+/* Classifies the errors with which MongoDB refuses a command, so that the executor knows whether to
+ * wait, retry or close the step. The codes come from MongoDB's error_codes.yml. */
 #include "op.h"
 
 #include <inttypes.h>
@@ -17,7 +18,7 @@ enum remedy {
 static const struct refusal {
     int32_t code;
     enum remedy remedy;
-    const char *words; /* that the server's message holds; NULL: any */
+    const char *words; /* text that the server's message must contain; NULL matches any */
     const char *advice;
 } refusals[] = {
     /* Closing the step takes a reconfiguration, too, which needs the same right. */
@@ -61,7 +62,8 @@ static const struct refusal *find_refusal(const struct mongo_reply *reply) {
     return &unknown;
 }
 
-/* A server puts the cause last, behind a context that may fill the whole line. */
+/* Returns the last cause in a server's message. The context before that cause may be long enough to
+ * fill the whole line. */
 static const char *cause_of(const char *message) {
     static const char mark[] = ":: caused by :: ";
     for (const char *at = strstr(message, mark); at != NULL; at = strstr(message, mark)) {

@@ -1,5 +1,10 @@
+/* Scans a replica set (scan.h). The first half of this file sends each member its chain of
+ * requests: hello, replSetGetConfig, replSetGetStatus and, where needed, the default write concern
+ * or the end of the oplog. The second half decides from the answers which config is committed, and
+ * which member is primary. */
 #include "scan.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,10 +25,11 @@ const struct scan_member *scan_find(const struct mongo_scan *scan, const char *h
     return NULL;
 }
 
-/* What `teller` has heard of a member by heartbeats; NULL: nothing. */
-static const struct mongo_status_member *find_word(const struct scan_member *teller,
-                                                   const char *host) {
-    const struct mongo_status *status = &teller->answer.status;
+/* Returns what `observer` knows about `host` from heartbeats, or NULL if its status doesn't list
+ * that host. */
+static const struct mongo_status_member *find_heartbeat(const struct scan_member *observer,
+                                                        const char *host) {
+    const struct mongo_status *status = &observer->answer.status;
     for (uint32_t i = 0; i < status->member_count; i++) {
         if (strcasecmp(status->members[i].host, host) == 0) {
             return &status->members[i];
@@ -32,21 +38,24 @@ static const struct mongo_status_member *find_word(const struct scan_member *tel
     return NULL;
 }
 
-/* --- one member's questions --- */
+/* --- the requests to one member --- */
 
-static void ask_the_others(struct mongo_scan *scan);
+static void ask_remaining_members(struct mongo_scan *scan);
 static void skip_the_dead(struct mongo_scan *scan);
 
+/* Counts one part of the scan as finished. After the last part, the scan continues with the members
+ * that it hasn't asked yet, or ends. */
 static void finish_part(struct mongo_scan *scan) {
     if (scan->skips_dead) {
         skip_the_dead(scan);
     }
+    assert(scan->pending > 0);
     if (--scan->pending == 0) {
-        ask_the_others(scan);
+        ask_remaining_members(scan);
     }
 }
 
-static void take_answer(struct scan_member *member) {
+static void record_answer(struct scan_member *member) {
     struct mongo_scan *scan = member->scan;
     if (replica_set_take(&scan->set, member->host, &member->answer)) {
         address_book_learn(&scan->book, &scan->set.config);
@@ -64,7 +73,8 @@ static void take_answer(struct scan_member *member) {
     }
 }
 
-/* A majority of the voters has answered, and none of them gets heartbeats from this member. */
+/* Whether a majority of the voters has answered, and no member that has answered gets heartbeats
+ * from this member. */
 static bool is_given_up(const struct mongo_scan *scan, const struct scan_member *member) {
     uint32_t voters = 0;
     uint32_t answering = 0;
@@ -74,12 +84,13 @@ static bool is_given_up(const struct mongo_scan *scan, const struct scan_member 
         voters += known->config.votes;
         answering += known->config.votes && set_member_is_fresh(known, scan->start_ms);
     }
-    for (const struct scan_member *teller = scan->members; teller != NULL; teller = teller->next) {
-        const struct mongo_status_member *word = find_word(teller, member->host);
-        if (word != NULL && word->healthy) {
+    for (const struct scan_member *observer = scan->members; observer != NULL;
+         observer = observer->next) {
+        const struct mongo_status_member *heartbeat = find_heartbeat(observer, member->host);
+        if (heartbeat != NULL && heartbeat->healthy) {
             return false;
         }
-        is_missed = is_missed || word != NULL;
+        is_missed = is_missed || heartbeat != NULL;
     }
     return is_missed && answering >= mongo_vote_majority(voters);
 }
@@ -91,18 +102,19 @@ static void skip_the_dead(struct mongo_scan *scan) {
             member->link = NULL;
             member->awaits_hello = false;
             member->answer.result = MONGO_RESULT_TIMEOUT;
-            take_answer(member);
+            record_answer(member);
             scan->pending--;
         }
     }
 }
 
 static void finish_member(struct scan_member *member) {
-    take_answer(member);
+    record_answer(member);
     finish_part(member->scan);
 }
 
-static void ask(struct scan_member *member, const char *command, mongo_reply_cb callback) {
+static void send_member_command(struct scan_member *member, const char *command,
+                                mongo_reply_cb callback) {
     bson_t question = BSON_INITIALIZER;
     BSON_APPEND_INT32(&question, command, 1);
     mongo_link_ask(member->link, "admin", &question, MONGO_REPEATABLE,
@@ -189,13 +201,14 @@ static void on_status(void *context, const struct mongo_reply *reply) {
         ask_oplog_end(member);
     } else if (member->scan->asks_concern && member->answer.hello.writable &&
                mongo_version_of_wire(member->answer.hello.wire_version) >= FIRST_IMPLICIT_VERSION) {
-        ask(member, "getDefaultRWConcern", on_concern);
+        send_member_command(member, "getDefaultRWConcern", on_concern);
     } else {
         finish_member(member);
     }
 }
 
-/* The status comes after the config: its term must not be from before the member had that. */
+/* The status is read after the config, so that the term in the status is not from a time before the
+ * member had this config. */
 static void on_config(void *context, const struct mongo_reply *reply) {
     struct scan_member *member = context;
     bson_iter_t iter;
@@ -211,10 +224,10 @@ static void on_config(void *context, const struct mongo_reply *reply) {
         member->config = bson_new_from_data(bytes, size_bytes);
         member->answer.has_config = member->config != NULL;
     }
-    ask(member, "replSetGetStatus", on_status);
+    send_member_command(member, "replSetGetStatus", on_status);
 }
 
-static void take_hello(struct scan_member *member, const struct mongo_reply *reply) {
+static void handle_hello(struct scan_member *member, const struct mongo_reply *reply) {
     member->awaits_hello = false;
     member->answer.result = reply->result;
     if (reply->result != MONGO_RESULT_OK) {
@@ -222,17 +235,17 @@ static void take_hello(struct scan_member *member, const struct mongo_reply *rep
         return;
     }
     if (set_answer_take_hello(&member->answer, reply->document, reply->is_anonymous)) {
-        ask(member, "replSetGetConfig", on_config);
+        send_member_command(member, "replSetGetConfig", on_config);
         return;
     }
-    /* Neither Noctua's user nor a config: the data directory is empty. */
+    /* A member that has neither Noctua's user nor a config has an empty data directory. */
     member->tells_oplog = set_answer_is_uninitiated(&member->answer);
     finish_member(member);
 }
 
 static void on_legacy_hello(void *context, const struct mongo_reply *reply) {
     if (reply->result != MONGO_RESULT_CANCELLED) {
-        take_hello(context, reply);
+        handle_hello(context, reply);
     }
 }
 
@@ -242,20 +255,20 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
         return;
     }
     if (reply->result == MONGO_RESULT_SERVER && reply->server_code == CODE_COMMAND_NOT_FOUND) {
-        ask(member, "isMaster", on_legacy_hello);
+        send_member_command(member, "isMaster", on_legacy_hello);
         return;
     }
-    take_hello(member, reply);
+    handle_hello(member, reply);
 }
 
 static void ask_member(struct scan_member *member) {
     member->answer = (struct set_answer){.asked_ms = member->scan->start_ms};
     member->awaits_hello = true;
     member->scan->pending++;
-    ask(member, "hello", on_hello);
+    send_member_command(member, "hello", on_hello);
 }
 
-/* --- everybody's --- */
+/* --- the requests to all members --- */
 
 static struct mongo_target target_of_member(const struct mongo_scan *scan, const char *host) {
     struct mongo_target target = scan->target;
@@ -268,7 +281,7 @@ struct mongo_link *scan_open_link(const struct mongo_scan *scan, const char *hos
     return mongo_link_create(scan->client, &target);
 }
 
-/* True: it is a new one, and asked. */
+/* Starts asking `host`. Returns false if the scan has that host already, or if memory is short. */
 static bool add_member(struct mongo_scan *scan, const char *host) {
     if (scan_find(scan, host) != NULL) {
         return false;
@@ -292,7 +305,9 @@ static bool add_member(struct mongo_scan *scan, const char *host) {
     return true;
 }
 
-static void ask_the_others(struct mongo_scan *scan) {
+/* Asks the members that the newest config names and that the scan hasn't asked yet. If there are
+ * none, the scan is done. */
+static void ask_remaining_members(struct mongo_scan *scan) {
     char hosts[MONGO_SET_MEMBER_MAX][MONGO_HOST_SIZE];
     uint32_t count = scan->set.member_count;
     for (uint32_t i = 0; i < count; i++) {
@@ -307,7 +322,7 @@ static void ask_the_others(struct mongo_scan *scan) {
         finish_part(scan);
         return;
     }
-    /* What was said before the config was known is put into its place now. */
+    /* Answers that arrived before the config was known can be assigned to their members now. */
     for (struct scan_member *member = scan->members; member != NULL; member = member->next) {
         (void)replica_set_take(&scan->set, member->host, &member->answer);
     }
@@ -355,6 +370,7 @@ static void add_stored_names(struct mongo_scan *scan, const struct left_out *lef
 void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *clock,
                 struct mongo_client *client, const struct database_target *target,
                 const char *secrets, void (*on_done)(void *context), void *context) {
+    assert(target->region_count <= REGION_MAX);
     const char *regions[REGION_MAX];
     for (uint32_t r = 0; r < target->region_count; r++) {
         regions[r] = target->regions[r];
@@ -421,7 +437,7 @@ void scan_end(struct mongo_scan *scan) {
     scan->seeds = NULL;
 }
 
-/* --- what follows --- */
+/* --- conclusions from the answers --- */
 
 static bool has_config(const struct scan_member *member, const struct mongo_config *config) {
     return member != NULL && member->config != NULL &&
@@ -430,19 +446,23 @@ static bool has_config(const struct scan_member *member, const struct mongo_conf
            text_equal(member->answer.config.set_name, config->set_name);
 }
 
-/* From 4.4 on a primary takes its config over into its own term, and the higher term wins, whatever
- * the versions are. So a config is safe from being lost only where its term is still the newest: a
- * member that knows of a newer one may have voted for a primary without that config, and got it
- * afterwards. (Schultz et al. 2021, "Design and Analysis of a Logless Dynamic Reconfiguration
- * Protocol": a quorum in the config and in its term.) Without a term versions alone decide. */
+/* Whether the member knows of no term newer than the term of its config.
+ *
+ * From MongoDB 4.4 on, a new primary rewrites its config with its own term, and the config with the
+ * higher term wins, whatever the versions are. So a config is safe from being lost only on members
+ * for which its term is still the newest. A member that knows of a newer term may have voted for a
+ * primary without the config, and received the config afterwards. See Schultz et al. 2021, "Design
+ * and Analysis of a Logless Dynamic Reconfiguration Protocol", which requires a quorum both in the
+ * config and in its term. If a config has no term, only versions decide. */
 static bool is_of_its_term(const struct scan_member *member) {
     const struct set_answer *answer = &member->answer;
-    bool told = answer->status_result == MONGO_RESULT_OK && answer->status.term != 0;
-    return answer->config.term == 0 || (told && answer->status.term <= answer->config.term);
+    bool knows_term = answer->status_result == MONGO_RESULT_OK && answer->status.term != 0;
+    return answer->config.term == 0 || (knows_term && answer->status.term <= answer->config.term);
 }
 
-/* A member that holds no users tells neither its config nor its term. Its heartbeats carry both,
- * and whoever hears of a newer term takes that term. So another member can vouch for it, as the
+/* Whether another member confirms that this member has the newest config. A member that stores no
+ * users reveals neither its config nor its term. But its heartbeats carry both, and a member that
+ * hears of a newer term adopts that term. So another member can vouch for this member, as the
  * primary does when it calls a config committed. */
 static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_member *member) {
     const struct mongo_config *newest = &scan->set.config;
@@ -450,11 +470,12 @@ static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_memb
         member->answer.hello.config_version != newest->version) {
         return false;
     }
-    for (const struct scan_member *teller = scan->members; teller != NULL; teller = teller->next) {
-        const struct mongo_status_member *word = find_word(teller, member->host);
-        if (word != NULL && word->config_version == newest->version &&
-            word->config_term == newest->term && has_config(teller, newest) &&
-            is_of_its_term(teller)) {
+    for (const struct scan_member *observer = scan->members; observer != NULL;
+         observer = observer->next) {
+        const struct mongo_status_member *heartbeat = find_heartbeat(observer, member->host);
+        if (heartbeat != NULL && heartbeat->config_version == newest->version &&
+            heartbeat->config_term == newest->term && has_config(observer, newest) &&
+            is_of_its_term(observer)) {
             return true;
         }
     }
@@ -462,12 +483,15 @@ static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_memb
 }
 
 struct holders {
-    uint32_t have, safe; /* voters; of these, those to whom its term is the newest */
-    uint32_t others;     /* voters that have another one of the same version and term */
+    /* `have` counts the voters with the config; `safe` counts those of them that know of no newer
+     * term. */
+    uint32_t have, safe;
+    uint32_t others; /* voters with a different config of the same version and term */
 };
 
-/* Voters of the newest config that have just this one. Before 4.4 two of one version can stand side
- * by side: a primary may have taken one that was lost everywhere else. */
+/* Counts the voters of the newest config that have exactly `config`. Before MongoDB 4.4, two
+ * different configs can have the same version: a primary may have accepted a config that never
+ * reached another member. */
 static struct holders count_voters(const struct mongo_scan *scan, const bson_t *config) {
     const struct mongo_config *newest = &scan->set.config;
     struct holders holders = {0};
@@ -485,14 +509,14 @@ static struct holders count_voters(const struct mongo_scan *scan, const bson_t *
             holders.others++;
         }
     }
-    if (holders.others == 0) { /* else a version doesn't say which config a member has */
+    if (holders.others == 0) { /* otherwise a version doesn't identify a config */
         holders.have += vouched;
         holders.safe += vouched;
     }
     return holders;
 }
 
-/* Sets the error for a set whose config no server tells. */
+/* Sets the error for a scan in which no server has returned the set's config. */
 static void explain_unknown(const struct mongo_scan *scan, struct error *error) {
     const char *stranger = NULL;
     const char *host = "";
@@ -511,7 +535,8 @@ static void explain_unknown(const struct mongo_scan *scan, struct error *error) 
     }
 }
 
-/* The one that most of its voters have; NULL: no member tells any. */
+/* Among the configs with the newest version and term, returns the config that the most voters have.
+ * Returns NULL and sets `error` if no voter has returned such a config. */
 static const bson_t *find_config(const struct mongo_scan *scan, struct holders *ret_most,
                                  uint32_t *ret_voters, struct error *error) {
     const struct mongo_config *newest = &scan->set.config;
@@ -578,16 +603,17 @@ const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_commit
     return found;
 }
 
-/* The primary's word is of the same moment as its commit point. The member's own word may be older,
- * and then lags whenever the application writes. */
+/* Whether `host` has all writes up to the primary's commit point on disk. The primary's view of the
+ * member dates from the same moment as the commit point. The member's own status may be older, and
+ * then lags whenever the application writes. So either of the two is enough. */
 static bool has_on_disk(const struct mongo_scan *scan, const struct scan_member *primary,
                         const char *host) {
     const struct mongo_optime *committed = &primary->answer.status.committed;
     const struct scan_member *member = scan_find(scan, host);
-    const struct mongo_status_member *word = find_word(primary, host);
+    const struct mongo_status_member *heartbeat = find_heartbeat(primary, host);
     return member != NULL && member->answer.status_result == MONGO_RESULT_OK &&
            (mongo_optime_compare(&member->answer.status.durable, committed) >= 0 ||
-            (word != NULL && mongo_optime_compare(&word->durable, committed) >= 0));
+            (heartbeat != NULL && mongo_optime_compare(&heartbeat->durable, committed) >= 0));
 }
 
 bool scan_commits_hold(const struct mongo_scan *scan, const struct scan_member *primary) {

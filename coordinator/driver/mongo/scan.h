@@ -1,7 +1,9 @@
-/* One look at a whole replica set: every member is asked what it is, which config it has and how it
- * stands, all at the same time; members that only the newest config names are asked next.
+/* A scan reads a whole replica set once. It asks all known members in parallel for their role,
+ * config and status, and then asks the members that only the newest config names. Every operation
+ * of the driver (op.h) begins with a scan.
  *
- * On the loop; the callback comes once, never from inside scan_begin, and not after scan_end. */
+ * A scan runs on the event loop. Its callback is called once, and never after scan_end. It is
+ * called from inside scan_begin only if memory is short. */
 #ifndef DRIVER_MONGO_SCAN_H
 #define DRIVER_MONGO_SCAN_H
 
@@ -16,17 +18,19 @@
 struct kept_link;
 
 struct kept_links {
-    uv_timer_t timer; /* first. Closes the links that nobody takes; the owner closes the timer */
+    /* Must be the first member. The timer closes unused links; the owner of this struct closes the
+     * timer. */
+    uv_timer_t timer;
     struct kept_link *first;
 };
 
 void kept_links_init(struct kept_links *kept, uv_loop_t *loop);
 /* Destroys all links. */
 void kept_links_clear(struct kept_links *kept);
-/* Takes over a link to that target, which has no open question. */
+/* Takes ownership of a link to `target`. The link must have no open request. */
 void kept_links_put(struct kept_links *kept, const struct mongo_target *target,
                     struct mongo_link *link);
-/* NULL: no link to that target is kept. */
+/* Removes and returns a kept link to `target`. Returns NULL if there is none. */
 struct mongo_link *kept_links_take(struct kept_links *kept, const struct mongo_target *target);
 
 /* --- scan.c --- */
@@ -39,12 +43,14 @@ struct scan_member {
     struct set_answer answer;
     bool awaits_hello;
     struct mongo_target target; /* of the link */
-    bson_t *config;             /* as it came; NULL: none */
-    /* Of scan.other: the term of its last write (0: it has none, or its data directory is empty);
-     * false: it couldn't be asked. */
+    bson_t *config;             /* as the member sent it; NULL if it sent none */
+    /* Used only for scan.other. If tells_oplog is true, oplog_term is the term of the member's last
+     * write, or 0 if the member has no write or an empty data directory. If tells_oplog is false,
+     * the oplog couldn't be read. */
     bool tells_oplog;
     uint64_t oplog_term;
-    enum mongo_concern concern; /* of the primary, where scan.asks_concern */
+    /* the default write concern; read only at the primary, if scan.asks_concern */
+    enum mongo_concern concern;
 };
 
 struct mongo_scan {
@@ -53,54 +59,61 @@ struct mongo_scan {
     struct mongo_client *client;
     struct mongo_target target;
     char region_tag[NAME_SIZE];
-    char other[MONGO_HOST_SIZE]; /* is asked, too, though no config may name it; "": nobody */
-    bool asks_concern;           /* set it before the scan begins */
-    /* Likewise: don't wait for members that the set itself has given up. An election doesn't need
-     * them, and each would cost a timeout. A change of the config must hear every member. */
+    char other[MONGO_HOST_SIZE]; /* a host to ask even if no config names it, or "" */
+    /* The caller sets the next four members before scan_begin. asks_concern makes the scan read the
+     * primary's default write concern as well. */
+    bool asks_concern;
+    /* Don't wait for members that the set itself has given up. An election doesn't need these
+     * members, and each would cost a timeout. A change of the config must hear every member. */
     bool skips_dead;
-    struct address_book book; /* likewise; the scan adds what it learns */
-    struct kept_links *kept;  /* likewise: the scan takes its links from there; may be NULL */
+    struct address_book book; /* the members' addresses; the scan adds those that it learns */
+    struct kept_links *kept;  /* open links that the scan may reuse, or NULL */
     struct scan_member *members;
     struct mongo_link *seeds;
-    uint32_t pending;
+    uint32_t pending; /* members still being asked, plus 1 while more are added */
     uint64_t start_ms;
     struct roster roster;
-    struct replica_set set;                          /* all that was said */
-    char trouble[MONGO_DETAIL_SIZE + NAME_SIZE + 8]; /* why nobody could be asked; "" */
+    struct replica_set set;                          /* the members' answers, combined */
+    char trouble[MONGO_DETAIL_SIZE + NAME_SIZE + 8]; /* the first failure, for messages; or "" */
     void (*on_done)(void *context);
     void *context;
 };
 
-/* `scan` is the caller's, zeroed; it stays in place until scan_end. */
+/* Starts a scan. The caller owns `scan`, zeroes it apart from the options above, and must not move
+ * it until scan_end. */
 void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *clock,
                 struct mongo_client *client, const struct database_target *target,
                 const char *secrets, void (*on_done)(void *context), void *context);
-/* After a scan's end: asks the members that have answered once more, on the same connections. */
+/* Repeats a finished scan on the same connections. Only the members that answered are asked
+ * again. */
 void scan_again(struct mongo_scan *scan, void (*on_done)(void *context));
-/* Before scan_end, while no question is open: gives the working links to scan->kept. */
+/* Gives the working links to scan->kept. Call this before scan_end, while no request is open. */
 void scan_keep_links(struct mongo_scan *scan);
-/* Frees what it holds; questions under way come to nothing. */
+/* Frees the scan's members and links. The replies to open requests are dropped. */
 void scan_end(struct mongo_scan *scan);
-/* A link to the member, at the address where this node reaches it. NULL: no memory. */
+/* Opens a link to the member, at the address where this node reaches it. Returns NULL if memory is
+ * short. */
 struct mongo_link *scan_open_link(const struct mongo_scan *scan, const char *host);
 
-/* The config that a majority of its voters has, none being newer anywhere, and (from 4.4 on)
- * without having heard of a newer term than its own; NULL, with why not. ERROR_INVALID: the
- * URI names no member of a replica set. */
+/* Returns the committed config: no member has a newer config, and a majority of the voters has this
+ * one. From MongoDB 4.4 on, these voters must also know of no term newer than the config's.
+ * Otherwise returns NULL and sets `error`, to ERROR_INVALID if the URI names no member of a replica
+ * set. */
 const bson_t *scan_config(const struct mongo_scan *scan, struct error *error);
-/* The newest config that any member has; NULL: none, with why not. committed: a majority of its
- * voters has it. */
+/* Returns the newest config that any member has, or NULL with `error` set. *ret_committed tells
+ * whether a majority of the voters has that config, as scan_config requires. */
 const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_committed,
                                  struct error *error);
-/* What the primary knows to be acknowledged is on the disks of as many voters of the newest config
- * as acknowledge a write now: of a config with one voter more or less, too, no majority can elect
- * without it. (From 4.4 on servers see to that themselves before they take a config: "Oplog
- * Commitment" in the paper above scan_config's definition.) */
+/* Whether all writes that the primary knows to be acknowledged are on the disks of a write majority
+ * of the newest config. If so, no majority can elect a primary without these writes, even in a
+ * config with one voter more or less. From MongoDB 4.4 on, servers check this themselves before
+ * they accept a config: see "Oplog Commitment" in the paper that scan.c cites. */
 bool scan_commits_hold(const struct mongo_scan *scan, const struct scan_member *primary);
-/* A new primary writes an entry of its own term at once: a majority has that entry when the commit
- * point is of that term. */
+/* Whether the primary's commit point is in the primary's own term. A new primary writes an entry of
+ * its term at once, so this shows that a majority has that entry. */
 bool scan_commits_in_its_term(const struct scan_member *primary);
-/* The writable primary of the newest term; NULL: none. */
+/* Returns the writable primary of the newest term, or NULL. *ret_region is NONE_INDEX if there is
+ * no primary. */
 const struct scan_member *scan_primary(const struct mongo_scan *scan, uint32_t *ret_region);
 const struct scan_member *scan_find(const struct mongo_scan *scan, const char *host);
 

@@ -1,3 +1,7 @@
+/* Reads the fields of a replica set's config, and copies a config with changes (config_rewrite.h).
+ * With these helpers, the end of the file splits a config into fence and state, and joins the two
+ * again (set_config.h). Configs come from the network, so every field may be missing or
+ * malformed. */
 #include "config_rewrite.h"
 
 #include <inttypes.h>
@@ -16,7 +20,7 @@ bool config_view_state(const struct driver_blob *state, bson_t *ret) {
            bson_validate(ret, BSON_VALIDATE_NONE, NULL);
 }
 
-/* The document at an iterator, which lives as long as what is iterated. */
+/* Makes *ret a view of the document at the iterator. */
 bool config_view_inner(const bson_iter_t *iter, bson_t *ret) {
     const uint8_t *bytes = NULL;
     uint32_t size_bytes = 0;
@@ -40,7 +44,7 @@ bool config_view_members(const bson_t *config, bson_t *ret) {
     return bson_iter_init_find(&iter, config, "members") && view_array(&iter, ret);
 }
 
-/* One that holds a NUL is none: its beginning is another text. */
+/* A string that contains a NUL counts as missing, because C would see only its beginning. */
 const char *config_text(const bson_t *document, const char *key) {
     bson_iter_t iter;
     uint32_t length = 0;
@@ -59,7 +63,7 @@ const char *config_tag(const bson_t *member, const char *name) {
                : NULL;
 }
 
-/* --- fields of a member: one of another type is as if it weren't there, as with the watcher --- */
+/* --- a member's fields; as in the watcher, a field of the wrong type counts as missing --- */
 
 static bool find_number(const bson_t *member, const char *key, bson_iter_t *ret) {
     return bson_iter_init_find(ret, member, key) && BSON_ITER_HOLDS_NUMBER(ret);
@@ -88,7 +92,7 @@ int32_t config_votes(const bson_t *member) {
     return votes >= 0 && votes < 1 ? 0 : 1;
 }
 
-/* --- writing a config again, with some things changed --- */
+/* --- copying a config with changes --- */
 
 static bool write_tags(const bson_t *tags, const struct rewrite *how,
                        const struct member_rewrite *change, bson_t *to) {
@@ -111,7 +115,7 @@ static bool write_tags(const bson_t *tags, const struct rewrite *how,
     return bson_append_document_end(to, &out) && ok;
 }
 
-/* In the type that the server chose. */
+/* Writes the priority in the BSON type that the server used. */
 static bool write_priority(const bson_iter_t *iter, double priority, bson_t *to) {
     if (BSON_ITER_HOLDS_INT32(iter)) {
         return BSON_APPEND_INT32(to, "priority", (int32_t)priority);
@@ -164,19 +168,21 @@ static bool write_member(const bson_t *member, const struct rewrite *how,
     return ok;
 }
 
+/* Appends the members that aren't left out to the array `to`. *count is the array's length so far.
+ * `changes` may be NULL. */
 static bool write_members(const bson_t *members, const struct rewrite *how,
                           const struct member_rewrite *changes, uint32_t *count, bson_t *to) {
     static const struct member_rewrite nothing;
     bson_iter_t iter;
-    uint32_t place = 0;
+    uint32_t position = 0;
     bool ok = bson_iter_init(&iter, members);
     while (ok && bson_iter_next(&iter)) {
-        const struct member_rewrite *change = changes == NULL ? &nothing : &changes[place];
+        const struct member_rewrite *change = changes == NULL ? &nothing : &changes[position];
         bson_t member;
         bson_t written;
         char key[12];
-        place++;
-        ok = place <= CONFIG_MEMBER_MAX && config_view_inner(&iter, &member);
+        position++;
+        ok = position <= CONFIG_MEMBER_MAX && config_view_inner(&iter, &member);
         if (!ok || change->left_out) {
             continue;
         }
@@ -251,7 +257,7 @@ static enum error_code read_fence(const bson_t *members, struct driver_reading *
         bool carries = config_view_inner(&iter, &member) && !config_is_arbiter(&member);
         const char *fence = carries ? config_tag(&member, MONGO_FENCE_TAG) : NULL;
         if (fence == NULL) {
-            continue; /* an arbiter, or one that was added since */
+            continue; /* an arbiter, or a member that was added after the fence was written */
         }
         if (!driver_fence_is_valid(fence)) {
             return error_set(error, ERROR_CONFLICT,
@@ -274,7 +280,8 @@ enum error_code mongo_config_split(const bson_t *config, struct driver_reading *
     const struct rewrite bare = {.keeps_fence = false};
     bson_t members;
     bson_t state = BSON_INITIALIZER;
-    /* All of it: what is read of a broken document ends where it is broken, without a word. */
+    /* Validate the whole document first, because an iterator stops silently where a document is
+     * broken. */
     bool is_whole = bson_validate(config, BSON_VALIDATE_NONE, NULL);
     enum error_code code = is_whole && config_view_members(config, &members)
                                ? read_fence(&members, ret, error)

@@ -1,11 +1,10 @@
-/* The config of a replica set as the driver reads and writes it. Pure: BSON in, BSON out.
+/* Splits a replica set's config into a fence and a state, and computes changed states for driver.c.
+ * All functions are pure: BSON in, BSON out. Unknown fields are copied as they are.
  *
- * The fence is the value of the tag `noctua`, the same at every member that may carry tags (an
- * arbiter may not). The state is everything else but `term`, which the servers put in themselves:
- * a change is made for one version, and refused when another config has taken it
- * (replSetReconfig: the version must be greater than the member's own).
- *
- * Fields that aren't known here are carried over as they are. */
+ * The fence is the value of the tag `noctua`, which is the same at every member that may carry tags
+ * (an arbiter may not). The state is the rest of the config without `term`, which the servers fill
+ * in themselves. A change is made for one version. If another config has taken that version,
+ * replSetReconfig refuses the change, because the version must be greater than the member's own. */
 #ifndef DRIVER_MONGO_SET_CONFIG_H
 #define DRIVER_MONGO_SET_CONFIG_H
 
@@ -21,51 +20,58 @@ struct mongo_hosts {
     char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
 };
 
-/* Splits `config` (of replSetGetConfig's reply) into fence and state. ERROR_CONFLICT: members carry
- * different fences, or one that is none; ERROR_LIMIT: too large; ERROR_CORRUPT: no config. */
+/* Splits `config`, from the reply to replSetGetConfig, into fence and state. Returns ERROR_CONFLICT
+ * if members carry different fences or an invalid fence, ERROR_LIMIT if the config is too large,
+ * and ERROR_CORRUPT if it is malformed. */
 enum error_code mongo_config_split(const bson_t *config, struct driver_reading *ret,
                                    struct error *error);
 
-/* The config that a change asks for: `state` with the fence (NULL: without any) and a version.
- * *ret is initialised, also on failure. */
+/* Builds the config to send from `state`, a version, and a fence (NULL for no fence). *ret is
+ * initialised even on failure. */
 enum error_code mongo_config_join(const struct driver_blob *state, const char *fence,
                                   uint64_t version, bson_t *ret, struct error *error);
 
-/* The version in a state; 0: there is none. */
+/* Returns the version in a state, or 0 if the state has none. */
 uint64_t mongo_config_version(const struct driver_blob *state);
 
-/* The same state with the members of one region before all others: electable members elsewhere get
- * priorities from 1 up, those of the region from 10 up, in each group in the order that they had.
- * Done again it changes nothing. diff: what changes, for people ("w1:27017 1 -> 10"). */
+/* Copies the state, and gives the members of `region` the highest priorities. Electable members
+ * elsewhere get priorities from 1 up, and those in the region from 10 up. The order within each
+ * group is kept, so a second call changes nothing. `diff` describes the changes for people, as in
+ * "w1:27017 1 -> 10". */
 enum error_code mongo_config_prefer(const struct driver_blob *state, const char *region_tag,
                                     const struct mongo_region *region, struct driver_blob *ret,
                                     char *diff, size_t diff_size, struct error *error);
 
-/* The same state without the dead, the members of one region first. */
+/* Copies the state without the `dead` members, and prefers `region` as mongo_config_prefer does. */
 enum error_code mongo_config_force(const struct driver_blob *state, const struct mongo_hosts *dead,
                                    const char *region_tag, const struct mongo_region *region,
                                    struct driver_blob *ret, char *diff, size_t diff_size,
                                    struct error *error);
 
-/* The same state in which these members have neither vote nor priority. Those that had a vote get
- * the tag MONGO_WAS_TAG, so that a readmission gives both back. */
+/* Copies the state, and sets the vote and priority of `hosts` to 0, except at arbiters. A member
+ * that had a vote gets the tag MONGO_WAS_TAG, so that a readmission can restore both values. */
 enum error_code mongo_config_take_votes(const struct driver_blob *state,
                                         const struct mongo_hosts *hosts, struct driver_blob *ret,
                                         struct error *error);
 
-/* The documents of the dead in it. */
+/* Copies the config entries of the `dead` members into `list`, for a later readmission. */
 enum error_code mongo_config_left_out(const struct driver_blob *state,
                                       const struct mongo_hosts *dead,
                                       struct left_out list[MONGO_MEMBER_MAX], uint32_t *ret_count,
                                       struct error *error);
 
-/* The same state with one that was left out again: behind the others, without vote and priority,
- * what it had in the tag MONGO_WAS_TAG (an arbiter with its vote: servers take none without). When
- * it is there already (left_out has no bytes), with what that tag says, and without the tag. But
- * the second voter with data beside an arbiter gets its vote alone, and the next call gives the
- * rest: from 5.0 on servers refuse both in one config. The members of one region stay first.
- * ERROR_NOT_FOUND: neither a document nor a tag tells what it had; ERROR_CONFLICT: it has come in
- * by another way. */
+/* Copies the state with the next change that readmits `host`, and keeps `region` preferred.
+ *
+ * If `left_out` has a document, the member is appended without vote and priority, and the tag
+ * MONGO_WAS_TAG records the old values. An arbiter comes back with its vote, because servers accept
+ * no arbiter without a vote.
+ *
+ * If `left_out` is empty, the member is in the config already. The member gets the values in its
+ * tag, and loses the tag. But the second voter with data beside an arbiter gets only its vote, and
+ * the next call does the rest: from MongoDB 5.0 on, servers refuse both changes in one config.
+ *
+ * Returns ERROR_NOT_FOUND if neither a document nor a tag has the old values, and ERROR_CONFLICT if
+ * there is a document but the member has already been added in another way. */
 enum error_code mongo_config_readmit(const struct driver_blob *state, const char *host,
                                      const struct left_out *left_out, const char *region_tag,
                                      const struct mongo_region *region, struct driver_blob *ret,

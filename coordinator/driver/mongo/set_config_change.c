@@ -1,5 +1,7 @@
-/* What moves change in the config of a replica set: who comes first, who is left out, who comes
- * back. */
+/* Computes the changes that Noctua makes to a replica set's config: preferring a region, leaving
+ * dead members out, and readmitting them. set_config.h documents the functions, which driver.c
+ * calls. The copying itself is done by config_write in set_config.c. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +12,7 @@
 
 enum { FIRST_PRIORITY = 10, WAS_SIZE = 32 };
 
-/* --- who comes first --- */
+/* --- preferring a region --- */
 
 struct ranked {
     uint32_t count;
@@ -41,13 +43,16 @@ static bool read_ranks(const bson_t *members, const char *region_tag,
     return true;
 }
 
-/* The place among the different priorities above 0 of its group, from 0. */
-static uint32_t rank_of(const struct ranked *ranked, uint32_t place) {
+/* Returns the member's rank, from 0, among the distinct positive priorities of its group. The
+ * preferred members form one group, and all others the second. */
+static uint32_t rank_of(const struct ranked *ranked, uint32_t position) {
+    assert(position < ranked->count);
     uint32_t rank = 0;
     for (uint32_t i = 0; i < ranked->count; i++) {
-        bool below = ranked->preferred[i] == ranked->preferred[place] &&
-                     ranked->priorities[i] > 0 && ranked->priorities[i] < ranked->priorities[place];
-        for (uint32_t j = 0; j < i && below; j++) { /* each once */
+        bool below = ranked->preferred[i] == ranked->preferred[position] &&
+                     ranked->priorities[i] > 0 &&
+                     ranked->priorities[i] < ranked->priorities[position];
+        for (uint32_t j = 0; j < i && below; j++) { /* count equal priorities only once */
             below = ranked->preferred[j] != ranked->preferred[i] ||
                     ranked->priorities[j] < ranked->priorities[i] ||
                     ranked->priorities[j] > ranked->priorities[i];
@@ -57,7 +62,8 @@ static uint32_t rank_of(const struct ranked *ranked, uint32_t place) {
     return rank;
 }
 
-static void note_change(char *diff, size_t size, const char *host, double from, double to) {
+static void append_priority_change(char *diff, size_t size, const char *host, double from,
+                                   double to) {
     size_t length = strlen(diff);
     if (from < to || from > to) {
         (void)snprintf(diff + length, size - length, "%s%s %g -> %g", length == 0 ? "" : ", ", host,
@@ -65,7 +71,7 @@ static void note_change(char *diff, size_t size, const char *host, double from, 
     }
 }
 
-/* The same state with some things changed, the fence being out of it already. */
+/* Stores a changed copy of `config` as a state. `config` is itself a state, and so has no fence. */
 static enum error_code rewrite_state(const bson_t *config, const struct rewrite *how,
                                      struct driver_blob *ret, struct error *error) {
     bson_t written = BSON_INITIALIZER;
@@ -96,7 +102,8 @@ enum error_code mongo_config_prefer(const struct driver_blob *state, const char 
         wanted[i].sets_priority = true;
         wanted[i].priority = electable ? base + rank_of(&ranked, i) : ranked.priorities[i];
         any = any || (electable && ranked.preferred[i]);
-        note_change(diff, diff_size, ranked.hosts[i], ranked.priorities[i], wanted[i].priority);
+        append_priority_change(diff, diff_size, ranked.hosts[i], ranked.priorities[i],
+                               wanted[i].priority);
     }
     if (!any) {
         return error_set(error, ERROR_NOT_FOUND,
@@ -107,7 +114,7 @@ enum error_code mongo_config_prefer(const struct driver_blob *state, const char 
     return rewrite_state(&config, &how, ret, error);
 }
 
-/* --- who is left out, and comes back --- */
+/* --- leaving members out, and readmitting them --- */
 
 static bool is_one_of(const char *host, const struct mongo_hosts *hosts) {
     for (uint32_t i = 0; host != NULL && i < hosts->count; i++) {
@@ -118,12 +125,13 @@ static bool is_one_of(const char *host, const struct mongo_hosts *hosts) {
     return false;
 }
 
-static void note(char *diff, size_t size, const char *host, const char *what) {
+static void append_to_diff(char *diff, size_t size, const char *host, const char *what) {
     size_t length = strlen(diff);
     (void)snprintf(diff + length, size - length, "%s%s %s", length == 0 ? "" : ", ", host, what);
 }
 
-/* Prefers a region in a state that was changed already; what that changes comes behind `diff`. */
+/* Calls mongo_config_prefer on a state that has other changes already, and appends the new changes
+ * to `diff`. */
 static enum error_code prefer_in(const struct driver_blob *changed, const char *region_tag,
                                  const struct mongo_region *region, struct driver_blob *ret,
                                  char *diff, size_t diff_size, struct error *error) {
@@ -146,22 +154,22 @@ enum error_code mongo_config_force(const struct driver_blob *state, const struct
     bson_iter_t iter;
     struct member_rewrite wanted[CONFIG_MEMBER_MAX];
     struct driver_blob survivors;
-    uint32_t place = 0;
+    uint32_t position = 0;
     diff[0] = '\0';
     memset(wanted, 0, sizeof wanted);
     if (!config_view_state(state, &config) || !config_view_members(&config, &members) ||
         !bson_iter_init(&iter, &members)) {
         return config_is_none(error);
     }
-    for (; bson_iter_next(&iter); place++) {
+    for (; bson_iter_next(&iter); position++) {
         bson_t member;
-        if (place == CONFIG_MEMBER_MAX || !config_view_inner(&iter, &member)) {
+        if (position == CONFIG_MEMBER_MAX || !config_view_inner(&iter, &member)) {
             return config_is_none(error);
         }
         const char *host = config_text(&member, "host");
-        wanted[place].left_out = is_one_of(host, dead);
-        if (wanted[place].left_out) {
-            note(diff, diff_size, host, "out");
+        wanted[position].left_out = is_one_of(host, dead);
+        if (wanted[position].left_out) {
+            append_to_diff(diff, diff_size, host, "out");
         }
     }
     const struct rewrite how = {.keeps_fence = true, .keeps_term = true, .members = wanted};
@@ -171,11 +179,13 @@ enum error_code mongo_config_force(const struct driver_blob *state, const struct
                : prefer_in(&survivors, region_tag, region, ret, diff, diff_size, error);
 }
 
-/* Takes vote and priority from a member with data. `was` holds its tag. */
+/* Fills in a change that sets the vote and priority of a member with data to 0. The old values go
+ * into the tag MONGO_WAS_TAG, whose text is stored in `was`. */
 static void take_vote(const bson_t *member, char was[WAS_SIZE], struct member_rewrite *ret) {
     int32_t votes = config_votes(member);
     double priority = config_priority(member);
-    bool has_tag = config_tag(member, MONGO_WAS_TAG) != NULL; /* left out again before its vote */
+    /* A member has the tag already if it was left out again before it got its vote back. */
+    bool has_tag = config_tag(member, MONGO_WAS_TAG) != NULL;
     (void)snprintf(was, WAS_SIZE, "%" PRId32 "/%g", votes, priority);
     ret->sets_votes = true;
     ret->sets_priority = true;
@@ -196,11 +206,11 @@ enum error_code mongo_config_take_votes(const struct driver_blob *state,
         !bson_iter_init(&iter, &members)) {
         return config_is_none(error);
     }
-    for (uint32_t place = 0; place < CONFIG_MEMBER_MAX && bson_iter_next(&iter); place++) {
+    for (uint32_t position = 0; position < CONFIG_MEMBER_MAX && bson_iter_next(&iter); position++) {
         bson_t member;
         if (config_view_inner(&iter, &member) && !config_is_arbiter(&member) &&
             is_one_of(config_text(&member, "host"), hosts)) {
-            take_vote(&member, was[place], &wanted[place]);
+            take_vote(&member, was[position], &wanted[position]);
         }
     }
     const struct rewrite how = {.keeps_fence = true, .keeps_term = true, .members = wanted};
@@ -238,7 +248,8 @@ enum error_code mongo_config_left_out(const struct driver_blob *state,
     return ERROR_OK;
 }
 
-/* False: no "votes/priority". */
+/* Parses the value of MONGO_WAS_TAG. Returns false unless the text has the form
+ * "votes/priority". */
 static bool parse_was(const char *text, int32_t *ret_votes, double *ret_priority) {
     char *end = NULL;
     if (text == NULL || (text[0] != '0' && text[0] != '1') || text[1] != '/') {
@@ -249,7 +260,7 @@ static bool parse_was(const char *text, int32_t *ret_votes, double *ret_priority
     return end != text + 2 && *end == '\0' && *ret_priority >= 0 && *ret_priority <= 1000;
 }
 
-/* Whether one voter with data stands beside an arbiter. */
+/* Whether the set has an arbiter, and exactly one voter with data. */
 static bool has_lone_writer(const bson_t *members) {
     bson_iter_t iter;
     uint32_t writers = 0;
@@ -273,16 +284,17 @@ bool mongo_config_owes_priority(const struct driver_blob *state, const char *hos
               bson_iter_init(&iter, &members);
     while (ok && bson_iter_next(&iter)) {
         bson_t member;
-        const char *there = config_view_inner(&iter, &member) ? config_text(&member, "host") : NULL;
-        if (there != NULL && text_equal(there, host)) {
+        const char *member_host =
+            config_view_inner(&iter, &member) ? config_text(&member, "host") : NULL;
+        if (member_host != NULL && text_equal(member_host, host)) {
             return config_votes(&member) != 0 && config_tag(&member, MONGO_WAS_TAG) != NULL;
         }
     }
     return false;
 }
 
-/* The name that the set's servers give a member's delay today; NULL: they don't say. The set may
- * have been upgraded while a member was left out. */
+/* Returns the name that the set's servers now use for a member's delay, or NULL if the config
+ * doesn't show the name. The set may have been upgraded while a member was left out. */
 static const char *find_delay_name(const bson_t *members) {
     bson_iter_t iter;
     bson_t first;
@@ -296,19 +308,21 @@ static const char *find_delay_name(const bson_t *members) {
     return NULL;
 }
 
-/* One that is in the config gets back what its tag says. True: it is there. */
-static bool give_back(const bson_t *members, const char *host,
-                      struct member_rewrite wanted[CONFIG_MEMBER_MAX], bool *ret_known) {
+/* If `host` is in the config, fills in the change that restores the vote and priority from its tag,
+ * and returns true. *ret_known then tells whether the tag could be parsed. */
+static bool plan_restored_vote(const bson_t *members, const char *host,
+                               struct member_rewrite wanted[CONFIG_MEMBER_MAX], bool *ret_known) {
     bson_iter_t iter;
     bool found = false;
     if (!bson_iter_init(&iter, members)) {
         return false;
     }
-    for (uint32_t place = 0; place < CONFIG_MEMBER_MAX && bson_iter_next(&iter); place++) {
+    for (uint32_t position = 0; position < CONFIG_MEMBER_MAX && bson_iter_next(&iter); position++) {
         bson_t member;
-        const char *there = config_view_inner(&iter, &member) ? config_text(&member, "host") : NULL;
-        struct member_rewrite *change = &wanted[place];
-        if (there != NULL && text_equal(there, host)) {
+        const char *member_host =
+            config_view_inner(&iter, &member) ? config_text(&member, "host") : NULL;
+        struct member_rewrite *change = &wanted[position];
+        if (member_host != NULL && text_equal(member_host, host)) {
             found = true;
             *ret_known =
                 parse_was(config_tag(&member, MONGO_WAS_TAG), &change->votes, &change->priority);
@@ -316,15 +330,16 @@ static bool give_back(const bson_t *members, const char *host,
                 config_votes(&member) == 0 && change->priority > 0 && has_lone_writer(members);
             change->sets_votes = true;
             change->sets_priority = !vote_first;
-            change->sets_was = !vote_first; /* taken out */
+            change->sets_was = !vote_first; /* removes the tag, since `was` is NULL */
         }
     }
     return found;
 }
 
-/* How one that is not in the config comes into it. */
-static bool come_in(const struct left_out *left_out, bson_t *member, char was[WAS_SIZE],
-                    struct member_rewrite *ret) {
+/* Makes *member a view of the left-out member's document, and fills in the change with which the
+ * member is added. Returns false if the document is malformed. */
+static bool plan_added_member(const struct left_out *left_out, bson_t *member, char was[WAS_SIZE],
+                              struct member_rewrite *ret) {
     if (!bson_init_static(member, left_out->document, left_out->size_bytes) ||
         !bson_validate(member, BSON_VALIDATE_NONE, NULL)) {
         return false;
@@ -357,20 +372,21 @@ enum error_code mongo_config_readmit(const struct driver_blob *state, const char
     }
     struct rewrite how = {.keeps_fence = true, .keeps_term = true, .members = wanted};
     bool comes_in = left_out->size_bytes > 0;
-    bool is_in = give_back(&members, host, wanted, &known);
+    bool is_in = plan_restored_vote(&members, host, wanted, &known);
     if (is_in && comes_in) {
         bson_destroy(&others);
         return error_set(error, ERROR_CONFLICT,
                          "%.128s is in the set's config already: try again in a moment", host);
     }
     if (is_in) {
-        note(diff, diff_size, host, "has its vote back");
-    } else if (comes_in && come_in(left_out, &member, was, &coming)) {
+        append_to_diff(diff, diff_size, host, "has its vote back");
+    } else if (comes_in && plan_added_member(left_out, &member, was, &coming)) {
         known = BSON_APPEND_DOCUMENT(&others, "0", &member);
         coming.delay_name = find_delay_name(&members);
         how.others = &others;
         how.others_rewrite = &coming;
-        note(diff, diff_size, host, config_is_arbiter(&member) ? "in" : "in without a vote");
+        append_to_diff(diff, diff_size, host,
+                       config_is_arbiter(&member) ? "in" : "in without a vote");
     }
     enum error_code code = known
                                ? rewrite_state(&config, &how, &changed, error)
