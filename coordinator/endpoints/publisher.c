@@ -13,8 +13,10 @@
 #include "explain/page.h"
 
 #define RENEW_EVERY_MS 500
-#define UNANSWERED_MAX 2 /* questions to the leader; after them the node shows what it knows */
+/* After this many unanswered requests to the leader, a follower shows its own document. */
+#define UNANSWERED_MAX 2
 
+/* Replaces the document's text. If `text` is NULL or memory is short, the old text stays. */
 static void keep_document(struct page_document *document, const char *text, uint64_t made_ms) {
     struct view_text *kept = text == NULL ? NULL : view_text_create(text, strlen(text));
     if (kept != NULL) {
@@ -28,9 +30,9 @@ static void forget_document(struct page_document *document) {
     *document = (struct page_document){0};
 }
 
-static void forget_pages(struct publisher *publisher) {
-    for (uint32_t place = 0; place < VIEW_PAGE_MAX; place++) {
-        forget_document(&publisher->documents[place]);
+static void forget_documents(struct publisher *publisher) {
+    for (uint32_t position = 0; position < VIEW_PAGE_MAX; position++) {
+        forget_document(&publisher->documents[position]);
     }
 }
 
@@ -50,21 +52,23 @@ static void renew_document(struct publisher *publisher, const struct facts *fact
 }
 
 /* Gives a new view the documents that browsers ask for. */
-static void fill_pages(struct publisher *publisher, const struct facts *facts, struct view *view) {
+static void fill_documents(struct publisher *publisher, const struct facts *facts,
+                           struct view *view) {
     const struct state *state = facts->state;
     if (publisher->spec_index != state->spec_index) { /* the services may have other indexes */
-        forget_pages(publisher);
+        forget_documents(publisher);
         publisher->spec_index = state->spec_index;
     }
-    for (uint32_t place = 0; place <= state->spec.service_count; place++) {
-        struct page_document *document = &publisher->documents[place];
-        if (!http_endpoints_page_is_open(publisher->endpoints, place, facts->now_ms)) {
+    for (uint32_t position = 0; position <= state->spec.service_count; position++) {
+        struct page_document *document = &publisher->documents[position];
+        if (!http_endpoints_page_is_open(publisher->endpoints, position, facts->now_ms)) {
             forget_document(document);
         } else if (facts->now_ms - document->renewed_ms >= RENEW_EVERY_MS) {
             renew_document(publisher, facts, document,
-                           place == VIEW_PAGE_OF_GROUP ? "" : state->services[place - 1].name);
+                           position == VIEW_PAGE_OF_GROUP ? ""
+                                                          : state->services[position - 1].name);
         }
-        view->pages[place] =
+        view->pages[position] =
             (struct view_page){view_text_acquire(document->page.text), document->page.made_ms};
     }
 }
@@ -77,7 +81,9 @@ bool publisher_hear_page(struct publisher *publisher, const char *service, uint6
     }
     struct page_document *document =
         &publisher->documents[service[0] == '\0' ? VIEW_PAGE_OF_GROUP : found + 1];
-    /* After a reboot the clock begins anew, and an answer to the earlier process may be ahead. */
+    /* Ignore an answer that is older than the current document. Also ignore an answer from the
+     * future: the clock restarts at a reboot, so an answer to the previous process may carry a
+     * later time. */
     if (asked_ms < document->page.made_ms || asked_ms > now_ms) {
         return false;
     }
@@ -96,7 +102,7 @@ bool publisher_publish(struct publisher *publisher, const struct facts *facts) {
     if (view == NULL) {
         return true; /* without memory, the endpoints go on with the last view */
     }
-    fill_pages(publisher, facts, view);
+    fill_documents(publisher, facts, view);
     bool is_stored = restart_store_routes(publisher->restart, facts);
     if (!is_stored) {
         view_keep_routes(view, publisher->view);
@@ -110,5 +116,5 @@ bool publisher_publish(struct publisher *publisher, const struct facts *facts) {
 
 void publisher_finish(struct publisher *publisher) {
     view_release(publisher->view);
-    forget_pages(publisher);
+    forget_documents(publisher);
 }

@@ -1,9 +1,10 @@
-/* A node that starts and finds no quorum. People get what its disk holds. Load balancers get the
- * routing answers that it gave before, under the rules of invariant 20.
+/* Handles a node that starts and finds no quorum. People are shown the state on the node's disk.
+ * Load balancers get the routing answers that the node gave before its restart, under the rules of
+ * invariant 20 (docs/internals/protocol.md).
  *
- * The file of answers is written in the background, so it may lack the last change. The log closes
- * that gap: the endpoints show a change only when its entry is on this node's disk, and stored
- * answers are repeated only if the whole log leads to the same ones. */
+ * The file of answers is written in the background, so it may lack the last change. The Raft log
+ * closes that gap: the endpoints show a change only when its entry is on this node's disk, and
+ * stored answers are repeated only if the whole log leads to the same answers. */
 #include "endpoints/restart.h"
 
 #include <stdlib.h>
@@ -23,20 +24,21 @@ struct restart {
     struct background_file *file;
     struct routes_time started;
 
-    /* from before the start */
+    /* What the previous process has left on the disk. */
     struct buffer content;
     struct routes_record before;
     bool has_before;
-    struct state *loaded; /* NULL: not read, or the replica's own state is as new */
+    /* The state after the whole log; NULL if it wasn't read or isn't needed. */
+    struct state *loaded;
     bool has_read, is_unreadable;
     bool has_decided, repeats_routes; /* whether the endpoints repeat the stored answers */
 
-    /* since the start */
-    struct buffer newest, next;   /* answers by the newest state; room for the next ones */
-    uint64_t newest_log_index;    /* they hold since this entry at the latest */
-    bool is_stored;               /* the endpoints give them, and the file has got them */
+    /* The routing answers of this process. */
+    struct buffer newest, next;   /* the newest answers, and a buffer for building the next */
+    uint64_t newest_log_index;    /* the newest answers hold since this entry at the latest */
+    bool is_stored;               /* the newest answers are published and were passed to the file */
     uint64_t stored_ms;           /* CLOCK_BOOTTIME of the last write */
-    struct routes_time published; /* when the endpoints last got them */
+    struct routes_time published; /* when the answers were last published */
     uint64_t age_ms;              /* facts_age_ms at that time */
 };
 
@@ -62,6 +64,8 @@ enum error_code restart_create(const struct restart_options *options, struct res
 
 /* --- what the disk holds --- */
 
+/* Returns the newer of the applied state and the state to which the whole log on disk leads. The
+ * log is read only at the first call. */
 static const struct state *state_on_disk(struct restart *restart) {
     const struct state *applied = replica_state(restart->options.replica);
     struct error error;
@@ -76,8 +80,8 @@ static const struct state *state_on_disk(struct restart *restart) {
     return is_newer ? restart->loaded : applied;
 }
 
-/* Returns the time since the node last heard from a majority or, without a record of that, since
- * the last event. Returns UINT64_MAX if neither is known. */
+/* Returns the time since the node last heard from a majority. If no record of that contact is
+ * stored, returns the time since the last event. Returns UINT64_MAX if neither is known. */
 static uint64_t disk_age_ms(const struct restart *restart, const struct facts *facts) {
     const struct state *state = facts->state;
     if (restart->has_before) {
@@ -103,7 +107,7 @@ void restart_shown_facts(struct restart *restart, struct facts *ret) {
 /* --- routing answers --- */
 
 /* Returns the routing answers of a state as text, or NULL if memory is short. */
-static const char *answers_of(struct restart *restart, const struct state *state) {
+static const char *format_answers(struct restart *restart, const struct state *state) {
     buffer_clear(&restart->next);
     routes_append_answers(state, &restart->next);
     return restart->next.failed ? NULL : restart->next.data;
@@ -111,7 +115,7 @@ static const char *answers_of(struct restart *restart, const struct state *state
 
 /* Returns why the stored answers must not be repeated, or NULL if they may be. */
 static const char *why_withheld(struct restart *restart, const struct facts *facts) {
-    const char *logged = answers_of(restart, facts->state);
+    const char *logged = format_answers(restart, facts->state);
     if (!restart->has_decided && facts->quorum_contact_ms != 0) {
         return "the node has heard from a leader, and hasn't caught up";
     }
@@ -153,7 +157,7 @@ bool restart_repeats_routes(const struct restart *restart) {
     return restart->repeats_routes;
 }
 
-static void store(struct restart *restart) {
+static void write_routes_file(struct restart *restart) {
     struct routes_record record = {
         .given = restart->published, .age_ms = restart->age_ms, .answers = restart->newest.data};
     struct buffer content;
@@ -173,7 +177,7 @@ bool restart_store_routes(struct restart *restart, const struct facts *facts) {
         restart->is_stored = false;
         return true;
     }
-    const char *answers = answers_of(restart, facts->state);
+    const char *answers = format_answers(restart, facts->state);
     if (answers == NULL) {
         return false;
     }
@@ -191,14 +195,14 @@ bool restart_store_routes(struct restart *restart, const struct facts *facts) {
     restart->age_ms = facts_age_ms(facts);
     restart->published = (struct routes_time){facts->wall_ms, facts->now_ms};
     if (!restart->is_stored || facts->now_ms - restart->stored_ms >= STORE_EVERY_MS) {
-        store(restart);
+        write_routes_file(restart);
     }
     return true;
 }
 
 void restart_store_last_routes(struct restart *restart) {
     if (restart->is_stored) {
-        store(restart);
+        write_routes_file(restart);
     }
 }
 

@@ -8,8 +8,8 @@
 #include "explain/reach.h"
 #include "base/text.h"
 
-/* RANK_NEEDED is for what every move needs. RANK_USEFUL only decides between nodes that are equal
- * in that. */
+/* RANK_NEEDED is for the things that every move needs. RANK_USEFUL only decides between nodes that
+ * are equal in the needed things. */
 enum rank { RANK_NEEDED, RANK_USEFUL, RANK_COUNT };
 
 struct comparison {
@@ -17,9 +17,10 @@ struct comparison {
     uint32_t self, other;
     const struct report *own, *theirs;
     struct tally {
-        uint32_t gains, losses; /* what only the other node reaches, and only the leader */
+        /* Things that only the other node reaches; that only the leader reaches. */
+        uint32_t gains, losses;
         uint64_t proved_for_ms;
-        const char *first_gain; /* its name, for the reason that people read */
+        const char *first_gain; /* the name of the first gain, for the reason that people read */
     } ranks[RANK_COUNT];
 };
 

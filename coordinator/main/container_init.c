@@ -1,6 +1,8 @@
-/* A container ends with its first process, and the kernel kills the others. Two of them have work
- * left when the daemon ends: the process that pages `stopped`, and the runners of programs. A
- * general init such as tini exits with the daemon. This one waits for them. */
+/* The init process for containers, which main.c uses if noctuad is process 1 or has `--init`.
+ *
+ * When a container's first process ends, the kernel kills all others. Two kinds of processes have
+ * work left when the daemon ends: the process that pages `stopped`, and the runners of programs. A
+ * general init such as tini exits together with the daemon, but this init waits for them. */
 #include "node.h"
 
 #include <errno.h>
@@ -16,15 +18,16 @@
 #include "program/program.h"
 
 #define LINGER_MS 12000 /* a page may take 10 s, and a program has 10 s before its SIGKILL */
-#define LOOK_EVERY_US 50000
+#define CHECK_EVERY_US 50000
 
 /* Passes signals on and reaps orphans until the daemon ends. Returns its wait status. */
-static int serve(pid_t daemon, const sigset_t *signals) {
+static int supervise_daemon(pid_t daemon, const sigset_t *signals) {
     for (;;) {
         siginfo_t info;
         int status = 0;
         int number = sigwaitinfo(signals, &info);
-        /* A terminal's Ctrl-C reaches the daemon too, and a second signal would cut it short. */
+        /* Don't forward a terminal's Ctrl-C. The daemon receives that signal directly, and a second
+         * signal would cut its shutdown short. */
         if (number > 0 && number != SIGCHLD && info.si_code != SI_KERNEL) {
             (void)kill(daemon, number);
         }
@@ -36,13 +39,14 @@ static int serve(pid_t daemon, const sigset_t *signals) {
     }
 }
 
-static void linger(void) {
+/* Interrupts the runners of programs, and waits up to LINGER_MS for all children to exit. */
+static void wait_for_children(void) {
     uint64_t end_ms = clock_boottime_ms(&clock_system) + LINGER_MS;
     pid_t pid;
     while ((pid = waitpid(-1, NULL, WNOHANG)) >= 0 && clock_boottime_ms(&clock_system) < end_ms) {
         if (pid == 0) {
             program_interrupt_children(); /* repeated, because a runner may have only just begun */
-            (void)usleep(LOOK_EVERY_US);
+            (void)usleep(CHECK_EVERY_US);
         }
     }
 }
@@ -67,7 +71,7 @@ void container_init_fork_daemon(void) {
         (void)sigprocmask(SIG_SETMASK, &before, NULL);
         return;
     }
-    int status = serve(daemon, &signals);
-    linger();
+    int status = supervise_daemon(daemon, &signals);
+    wait_for_children();
     exit(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
 }

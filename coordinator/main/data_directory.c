@@ -1,5 +1,5 @@
-/* Makes a node's data directory: on the commands `bootstrap` and `join`, or by itself as the key
- * `first_start` says. */
+/* Makes a node's data directory. main.c calls this file for the commands `bootstrap` and `join`,
+ * and before each start, when the key `first_start` may ask for a missing directory to be made. */
 #include "node.h"
 
 #include "base/log.h"
@@ -29,7 +29,7 @@ static enum error_code make_and_log(const struct noctuad *node, bool bootstrap,
     return code;
 }
 
-static void on_wait(void) {
+static void extend_start_timeout(void) {
     supervisor_notify(
         "STATUS=waits for its peers to make a new group\nEXTEND_TIMEOUT_USEC=90000000");
 }
@@ -39,7 +39,7 @@ static enum error_code ask_peers(const struct noctuad *node, bool is_made, struc
     node_replica_options(node, &options);
     enum error_code code = node_load_identity(&node->config, &options.identity, error);
     if (code == ERROR_OK) {
-        code = first_start_ask_peers(&options, is_made, on_wait, error);
+        code = first_start_ask_peers(&options, is_made, extend_start_timeout, error);
         tls_identity_unref(options.identity);
     }
     return code;

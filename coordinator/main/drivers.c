@@ -1,4 +1,5 @@
-/* Creates one driver for each kind of target, and keeps their credentials fresh. */
+/* Creates one driver for each kind of target when the node starts (wiring.c). A timer of round.c
+ * then calls node_prepare_drivers to keep the drivers' credentials fresh. */
 #include "node.h"
 
 #include "base/text.h"
@@ -92,8 +93,8 @@ static void prepare_capacity(struct noctuad *node, const struct spec *spec, uint
     }
 }
 
-/* Every node does this, so that the next leader doesn't need STS or EKS in the middle of an outage.
- */
+/* Followers fetch credentials too, so that the next leader doesn't need STS or EKS in the middle of
+ * an outage. */
 void node_prepare_drivers(struct noctuad *node) {
     const struct spec *spec = &node->state->spec;
     for (uint32_t s = 0; s < spec->service_count; s++) {

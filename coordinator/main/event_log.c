@@ -1,4 +1,5 @@
-/* Writes the events of history, and refused commands, to the node's log on standard error. */
+/* Writes the events of the group's history, and refused commands, to the node's log on standard
+ * error. round.c calls this file for each applied entry. */
 #include "node.h"
 
 #include "base/log.h"

@@ -1,5 +1,6 @@
-/* Gathers from the modules what people are shown (explain/facts.h). `explain` doesn't know the
- * executor's types, so this file also converts the readings of the pollers. */
+/* Gathers the facts (explain/facts.h) from the node's modules. Everything that people are shown is
+ * derived from these facts. The module `explain` doesn't know the executor's types, so this file
+ * also converts the readings of the pollers. */
 #include "node.h"
 
 #include <stdlib.h>
@@ -11,7 +12,7 @@
 
 /* --- what only the leader knows --- */
 
-static const char *find_trouble(const void *context, const char *service, uint32_t step) {
+static const char *find_step_trouble(const void *context, const char *service, uint32_t step) {
     const struct noctuad *node = context;
     return executor_trouble(node->executor, service, step);
 }
@@ -35,16 +36,17 @@ static void convert_inspection(const struct inspection *found, struct target_fac
     };
 }
 
+/* Gives the last inspection of a zone, or of the service's replica set if `zone` is NULL. */
 static void find_target(const void *context, const char *service, const char *zone,
                         struct target_facts *ret) {
     const struct noctuad *node = context;
     const struct inspection *found =
         inspector_find(node->inspector, service, zone == NULL ? INSPECTION_SET : zone);
     const struct state *state = node->state;
-    uint32_t place = state_find_service(state, service);
+    uint32_t service_index = state_find_service(state, service);
     *ret = (struct target_facts){.result = TARGET_NOT_READ, .words = "not read yet"};
-    if (found != NULL && place != NONE_INDEX &&
-        inspection_is_current(found, &state->services[place])) {
+    if (found != NULL && service_index != NONE_INDEX &&
+        inspection_is_current(found, &state->services[service_index])) {
         convert_inspection(found, ret);
     }
 }
@@ -119,6 +121,7 @@ static bool is_paged(const void *context, enum alarm alarm, const char *service)
     return (incidents_alarms(context, service) & ALARM_BIT(alarm)) != 0;
 }
 
+/* Lists the configured peers that the replicated state doesn't know as nodes. */
 static void fill_strangers(const struct noctuad *node, const struct replica_status *status,
                            struct facts *ret) {
     for (uint32_t p = 0; p < status->peer_count; p++) {
@@ -182,7 +185,7 @@ static void gather_facts(struct noctuad *node, const struct state *state, struct
     ret->trouble_count = node->messages.trouble_count;
     fill_strangers(node, &status, ret);
     if (leads) {
-        ret->trouble = find_trouble;
+        ret->trouble = find_step_trouble;
         ret->target = find_target;
         ret->copies = find_copies;
         ret->run_trouble = find_run_trouble;
@@ -219,7 +222,7 @@ struct latch_question {
     void *context;
 };
 
-static void on_looked(void *context, const struct error *error, const struct latch_look *look) {
+static void on_latch_read(void *context, const struct error *error, const struct latch_look *look) {
     struct latch_question question = *(struct latch_question *)context;
     free(context);
     if (error != NULL) {
@@ -243,5 +246,5 @@ void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callb
     struct noctuad *node = context;
     struct latch_question *question = allocate_zeroed(sizeof *question);
     *question = (struct latch_question){callback, callback_context};
-    latch_watch_look(node->latch_watch, service, on_looked, question);
+    latch_watch_look(node->latch_watch, service, on_latch_read, question);
 }

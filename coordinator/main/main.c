@@ -107,6 +107,8 @@ static error_t parse_option(int key, char *argument, struct argp_state *state) {
     }
 }
 
+/* Reads the configuration and prints its errors and warnings. With `quiet`, nothing is printed for
+ * a valid configuration. Returns whether the configuration is valid. */
 static bool read_config(const char *path, bool quiet, struct node_config *ret) {
     struct spec_findings *findings = calloc(1, sizeof *findings);
     if (findings == NULL) {
@@ -124,8 +126,8 @@ static bool read_config(const char *path, bool quiet, struct node_config *ret) {
     return code == ERROR_OK;
 }
 
-/* If root makes the data directory's files, they must belong to the directory's owner, who runs the
- * daemon. */
+/* If this process runs as root, switches to the user who owns the directory. That user runs the
+ * daemon, and so must own the files that are made there. Returns false if the switch fails. */
 static bool become_owner(const char *directory) {
     struct stat status;
     if (geteuid() != 0 || stat(directory, &status) != 0 || status.st_uid == 0) {
@@ -164,7 +166,7 @@ static int start_and_run(struct noctuad *node) {
     return EXIT_FAILURE;
 }
 
-static int run(struct noctuad *node, const char *path) {
+static int run_daemon(struct noctuad *node, const char *path) {
     node->loop = uv_default_loop();
     node->config_path = path;
     node->clock = &clock_system;
@@ -196,8 +198,8 @@ static void warn_of_control(const struct node_config *config, const char *path) 
     free(findings);
 }
 
-/* These are only warnings, because a variable may be set for the daemon although it isn't set here.
- */
+/* A secret that can't be read is only a warning here, because its environment variable may be set
+ * for the daemon although it isn't set for this process. */
 static void warn_of_secrets(const struct node_config *config, const char *path) {
     struct pager_receivers receivers;
     struct unread_secret unread[ALARM_SECRET_MAX];
@@ -209,9 +211,9 @@ static void warn_of_secrets(const struct node_config *config, const char *path) 
     explicit_bzero(&receivers, sizeof receivers);
 }
 
-/* Checks what the configuration refers to: its secrets, certificates and directories. This changes
- * nothing, so it may run beside a running node. */
-static int check(const struct node_config *config, const char *path) {
+/* Checks what the configuration refers to: its secrets, certificates and directories. Returns the
+ * exit status. The check changes nothing, so it may run beside a running node. */
+static int check_config(const struct node_config *config, const char *path) {
     struct error error = {ERROR_OK, ""};
     warn_of_control(config, path);
     warn_of_secrets(config, path);
@@ -305,8 +307,8 @@ int main(int argc, char **argv) {
     }
     pem_never_ask();
     /* A spec takes 25 MiB, most of which is never touched. Without a fixed threshold, malloc keeps
-     * that memory after the first spec is freed, and zeroes it for each later one. That would make
-     * 25 MiB more resident for good. */
+     * that memory after the first spec is freed, and zeroes it for each later spec. The process
+     * would then hold 25 MiB more of resident memory for the rest of its life. */
     (void)mallopt(M_MMAP_THRESHOLD, 1 << 20);
     argp_err_exit_status = 2;
     (void)argp_parse(&parser, argc, argv, 0, NULL, &arguments);
@@ -331,11 +333,11 @@ int main(int argc, char **argv) {
         (void)curl_global_init(CURL_GLOBAL_DEFAULT);
         return last_word_say(config, arguments.last_word);
     case MODE_CHECK:
-        return check(config, arguments.config);
+        return check_config(config, arguments.config);
     case MODE_BOOTSTRAP:
     case MODE_JOIN:
         return make_directory(&node, arguments.mode == MODE_BOOTSTRAP);
     default:
-        return run(&node, arguments.config);
+        return run_daemon(&node, arguments.config);
     }
 }

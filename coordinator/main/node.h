@@ -34,14 +34,14 @@
 
 /* Times are CLOCK_BOOTTIME. */
 struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
-    /* Given by whoever runs the node. */
+    /* The caller of node_run sets these members. */
     uv_loop_t *loop;
     struct node_config config;
     const char *config_path;
     const struct clock *clock;
     const struct entropy *entropy;
     uint64_t documents_every_ms; /* least time between two renderings of /status and /metrics */
-    uint32_t feature_level;      /* the highest that this version knows */
+    uint32_t feature_level;      /* the highest level that this version supports */
 
     /* The process. */
     uint64_t began_ms;
@@ -73,7 +73,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     struct messages messages;
     struct handover handover;
 
-    /* The periodic readings. `pollers` lists these, and the observer's CloudWatch checks. */
+    /* The periodic readings. `pollers` lists all of these, and the observer's CloudWatch checks. */
     struct inspector *inspector;
     struct capacity_watch *capacity_watch;
     struct latch_watch *latch_watch;
@@ -88,16 +88,17 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     uv_async_t lease_polled, page_opened; /* sent by the endpoint thread */
 
     /* report.c */
-    struct report report; /* the last one that was built */
+    struct report report; /* the last report that was built */
     /* Since when the link to each of config.peers has been down; 0 while it is up. */
     uint64_t link_lost_ms[NODE_MAX];
 
     /* facts.c */
-    struct policy_input policy; /* the last facts point to it */
+    struct policy_input policy; /* the facts that were gathered last point to this member */
     bool was_caught_up;
 
     /* event_log.c */
-    uint64_t replay_end_log_index; /* the end of the log at the start; 0 once it has been applied */
+    /* The log's last index at startup; 0 once that entry has been applied. */
+    uint64_t replay_end_log_index;
     uint64_t logged_event_count; /* events of history that this or an earlier process has logged */
 
     /* supervisor.c */
@@ -114,22 +115,23 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
 
 /* Starts the node, and runs it until a signal or a failure ends it. Returns the exit status. */
 int node_run(struct noctuad *node);
-/* Fills in everything but the callbacks. */
+/* Fills in all options of the replica except the callbacks. */
 void node_replica_options(const struct noctuad *node, struct replica_options *ret);
-/* Logs why the node can't go on, and starts the process that pages about it. */
+/* Logs why the node can't go on, and starts the process that pages about the failure. */
 void node_tell_failure(const struct noctuad *node, const struct error *error);
 
 /* --- round.c --- */
 
 void node_begin_pollers(struct noctuad *node);
 void node_begin_rounds(struct noctuad *node);
-/* Starts or stops all that only a leader does. */
+/* Starts or stops all the work that only a leader does. */
 void node_lead(struct noctuad *node, bool leads, uint64_t term);
-/* These ask for a round out of turn. Several calls in one turn of the loop cause one round. */
+/* These functions schedule an extra round. Several calls in one iteration of the event loop cause
+ * only one round. */
 void node_report_soon(struct noctuad *node);
 void node_publish_soon(struct noctuad *node);
 
-/* These are members of struct replica_callbacks. */
+/* These functions are the members of struct replica_callbacks. */
 void node_on_applied(void *context, uint64_t index, const struct command *command,
                      enum core_error result, uint64_t proposed_ms);
 void node_on_restored(void *context);
@@ -144,8 +146,8 @@ void node_on_lease_polled(uv_async_t *async);
 
 /* Builds node->report and sends it to the leader. */
 void node_send_report(struct noctuad *node);
-/* On the leader, sends the last report to the followers if it names a route to a target that fails,
- * so that they test that route too. */
+/* If this node leads and its last report names a target that it can't reach, sends the report to
+ * the followers, so that they test their own reach to that target. */
 void node_spread_failures(struct noctuad *node);
 /* On the leader, answers a report that asks for leases. */
 void node_grant_leases(struct noctuad *node, const struct report *report);
@@ -153,7 +155,7 @@ void node_grant_leases(struct noctuad *node, const struct report *report);
 /* --- facts.c; `context` is the node --- */
 
 void node_facts(void *context, struct facts *ret);
-/* Gives the facts for a state that was read from the disk and may not be committed. */
+/* Gathers the facts for a state that was read from the disk and may not be committed. */
 void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret);
 /* The member `look_at_latch` of struct operator_calls. */
 void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callback,
@@ -182,9 +184,8 @@ enum error_code node_first_start(const struct noctuad *node, struct error *error
 
 /* --- reload.c --- */
 
-/* Loads the certificate and keys that the configuration names, and checks that they are this
- * node's.
- */
+/* Loads the certificate and keys that the configuration names, and checks that the certificate was
+ * issued for this node. */
 enum error_code node_load_identity(const struct node_config *config,
                                    struct tls_identity **ret_identity, struct error *error);
 void node_on_reload_signal(uv_signal_t *signal, int number);
@@ -193,9 +194,9 @@ void node_on_reload_signal(uv_signal_t *signal, int number);
 
 /* Sends lines such as "READY=1" to systemd. */
 void supervisor_notify(const char *state);
-/* Says that the node is ready, and starts the watchdog's timer. */
+/* Tells systemd that the node is ready, and starts the watchdog's timer. */
 void node_notify_ready(struct noctuad *node);
-/* Sends the node's role, if it has changed. */
+/* Sends the node's role to systemd, if the role has changed. */
 void node_notify_status(struct noctuad *node);
 
 /* --- shutdown.c, shutdown_deadline.c --- */
@@ -207,8 +208,9 @@ void shutdown_set_deadline(void);
 
 /* --- container_init.c --- */
 
-/* Forks, so it must come before the first thread. Returns only in the child, which is the daemon.
- * The parent exits with the daemon's status, or with 128 plus the signal that ended the daemon. */
+/* Forks the daemon, so call this function before any thread is started. Returns only in the child,
+ * which is the daemon. The parent exits with the daemon's status, or with 128 plus the number of
+ * the signal that ended the daemon. */
 void container_init_fork_daemon(void);
 
 #endif

@@ -1,5 +1,6 @@
 /* Reloads the configuration and the certificates at SIGHUP. Everything is read and checked first,
- * and then taken over as a whole. A changed key that needs a restart is only named in the log. */
+ * and then applied as a whole. If a key has changed that needs a restart, the change is logged but
+ * not applied. */
 #include "node.h"
 
 #include <stdio.h>
@@ -46,8 +47,8 @@ static bool read_config(const struct noctuad *node, struct node_config *ret, str
     return good;
 }
 
-static void take_over(struct noctuad *node, const struct node_config *next,
-                      struct tls_identity *identity) {
+static void apply_reloaded_config(struct noctuad *node, const struct node_config *next,
+                                  struct tls_identity *identity) {
     const char *key = "";
     bool whole = config_can_reload(&node->config, next, &key);
     replica_set_identity(node->replica, identity);
@@ -73,9 +74,10 @@ void node_on_reload_signal(uv_signal_t *signal, int number) {
     (void)number;
     supervisor_notify("RELOADING=1");
     bool good = next != NULL && read_config(node, next, &error);
-    /* The certificates are read from the old directory, because a new one needs a restart. */
+    /* The certificates are read from the old directory, because changing the directory needs a
+     * restart. */
     if (good && node_load_identity(&node->config, &identity, &error) == ERROR_OK) {
-        take_over(node, next, identity);
+        apply_reloaded_config(node, next, identity);
     } else {
         LOG_EVENT(CONFIG_NOT_RELOADED, LOG_TEXT("why", error.message));
     }

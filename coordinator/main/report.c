@@ -12,9 +12,8 @@
 #include "base/text.h"
 #include "yaml/control.h"
 
-/* Adds the links that are down. The link to a node that `peers` lacks counts as down since the
- * start.
- */
+/* Adds the links that are down to the report. If a node is missing from the key `peers`, its link
+ * counts as down since this process started. */
 static void report_links(struct noctuad *node, const struct replica_status *status,
                          struct report *report) {
     const struct state *state = node->state;
@@ -48,7 +47,7 @@ static void report_reach(struct noctuad *node, const struct replica_status *stat
     }
 }
 
-/* Fills in which node reports, and how far it has come. */
+/* Fills in the report's header: which node reports, and how much of the log it has applied. */
 static void begin_report(struct noctuad *node, const struct replica_status *status,
                          struct report *report) {
     const struct state *state = node->state;
@@ -59,8 +58,9 @@ static void begin_report(struct noctuad *node, const struct replica_status *stat
     report->node_id = status->id;
     report->boot = status->boot;
     report->sequence = sequence;
-    /* The digest of a large state takes milliseconds, and the leader can compare digests only at
-     * equal indexes. So the state is digested when it rests, and not in the middle of a move. */
+    /* Computing the digest of a large state takes milliseconds, and the leader can compare digests
+     * only at equal indexes. So the digest is computed only if no entry was applied since the last
+     * report, which avoids the work in the middle of a move. */
     if (report->applied_index == state->applied_index) {
         replica_digest(node->replica, &report->digest_index, report->digest);
     }
@@ -119,12 +119,12 @@ void node_spread_failures(struct noctuad *node) {
 struct lease_request {
     struct noctuad *node;
     uint64_t from, boot, number;
-    uint64_t services, spec_index; /* bits of services in that spec */
+    uint64_t services, spec_index; /* the services are bits, indexed by that spec */
 };
 
-/* The barrier has proved that this node still led after the request arrived. If nothing is granted,
- * the other node asks again. */
-static void on_barrier(void *context, enum error_code error) {
+/* Grants the requested leases if the barrier has proved that this node still led after the request
+ * arrived. If nothing is granted, the requesting node asks again. */
+static void on_lease_barrier(void *context, enum error_code error) {
     const struct lease_request request = *(struct lease_request *)context;
     struct noctuad *node = request.node;
     free(context);
@@ -154,5 +154,5 @@ void node_grant_leases(struct noctuad *node, const struct report *report) {
                                       .number = report->lease_ask,
                                       .services = report->lease_services,
                                       .spec_index = report->spec_index};
-    replica_barrier(node->replica, on_barrier, request);
+    replica_barrier(node->replica, on_lease_barrier, request);
 }

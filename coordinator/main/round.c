@@ -1,10 +1,10 @@
-/* What a node does, and in which order. This is the place to start reading.
+/* What a node does, and in which order. Start reading the daemon here.
  *
- * A node has five rounds, and each is one function here:
+ * A node has five rounds, and each round is one function in this file:
  *
- *   lead             on the leader, after each applied entry: judges, and carries out
- *   observe          each second: runs the pollers that have no timer, and then the next round
- *   act_and_report   also when there is news: runs programs, and reports to the leader
+ *   lead             on the leader, after each applied entry: makes decisions and carries them out
+ *   observe          each second: runs the pollers that have no timer, and then act_and_report
+ *   act_and_report   also whenever something changes: runs programs, and reports to the leader
  *   tell_people      twice a second: sends alarms and messages
  *   publish          each second, and after each change: renews the answers of the HTTP port
  *
@@ -38,7 +38,8 @@ void node_begin_pollers(struct noctuad *node) {
         {POLLER(node->dns_watch), {.where = POLL_ON_LEADER, .pace = POLL_TICKING, .tick_ms = 500}},
         /* The CloudWatch alarms that the spec uses as checks. */
         {POLLER(node->observer.cloudwatch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED}},
-        /* The routes to targets and to receivers. Older reports can't carry the results. */
+        /* This node's reach to targets and to receivers. Below feature level 3, a report can't
+         * carry the results. */
         {POLLER(node->route_watch),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .least_feature_level = 3}},
         {POLLER(node->receiver_routes),
@@ -64,9 +65,9 @@ static void run_pollers_without_timer(struct noctuad *node) {
 /* --- the leader --- */
 
 /* Each worker derives its work from the committed state, so no worker calls another. A worker
- * proposes what it found, and the applied entry begins the next round. The workers start in this
- * order once the entry is applied; a worker that waits (for `confirm`, a target, a back-off) has
- * its own timer. On a follower they all rest. */
+ * proposes an entry with its result, and applying that entry begins the next round. The workers
+ * start in the order below. A worker that has to wait (for `confirm`, a target or a back-off) has
+ * its own timer. On a follower, all workers are idle. */
 static void lead(struct noctuad *node) {
     /* 1. Judge: commit opinions, suspect a region, decide a move (core/verdict/policy.c). */
     leader_poke(node->leader);
@@ -96,15 +97,16 @@ static void act_and_report(struct noctuad *node) {
     if (node->stopping) {
         return;
     }
-    /* 1. Start the programs that the log gives to this node, and stop those that were given up.
-     * This must precede every report, which says what became of each of these programs. */
+    /* 1. Start the programs that the log assigns to this node, and stop the programs that were
+     * given up. This must precede every report, because a report gives the state of each such
+     * program. */
     local_programs_run(&node->programs);
     /* 2. Send the opinions, the state of the programs and the results of the pollers. */
     node_send_report(node);
 }
 
-/* Tells the inspector which config each replica set has, so that it reads a new one's fence at
- * once. */
+/* Tells the inspector the config version of each replica set, so that the inspector reads the fence
+ * of a new config at once. */
 static void pass_on_set_configs(struct noctuad *node) {
     if (!observer_has_current_spec(&node->observer)) {
         return;
@@ -137,8 +139,8 @@ static void tell_people(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
     struct facts facts;
     node_facts(node, &facts);
-    /* A node that finds no quorum goes by the whole log on its disk, because its snapshot may name
-     * an active region that the service has left since. */
+    /* A node that finds no quorum uses the whole log on its disk, because its snapshot may name an
+     * active region that the service has left since. */
     if (!facts.was_caught_up && facts.now_ms - node->began_ms >= ALARMS_HEARS_LEADER_MS) {
         restart_shown_facts(node->publisher.restart, &facts);
         if (facts.leader_id == 0 && facts.state != node->state) {
@@ -190,20 +192,20 @@ static void prepare_drivers_soon(struct noctuad *node) {
     (void)uv_timer_start(&node->prepare_timer, on_prepare_timer, 0, PREPARE_EVERY_MS);
 }
 
-static void follow_state(struct noctuad *node) {
+static void update_observer(struct noctuad *node) {
     observer_note_windows(&node->observer);
     observer_configure(&node->observer);
 }
 
 void node_begin_rounds(struct noctuad *node) {
     (void)uv_timer_start(&node->tell_timer, tell_people, TELL_EVERY_MS, TELL_EVERY_MS);
-    follow_state(node);
+    update_observer(node);
     (void)uv_timer_start(&node->observe_timer, observe, 0, REPORT_INTERVAL_MS);
     (void)uv_timer_start(&node->publish_timer, publish, 0, PUBLISH_EVERY_MS);
     prepare_drivers_soon(node);
 }
 
-/* --- events that begin a round out of turn --- */
+/* --- events that begin an extra round --- */
 
 void node_on_applied(void *context, uint64_t index, const struct command *command,
                      enum core_error result, uint64_t proposed_ms) {
@@ -214,7 +216,7 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
         return; /* the modules are closing or gone */
     }
     observer_note_rejoining(&node->observer, command, node->report.node_id);
-    follow_state(node);
+    update_observer(node);
     metrics_count_events(node->publisher.metrics, node->state);
     operator_server_on_applied(node->server);
     lead(node);
@@ -239,7 +241,7 @@ void node_on_restored(void *context) {
     node->observer.spec_index = OBSERVER_NO_SPEC;
     if (node->observer.engine != NULL && !node->stopping) {
         observer_note_rejoining(&node->observer, NULL, node->report.node_id);
-        follow_state(node);
+        update_observer(node);
         node_publish_soon(node); /* the snapshot may contain another move */
     }
 }
@@ -267,8 +269,8 @@ void node_on_report(void *context, const struct report *report) {
     }
 }
 
-/* The leader sends its report when a route fails for it, and this node then tests the same route.
- */
+/* The leader sends its report to the followers when it fails to reach a target. This node then
+ * tests its own reach to the same target. */
 void node_on_leader_report(void *context, const struct report *report) {
     struct noctuad *node = context;
     if (!node->stopping) {

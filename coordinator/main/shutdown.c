@@ -1,10 +1,10 @@
-/* Ends a node at SIGTERM or SIGINT, in three stages:
+/* Shuts a node down at SIGTERM or SIGINT, in three stages:
  *
  *   1. The node hands over its leadership, so that the group needn't wait for an election.
- *   2. It answers the requests that are open.
- *   3. Every module ends what it has under way. The HTTP port closes last.
+ *   2. The node answers the operators' open requests.
+ *   3. Every module ends the work that it has under way. The HTTP port closes last.
  *
- * A second signal, or DRAIN_MS, cuts the first two stages short. */
+ * The first two stages are cut short by a second signal, or after DRAIN_MS. */
 #include "node.h"
 
 #include "aws/client.h"
@@ -13,26 +13,26 @@
 #include "mongo/client.h"
 
 #define DRAIN_MS 3000
-#define LOOK_EVERY_MS 10
+#define CHECK_EVERY_MS 10
 
 static void on_module_closed(void *context) {
     struct noctuad *node = context;
     if (--node->open_module_count == 0) {
         http_endpoints_destroy(node->publisher.endpoints);
-        /* The endpoint thread has ended, so nothing sends these two any more. */
+        /* The endpoint thread has ended, so nothing signals these two handles any more. */
         uv_close((uv_handle_t *)&node->lease_polled, NULL);
         uv_close((uv_handle_t *)&node->page_opened, NULL);
     }
 }
 
-/* Counts a module whose call of on_module_closed is still to come, and returns its context. */
-static struct noctuad *one_more(struct noctuad *node) {
+/* Counts a module that has yet to call on_module_closed. Returns the context for that call. */
+static struct noctuad *count_open_module(struct noctuad *node) {
     node->open_module_count++;
     return node;
 }
 
 /* Closes every module. The loop ends by itself when the last handle has closed. */
-static void stop(struct noctuad *node) {
+static void close_modules(struct noctuad *node) {
     void *handles[] = {&node->observe_timer, &node->report_timer, &node->publish_timer,
                        &node->prepare_timer, &node->tell_timer,   &node->watchdog_timer,
                        &node->drain_timer,   &node->terminate,    &node->interrupt,
@@ -47,26 +47,26 @@ static void stop(struct noctuad *node) {
     /* Count this function as a module. Otherwise a module that closes at once would bring the count
      * to 0 too early. */
     node->open_module_count = 1;
-    pager_close(node->alarms.pager, on_module_closed, one_more(node));
-    messages_close(&node->messages, on_module_closed, one_more(node));
-    executor_close(node->executor, on_module_closed, one_more(node));
+    pager_close(node->alarms.pager, on_module_closed, count_open_module(node));
+    messages_close(&node->messages, on_module_closed, count_open_module(node));
+    executor_close(node->executor, on_module_closed, count_open_module(node));
     for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
         poller_close(node->pollers[i]);
     }
-    runs_close(node->runs, on_module_closed, one_more(node));
-    leader_close(node->leader, on_module_closed, one_more(node));
-    operator_server_close(node->server, on_module_closed, one_more(node));
+    runs_close(node->runs, on_module_closed, count_open_module(node));
+    leader_close(node->leader, on_module_closed, count_open_module(node));
+    operator_server_close(node->server, on_module_closed, count_open_module(node));
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
         if (node->drivers[kind] != NULL) {
-            driver_close(node->drivers[kind], on_module_closed, one_more(node));
+            driver_close(node->drivers[kind], on_module_closed, count_open_module(node));
         }
     }
     aws_session_release(node->aws);
-    probe_mongo_destroy(node->observer.sets, on_module_closed, one_more(node));
-    mongo_client_destroy(node->mongo, on_module_closed, one_more(node));
-    probe_engine_destroy(node->observer.engine, on_module_closed, one_more(node));
-    probe_control_destroy(node->observer.control, on_module_closed, one_more(node));
-    replica_stop(node->replica, on_module_closed, one_more(node));
+    probe_mongo_destroy(node->observer.sets, on_module_closed, count_open_module(node));
+    mongo_client_destroy(node->mongo, on_module_closed, count_open_module(node));
+    probe_engine_destroy(node->observer.engine, on_module_closed, count_open_module(node));
+    probe_control_destroy(node->observer.control, on_module_closed, count_open_module(node));
+    replica_stop(node->replica, on_module_closed, count_open_module(node));
     on_module_closed(node);
 }
 
@@ -75,7 +75,7 @@ static void stop_if_drained(uv_timer_t *timer) {
     bool waits =
         handover_is_under_way(&node->handover) || operator_server_request_count(node->server) > 0;
     if (!waits || clock_boottime_ms(node->clock) >= node->drain_end_ms) {
-        stop(node);
+        close_modules(node);
     }
 }
 
@@ -84,7 +84,7 @@ void node_on_end_signal(uv_signal_t *signal, int number) {
     struct replica_status status;
     struct facts facts;
     if (node->ending) {
-        stop(node);
+        close_modules(node);
         return;
     }
     LOG_EVENT(NODE_STOPPING, LOG_U64("signal", (uint64_t)number));
@@ -94,10 +94,11 @@ void node_on_end_signal(uv_signal_t *signal, int number) {
     replica_read_status(node->replica, &status);
     node_facts(node, &facts);
     uint32_t heir = status.leads ? heir_choose(&facts) : NONE_INDEX;
-    /* A request that has left still reaches its target; the next leader reads the result. */
+    /* A request that was already sent still reaches its target, and the next leader reads the
+     * result. */
     node_lead(node, false, status.term);
     if (status.leads && status.peer_count > 1) {
         handover_at_shutdown(&node->handover, heir);
     }
-    (void)uv_timer_start(&node->drain_timer, stop_if_drained, 0, LOOK_EVERY_MS);
+    (void)uv_timer_start(&node->drain_timer, stop_if_drained, 0, CHECK_EVERY_MS);
 }

@@ -1,9 +1,9 @@
-/* A node that was asked to end does so within END_MAX_S, whatever hangs.
+/* Makes sure that the process ends within END_MAX_S of SIGTERM or SIGINT, even if something hangs.
  *
- * An orderly shutdown can't promise that. Closing a thread pool waits for a thread that hangs in a
- * disk, a resolver or a library, and a loop that hangs never handles the signal. So the signal's
- * own handler sets the kernel's alarm timer. A process that is cut short counts as killed: the next
- * start goes on from what is on the disk. */
+ * The orderly shutdown of shutdown.c can't promise that. Closing a thread pool waits for a thread
+ * that hangs in a disk access, a resolver or a library, and an event loop that hangs never handles
+ * the signal. So the signal handler itself sets the kernel's alarm timer. A process that is cut
+ * short is like a killed process: the next start continues from the data on the disk. */
 #include "node.h"
 
 #include <signal.h>
@@ -25,9 +25,10 @@ static void on_end_signal(int number) {
     loop_handler(number);
 }
 
-/* Logging isn't safe in a signal handler, because the interrupted code may hold the log's lock. In
- * that case a second alarm, which has no handler any more, ends the process without the line. */
-static void on_late(int number) { /* NOLINT(bugprone-signal-handler,cert-sig30-c) */
+/* Logs that the deadline has passed, and exits. Logging isn't safe in a signal handler, because the
+ * interrupted code may hold the log's lock. In that case a second SIGALRM, which has no handler any
+ * more, ends the process without the log line. */
+static void on_deadline(int number) { /* NOLINT(bugprone-signal-handler,cert-sig30-c) */
     (void)number;
     (void)alarm(LAST_LINE_S);
     LOG_EVENT(NODE_CUT_SHORT, LOG_U64("after_s", END_MAX_S));
@@ -37,7 +38,8 @@ static void on_late(int number) { /* NOLINT(bugprone-signal-handler,cert-sig30-c
 
 void shutdown_set_deadline(void) {
     static const int signals[] = {SIGTERM, SIGINT};
-    struct sigaction late = {.sa_handler = on_late, .sa_flags = (int)(SA_RESETHAND | SA_NODEFER)};
+    struct sigaction late = {.sa_handler = on_deadline,
+                             .sa_flags = (int)(SA_RESETHAND | SA_NODEFER)};
     (void)sigaction(SIGALRM, &late, NULL);
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
         struct sigaction now;

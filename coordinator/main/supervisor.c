@@ -1,8 +1,9 @@
-/* The supervisor's side of the process: datagrams to NOTIFY_SOCKET, as sd_notify(3) describes them
- * under "Notes" for programs that don't link libsystemd. Without that variable all of it is silent.
+/* Tells systemd about the node's state. The datagrams go to NOTIFY_SOCKET, as sd_notify(3)
+ * describes under "Notes" for programs that don't link libsystemd. If that variable isn't set,
+ * nothing is sent.
  *
- * WATCHDOG=1 comes from the main loop, twice in each period that was asked for: a loop that hangs
- * ends as a process that was restarted. */
+ * The main loop sends WATCHDOG=1 twice in each watchdog period. So if the loop hangs, systemd
+ * restarts the process. */
 #include "node.h"
 
 #include <errno.h>

@@ -42,7 +42,7 @@ static uint64_t own_boot(void *context) {
     return node->boot;
 }
 
-static const struct report *report_of(void *context, uint64_t node_id) {
+static const struct report *find_node_report(void *context, uint64_t node_id) {
     const struct noctuad *node = context;
     return leader_report(node->leader, node_id);
 }
@@ -59,8 +59,8 @@ static uint64_t lease_wait_ms(void *context, uint32_t service) {
     return leases_wait_ms(&node->leases, node->state, service, clock_boottime_ms(node->clock));
 }
 
-static bool tell_for_run(void *context, const struct run *run, runs_told_cb on_told,
-                         void *told_context) {
+static bool send_run_message(void *context, const struct run *run, runs_told_cb on_told,
+                             void *told_context) {
     struct noctuad *node = context;
     return messages_send_for_run(&node->messages, run, on_told, told_context);
 }
@@ -120,12 +120,13 @@ static enum error_code operator_read_output(void *context, const struct run *run
     return program_read_output(node->config.data, id, out, ret_is_tail, error);
 }
 
-static void ask_for_page(void *context, uint64_t leader_id, const char *service) {
+static void request_web_document(void *context, uint64_t leader_id, const char *service) {
     struct noctuad *node = context;
     operator_server_ask_for_page(node->server, leader_id, service);
 }
 
-static void hear_page(void *context, const char *service, uint64_t asked_ms, const char *text) {
+static void on_web_document(void *context, const char *service, uint64_t asked_ms,
+                            const char *text) {
     struct noctuad *node = context;
     if (publisher_hear_page(&node->publisher, service, asked_ms, clock_boottime_ms(node->clock),
                             text)) {
@@ -168,9 +169,9 @@ void node_tell_failure(const struct noctuad *node, const struct error *error) {
 static void on_failed(void *context, const struct error *error) {
     node_tell_failure(context, error);
     log_flush();
-    /* This process can't be trusted to end in order. exit(3) won't do either, because libuv's
-     * destructor waits for its thread pool, and a disk write that hangs there may be the failure.
-     */
+    /* This process can't be trusted to shut down in order. exit(3) isn't safe either: libuv's
+     * destructor waits for its thread pool, and the failure may be a disk write that hangs in that
+     * pool. */
     _exit(EXIT_FAILURE);
 }
 
@@ -289,7 +290,7 @@ static enum error_code start_publisher(struct noctuad *node, struct error *error
     node->publisher = (struct publisher){.metrics = metrics_create(),
                                          .state = node->state,
                                          .documents_every_ms = node->documents_every_ms,
-                                         .ask_for_page = ask_for_page,
+                                         .ask_for_page = request_web_document,
                                          .context = node};
     if (node->publisher.metrics == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "out of memory");
@@ -373,13 +374,14 @@ static enum error_code start_workers(struct noctuad *node, struct error *error) 
         .clock = node->clock,
         .proposer = proposer,
         .boot = own_boot,
-        .report = report_of,
+        .report = find_node_report,
         .plan_move = plan_for_run,
-        .tell = tell_for_run,
+        .tell = send_run_message,
         .dns_answers = dns_answers,
         .context = node,
     };
-    /* The requests go through the route watch, which tests a route as soon as one of them fails. */
+    /* The drivers are wrapped by the route watch, which tests this node's reach to a target as soon
+     * as a request to that target fails. */
     route_watch_drivers(node->route_watch, executor.drivers);
     route_watch_drivers(node->route_watch, runs.drivers);
     node->programs = (struct local_programs){.config = &node->config,
@@ -460,7 +462,7 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
         .calls = {.context = node,
                   .facts = node_facts,
                   .shown_facts = operator_shown_facts,
-                  .hear_page = hear_page,
+                  .hear_page = on_web_document,
                   .propose = propose,
                   .barrier = operator_barrier,
                   .transfer = operator_transfer,
@@ -474,7 +476,8 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
 }
 
 static enum error_code join_group(struct noctuad *node, struct error *error) {
-    /* A group of one applies its whole log inside replica_start, and all of that is a replay. */
+    /* A group of one node applies its whole log inside replica_start. All of these entries count as
+     * replayed (event_log.c). */
     node->replay_end_log_index = UINT64_MAX;
     return replica_start(node->replica, error);
 }
@@ -496,8 +499,8 @@ static void init_handles(struct noctuad *node) {
     }
 }
 
-/* Each stage may use what the stages before it have created. */
-static enum error_code start(struct noctuad *node, struct error *error) {
+/* Creates the modules. Each stage may use what the earlier stages have created. */
+static enum error_code create_modules(struct noctuad *node, struct error *error) {
     static enum error_code (*const stages[])(struct noctuad * node, struct error * error) = {
         start_replica,   start_publisher,       node_create_drivers, start_notifying,
         start_observer,  start_pollers,         start_workers,       start_probes,
@@ -510,7 +513,8 @@ static enum error_code start(struct noctuad *node, struct error *error) {
     return code;
 }
 
-static void begin(struct noctuad *node) {
+/* Starts the rounds and the signal handlers, and announces that the node is running. */
+static void begin_running(struct noctuad *node) {
     node_begin_event_log(node);
     node->began_ms = clock_boottime_ms(node->clock);
     alarms_begin(&node->alarms, node->began_ms);
@@ -527,8 +531,8 @@ static void begin(struct noctuad *node) {
     node_notify_ready(node);
 }
 
-/* Frees what had to outlive the loop. */
-static void finish(struct noctuad *node) {
+/* Frees the memory that had to outlive the event loop. */
+static void free_modules(struct noctuad *node) {
     restart_store_last_routes(node->publisher.restart);
     restart_destroy(node->publisher.restart);
     node->publisher.restart = NULL;
@@ -546,13 +550,13 @@ static void finish(struct noctuad *node) {
 int node_run(struct noctuad *node) {
     struct error error = {ERROR_OK, ""};
     init_handles(node);
-    if (start(node, &error) != ERROR_OK) {
+    if (create_modules(node, &error) != ERROR_OK) {
         /* The modules that did start hold only locks and files, which end with the process. */
         node_tell_failure(node, &error);
         return EXIT_FAILURE;
     }
-    begin(node);
+    begin_running(node);
     (void)uv_run(node->loop, UV_RUN_DEFAULT);
-    finish(node);
+    free_modules(node);
     return EXIT_SUCCESS;
 }

@@ -1,4 +1,5 @@
-/* Reads where this node's pages and heartbeats go, from its configuration and its secrets. */
+/* Reads the receivers of this node's pages and heartbeats from its configuration and its secrets.
+ * The pager, the tests of receiver_routes.c and `noctuad --check-config` use the result. */
 #include <string.h>
 
 #include "base/log.h"
@@ -6,10 +7,11 @@
 #include "notify/alarms.h"
 #include "yaml/secret.h"
 
-/* Where pages and heartbeats go: "none", the text itself, or a secret's name. */
+/* The keys of the configuration that say where pages and heartbeats go. Each value is "none", a
+ * literal text, or a reference to a secret. */
 static const struct {
     const char *key;
-    size_t from, to; /* in struct node_config, in struct pager_receivers */
+    size_t from, to; /* offsets in struct node_config and in struct pager_receivers */
     bool is_url;
 } receivers_table[ALARM_SECRET_MAX] = {
 #define RECEIVER(key, from, to, is_url)                                                            \
@@ -21,7 +23,8 @@ static const struct {
 #undef RECEIVER
 };
 
-/* Returns false for a key in quotes, and for NAME=KEY. A key itself may end with "=". */
+/* Returns whether the text is a bare routing key, without quotes, blanks or a prefix "NAME=". The
+ * key itself may end with "=". */
 static bool is_key_alone(const char *text) {
     const char *sign = strchr(text, '=');
     return strpbrk(text, " \t\"'") == NULL && (sign == NULL || sign[strspn(sign, "=")] == '\0');

@@ -1,5 +1,5 @@
-/* A node's round of paging: the concerns that have an alarm (explain/concerns.h) become incidents
- * (notify/incidents.h), and incidents end when this node can tell that they are over. */
+/* A node's round of paging. The concerns that have an alarm (explain/concerns.h) become incidents
+ * (notify/incidents.h). An incident ends when this node can tell that its cause is gone. */
 #include "notify/alarms.h"
 
 #include <stdlib.h>
@@ -8,17 +8,18 @@
 #include "explain/concerns.h"
 
 #define READINESS_EVERY_MS 5000 /* judging `not_ready` rehearses a move of every service */
-#define HAS_PROBED_MS 60000 /* so long after the start, the probes have an opinion if they can */
-#define RUNS_AGAIN_MS 12000 /* by then a full disk has stopped the node again, if it will */
+/* After this long, the probes have an opinion if they can form one at all. */
+#define HAS_PROBED_MS 60000
+#define RUNS_AGAIN_MS 12000 /* By this time, a full disk would have stopped the node again. */
 #define UPGRADE_MS 60000
 
 /* A node can judge these alarms without a quorum, and before it has caught up. */
 #define OWN_ALARMS                                                                                 \
     (ALARM_BIT(ALARM_NO_QUORUM) | ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_CERTIFICATE))
-/* Until feature level 3 each of these was one incident for all services. */
+/* Before feature level 3, each of these alarms had a single incident for all services. */
 #define OLD_ALARMS (ALARM_BIT(ALARM_DOWN) - 1)
 
-struct look {
+struct alarm_round {
     struct alarms *alarms;
     const struct facts *facts;
     uint64_t judged; /* the alarms that this round looks for, as bits */
@@ -28,7 +29,8 @@ static bool has_quorum(const struct facts *facts) {
     return facts_age_ms(facts) < QUORUM_RECENT_MS;
 }
 
-static bool can_tell_of_all(const struct facts *facts, enum alarm alarm) {
+/* Returns whether this node can judge the alarm for the group and for every service. */
+static bool can_judge_all_services(const struct facts *facts, enum alarm alarm) {
     bool can = concerns_can_tell(facts, alarm, NONE_INDEX);
     for (uint32_t s = 0; can && s < facts->state->spec.service_count; s++) {
         can = concerns_can_tell(facts, alarm, s);
@@ -36,15 +38,15 @@ static bool can_tell_of_all(const struct facts *facts, enum alarm alarm) {
     return can;
 }
 
-/* --- the keys of the version before --- */
+/* --- the incident keys of the previous version --- */
 
 static bool is_in_upgrade(const struct alarms *alarms, uint64_t now_ms) {
     return alarms->upgrade_ms != 0 && now_ms - alarms->upgrade_ms < UPGRADE_MS;
 }
 
-/* Inherits the incident under the previous version's key. It has no cause under that key, so it
- * ends in this round. */
-static void take_back_old_key(struct alarms *alarms, enum alarm alarm) {
+/* Inherits the alarm's incident under the previous version's key. No cause is ever noted under that
+ * key, so the incident ends in this round. */
+static void end_old_key(struct alarms *alarms, enum alarm alarm) {
     const struct incident old = {{alarm, ""}, true, {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
     if ((alarms->old_keys & ALARM_BIT(alarm)) != 0) {
         alarms->old_keys &= ~ALARM_BIT(alarm);
@@ -53,11 +55,12 @@ static void take_back_old_key(struct alarms *alarms, enum alarm alarm) {
 }
 
 /* Tracks which keys of the previous version may still be open at the receivers. A key may be open
- * if its alarm holds at the first moment when this node can judge it. During an upgrade, a new
- * leader may also succeed a leader of the previous version, whose keys it must then end. */
-static void note_old_keys(const struct look *look) {
-    const struct facts *facts = look->facts;
-    struct alarms *alarms = look->alarms;
+ * if its alarm holds at the first moment when this node can judge the alarm. During an upgrade, a
+ * new leader may also succeed a leader of the previous version, and must then end that leader's
+ * keys. */
+static void note_old_keys(const struct alarm_round *round) {
+    const struct facts *facts = round->facts;
+    struct alarms *alarms = round->alarms;
     uint32_t level = facts->state->feature_level;
     /* A new group goes from level 1 straight to the newest. */
     bool is_mixed = facts->was_caught_up && level == 2;
@@ -70,14 +73,16 @@ static void note_old_keys(const struct look *look) {
     for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
         if (alarm_judge(alarm) == ALARM_BY_LEADER && !facts->leads) {
             alarms->old_keys |= ALARM_BIT(alarm) & OLD_ALARMS;
-        } else if ((look->judged & ALARM_BIT(alarm)) != 0 && can_tell_of_all(facts, alarm)) {
+        } else if ((round->judged & ALARM_BIT(alarm)) != 0 &&
+                   can_judge_all_services(facts, alarm)) {
             alarms->old_keys &= ~ALARM_BIT(alarm);
         }
     }
 }
 
-/* --- what holds --- */
+/* --- the causes that hold now --- */
 
+/* Returns whether so many services may run in the region that they could share one incident. */
 static bool is_crowded(const struct state *state, uint32_t region) {
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -87,12 +92,12 @@ static bool is_crowded(const struct state *state, uint32_t region) {
 }
 
 static void note_concern(void *context, const struct concern *concern) {
-    const struct look *look = context;
-    const struct state *state = look->facts->state;
+    const struct alarm_round *round = context;
+    const struct state *state = round->facts->state;
     bool of_service = concern->service != NONE_INDEX;
     bool of_region = of_service && concern->region < state->spec.region_count;
     char line[PAGER_DETAIL_SIZE];
-    concern_line(look->facts, concern, line, sizeof line);
+    concern_line(round->facts, concern, line, sizeof line);
     const struct incident_cause cause = {
         .alarm = concern->alarm,
         .service = of_service ? state->services[concern->service].name : "",
@@ -103,12 +108,14 @@ static void note_concern(void *context, const struct concern *concern) {
         .news = concern->news,
         .line = line,
     };
-    incidents_note(&look->alarms->incidents, &cause, look->facts->now_ms);
-    if (of_service && is_in_upgrade(look->alarms, look->facts->now_ms)) {
-        take_back_old_key(look->alarms, concern->alarm);
+    incidents_note(&round->alarms->incidents, &cause, round->facts->now_ms);
+    if (of_service && is_in_upgrade(round->alarms, round->facts->now_ms)) {
+        end_old_key(round->alarms, concern->alarm);
     }
 }
 
+/* Returns the alarms that this round judges, as bits. `not_ready` is expensive to judge, so most
+ * rounds skip it. */
 static uint64_t choose_alarms(struct alarms *alarms, const struct facts *facts) {
     uint64_t judged = OWN_ALARMS;
     for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
@@ -124,20 +131,20 @@ static uint64_t choose_alarms(struct alarms *alarms, const struct facts *facts) 
     return judged;
 }
 
-/* --- what is over --- */
+/* --- the end of incidents --- */
 
 /* Decides whether an incident that has no cause on this node may end. All nodes use the same key,
  * so an end from this node would also close an incident whose cause the other nodes still see. */
-static bool is_over(void *context, const struct incident_key *key) {
-    const struct look *look = context;
-    const struct facts *facts = look->facts;
-    uint64_t running_ms = facts->now_ms - look->alarms->incidents.began_ms;
+static bool is_incident_over(void *context, const struct incident_key *key) {
+    const struct alarm_round *round = context;
+    const struct facts *facts = round->facts;
+    uint64_t running_ms = facts->now_ms - round->alarms->incidents.began_ms;
     if (alarm_judge(key->alarm) == ALARM_BY_ONE) {
         return concerns_can_tell(facts, key->alarm, NONE_INDEX);
     }
     if (!facts->leads) {
         enum leaders_word word =
-            incident_memory_leaders_word(&look->alarms->memory, key, facts->now_ms);
+            incident_memory_leaders_word(&round->alarms->memory, key, facts->now_ms);
         if (word == LEADER_SAYS_OPEN || alarm_judge(key->alarm) == ALARM_BY_LEADER) {
             return word == LEADER_SAYS_OVER;
         }
@@ -145,7 +152,7 @@ static bool is_over(void *context, const struct incident_key *key) {
             return false;
         }
     }
-    if ((look->judged & ALARM_BIT(key->alarm)) == 0 ||
+    if ((round->judged & ALARM_BIT(key->alarm)) == 0 ||
         (!has_quorum(facts) && key->alarm != ALARM_DOWN)) {
         return false;
     }
@@ -153,7 +160,7 @@ static bool is_over(void *context, const struct incident_key *key) {
         return concerns_can_tell(facts, key->alarm, NONE_INDEX);
     }
     return text_starts_with(key->subject, INCIDENT_REGION_PREFIX)
-               ? can_tell_of_all(facts, key->alarm)
+               ? can_judge_all_services(facts, key->alarm)
                : concerns_can_tell(facts, key->alarm,
                                    state_find_service(facts->state, key->subject));
 }
@@ -165,9 +172,9 @@ static void end_stopped(struct alarms *alarms) {
     pager_end(alarms->pager, &stopped.key);
 }
 
-/* Ends the alarm `stopped`. The check is repeated, because a second process that was started by
- * mistake pages too. */
-static void look_for_last_word(struct alarms *alarms, uint64_t now_ms) {
+/* Ends the alarm `stopped` if that alarm was paged (last_word.c). The check is repeated, because a
+ * second process that was started by mistake pages too. */
+static void check_last_word(struct alarms *alarms, uint64_t now_ms) {
     if (now_ms - alarms->last_word_ms >= RUNS_AGAIN_MS) {
         alarms->last_word_ms = now_ms;
         if (last_word_take(alarms->config)) {
@@ -186,17 +193,17 @@ void alarms_begin(struct alarms *alarms, uint64_t now_ms) {
     alarms->old_keys = OLD_ALARMS;
     if (!incident_memory_recall(alarms)) {
         alarms->upgrade_ms = now_ms;
-        end_stopped(alarms); /* the version before kept no record of its last word */
+        end_stopped(alarms); /* the previous version didn't record whether it paged `stopped` */
     }
 }
 
 void alarms_judge(struct alarms *alarms, const struct facts *facts) {
-    struct look look = {alarms, facts, choose_alarms(alarms, facts)};
+    struct alarm_round round = {alarms, facts, choose_alarms(alarms, facts)};
     incident_memory_inherit(alarms, facts);
-    concerns_of_alarms(facts, look.judged, note_concern, &look);
-    incidents_settle(&alarms->incidents, facts->now_ms, is_over, &look);
-    note_old_keys(&look);
-    look_for_last_word(alarms, facts->now_ms);
+    concerns_of_alarms(facts, round.judged, note_concern, &round);
+    incidents_settle(&alarms->incidents, facts->now_ms, is_incident_over, &round);
+    note_old_keys(&round);
+    check_last_word(alarms, facts->now_ms);
     pager_send(alarms->pager);
     incident_memory_keep(alarms, facts);
     pager_set_well(alarms->pager, facts->caught_up && has_quorum(facts) && !facts->state->halted);

@@ -13,14 +13,14 @@
 
 #define RUN_TRIES_FOR_MS 10000
 
-/* Gathers what the receivers answer. The callback fires once, with the last answer. */
+/* Gathers the receivers' answers. The callback fires once, when the last answer has arrived. */
 struct announcement {
     struct messages *messages;
     struct receiver_answer answers[RECEIVER_MAX];
-    struct announced {
-        struct announcement *all;
+    struct recipient {
+        struct announcement *announcement;
         struct receiver_answer *answer;
-    } each[RECEIVER_MAX];
+    } recipients[RECEIVER_MAX];
     uint32_t count;
     uint32_t open; /* answers still to come, plus one while receivers are being added */
     messages_answered_cb callback;
@@ -29,43 +29,44 @@ struct announcement {
 
 static struct announcement *announcement_create(struct messages *messages,
                                                 messages_answered_cb callback, void *context) {
-    struct announcement *all = allocate_zeroed(sizeof *all);
-    *all = (struct announcement){
+    struct announcement *announcement = allocate_zeroed(sizeof *announcement);
+    *announcement = (struct announcement){
         .messages = messages, .open = 1, .callback = callback, .context = context};
-    return all;
+    return announcement;
 }
 
-/* The receiver owes an answer from now on. */
-static struct announced *announcement_add(struct announcement *all,
+/* Adds a receiver whose answer the announcement must wait for. */
+static struct recipient *announcement_add(struct announcement *announcement,
                                           const struct notify_receiver *receiver) {
-    struct announced *one = &all->each[all->count];
-    *one = (struct announced){all, &all->answers[all->count++]};
-    (void)TEXT_COPY(one->answer->receiver, receiver->name);
-    one->answer->kind = receiver_kind_text(receiver->kind);
-    all->open++;
-    return one;
+    struct recipient *recipient = &announcement->recipients[announcement->count];
+    *recipient = (struct recipient){announcement, &announcement->answers[announcement->count++]};
+    (void)TEXT_COPY(recipient->answer->receiver, receiver->name);
+    recipient->answer->kind = receiver_kind_text(receiver->kind);
+    announcement->open++;
+    return recipient;
 }
 
-static void announcement_release(struct announcement *all) {
-    if (--all->open == 0) {
-        all->callback(all->context, all->answers, all->count);
-        free(all);
+static void announcement_release(struct announcement *announcement) {
+    if (--announcement->open == 0) {
+        announcement->callback(announcement->context, announcement->answers, announcement->count);
+        free(announcement);
     }
 }
 
-static void on_answer(void *context, enum message_outcome outcome, const char *words) {
-    struct announced *one = context;
-    one->answer->is_good = outcome == MESSAGE_SENT;
-    (void)TEXT_COPY(one->answer->words, words);
-    announcement_release(one->all);
+static void on_receiver_answer(void *context, enum message_outcome outcome, const char *words) {
+    struct recipient *recipient = context;
+    recipient->answer->is_good = outcome == MESSAGE_SENT;
+    (void)TEXT_COPY(recipient->answer->words, words);
+    announcement_release(recipient->announcement);
 }
 
-static void on_outcome(void *context, enum message_outcome outcome, const char *words) {
-    struct announced *one = context;
+static void on_announcement_outcome(void *context, enum message_outcome outcome,
+                                    const char *words) {
+    struct recipient *recipient = context;
     if (message_outcome_is_final(outcome)) {
-        messages_note_receiver(one->all->messages, one->answer->receiver,
+        messages_note_receiver(recipient->announcement->messages, recipient->answer->receiver,
                                outcome == MESSAGE_SENT ? "" : words);
-        on_answer(one, outcome, words);
+        on_receiver_answer(recipient, outcome, words);
     }
 }
 
@@ -86,19 +87,21 @@ bool messages_send_test(struct messages *messages, const char *service,
     if (!messages_read_notify(messages)) {
         return false;
     }
-    struct announcement *all = announcement_create(messages, callback, context);
+    struct announcement *announcement = announcement_create(messages, callback, context);
     for (uint32_t i = 0; i < messages->notify->receiver_count; i++) {
         const struct notify_receiver *receiver = &messages->notify->receivers[i];
-        struct announced *one = announcement_add(all, receiver);
-        if (!messenger_send(messages->messenger, receiver, &message, 0, on_outcome, one)) {
-            on_answer(one, MESSAGE_FAILED, "this node can't send now");
+        struct recipient *recipient = announcement_add(announcement, receiver);
+        if (!messenger_send(messages->messenger, receiver, &message, 0, on_announcement_outcome,
+                            recipient)) {
+            on_receiver_answer(recipient, MESSAGE_FAILED, "this node can't send now");
         }
     }
-    if (all->open == 1) { /* nothing was sent, and the callback must not fire inside this call */
-        free(all);
+    if (announcement->open ==
+        1) { /* nothing was sent, and the callback must not fire inside this call */
+        free(announcement);
         return false;
     }
-    announcement_release(all);
+    announcement_release(announcement);
     return true;
 }
 
@@ -109,7 +112,7 @@ struct run_message {
     void *context;
 };
 
-/* Sums the answers up for the step's detail, as in "slack told; page: status 500". */
+/* Summarizes the answers for the step's detail, as in "slack told; page: status 500". */
 static void on_all_told(void *context, const struct receiver_answer *answers, uint32_t count) {
     struct run_message *told = context;
     char words[REASON_SIZE] = "";
@@ -124,8 +127,9 @@ static void on_all_told(void *context, const struct receiver_answer *answers, ui
     free(told);
 }
 
-/* The beginning and the end of an incident are committed, so that later leaders go on from there.
- */
+/* Returns the number under which a step's message is committed, or MESSAGE_NONE if the message
+ * isn't committed. Only the first and the last message of an incident are committed, so that a
+ * later leader can continue from there. */
 static uint32_t number_of_step(const struct subject *subject, const struct message *message) {
     if (subject->state->feature_level < 3 || message_incident_of(subject->run).id == 0) {
         return MESSAGE_NONE;
@@ -135,8 +139,9 @@ static uint32_t number_of_step(const struct subject *subject, const struct messa
                                                  : MESSAGE_NONE;
 }
 
-/* A receiver with a delay gets the incident's `initial` when the delay is over (messages.c), and
- * the messages of steps from then on. */
+/* Returns whether the receiver's delay withholds a step's message. A receiver with a delay gets the
+ * incident's message `initial` when the delay is over (messages.c), and the messages of steps only
+ * from then on. `known` is the number of the receiver's last committed message. */
 static bool is_held_back(const struct subject *subject, uint32_t delay_ms, uint32_t known) {
     const struct run *run = subject->run;
     return delay_ms > 0 &&
@@ -144,10 +149,11 @@ static bool is_held_back(const struct subject *subject, uint32_t delay_ms, uint3
                                              : subject->wall_ms < run->begun_wall_ms + delay_ms);
 }
 
-static void tell_step(struct announcement *all, const struct subject *subject,
-                      const struct message *message, const struct notify_receiver *receiver) {
+static void send_step_message(struct announcement *announcement, const struct subject *subject,
+                              const struct message *message,
+                              const struct notify_receiver *receiver) {
     const struct run *run = subject->run;
-    struct announced *one = announcement_add(all, receiver);
+    struct recipient *recipient = announcement_add(announcement, receiver);
     uint32_t known = message_told_of_run(run, receiver->name);
     uint32_t number = number_of_step(subject, message);
     struct command_told told = {.told = {.epoch = message_incident_of(run).id, .number = number},
@@ -155,14 +161,15 @@ static void tell_step(struct announcement *all, const struct subject *subject,
     (void)TEXT_COPY(told.service, run->service);
     (void)TEXT_COPY(told.told.receiver, receiver->name);
     if (is_held_back(subject, receiver->delay_ms[message->severity], known)) {
-        on_answer(one, MESSAGE_DROPPED, "its delay isn't over");
+        on_receiver_answer(recipient, MESSAGE_DROPPED, "its delay isn't over");
     } else if (number != MESSAGE_NONE && known >= number) {
-        on_answer(one, MESSAGE_SENT, "");
+        on_receiver_answer(recipient, MESSAGE_SENT, "");
     } else if (number != MESSAGE_NONE
-                   ? !outbox_send(all->messages, receiver, message, &told, on_answer, one)
-                   : !messenger_send(all->messages->messenger, receiver, message, RUN_TRIES_FOR_MS,
-                                     on_outcome, one)) {
-        on_answer(one, MESSAGE_FAILED, "this node can't send now");
+                   ? !outbox_send(announcement->messages, receiver, message, &told,
+                                  on_receiver_answer, recipient)
+                   : !messenger_send(announcement->messages->messenger, receiver, message,
+                                     RUN_TRIES_FOR_MS, on_announcement_outcome, recipient)) {
+        on_receiver_answer(recipient, MESSAGE_FAILED, "this node can't send now");
     }
 }
 
@@ -181,16 +188,16 @@ bool messages_send_for_run(struct messages *messages, const struct run *run,
         return false;
     }
     struct run_message *told = allocate_zeroed(sizeof *told);
-    struct announcement *all = announcement_create(messages, on_all_told, told);
+    struct announcement *announcement = announcement_create(messages, on_all_told, told);
     struct message message;
     *told = (struct run_message){on_told, context};
     subject.service = state_find_service(subject.state, run->service);
     compose_step(&subject, &message);
     for (uint32_t i = 0; i < notify->receiver_count; i++) {
         if (message.severity <= notify->receivers[i].severity) {
-            tell_step(all, &subject, &message, &notify->receivers[i]);
+            send_step_message(announcement, &subject, &message, &notify->receivers[i]);
         }
     }
-    announcement_release(all);
+    announcement_release(announcement);
     return true;
 }

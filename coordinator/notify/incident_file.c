@@ -1,5 +1,6 @@
-/* The file `incidents` in the data directory (incident_memory.c). It is written in place, so that a
- * full disk is no obstacle, and never synced, so that no page waits for the disk. */
+/* Reads and writes the file `incidents` in the data directory, for incident_memory.c. The file is
+ * overwritten in place, so that writing works on a full disk. It is never synced, so that no page
+ * waits for the disk. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -10,7 +11,7 @@
 #include "base/file.h"
 #include "notify/alarms.h"
 
-static const char *path_of(const struct node_config *config, char path[PATH_MAX]) {
+static const char *incident_file_path(const struct node_config *config, char path[PATH_MAX]) {
     (void)snprintf(path, PATH_MAX, "%s/incidents", config->data);
     return path;
 }
@@ -21,7 +22,7 @@ enum error_code incident_file_read(const struct node_config *config, struct buff
     char *bytes = NULL;
     size_t size_bytes = 0;
     enum error_code code =
-        file_read(path_of(config, path), INCIDENT_TEXT_MAX, &bytes, &size_bytes, error);
+        file_read(incident_file_path(config, path), INCIDENT_TEXT_MAX, &bytes, &size_bytes, error);
     if (code == ERROR_OK) {
         buffer_append(out, bytes, size_bytes);
         file_forget(bytes, size_bytes);
@@ -32,7 +33,8 @@ enum error_code incident_file_read(const struct node_config *config, struct buff
 enum error_code incident_file_write(const struct node_config *config, const struct buffer *text,
                                     struct error *error) {
     char path[PATH_MAX];
-    int fd = open(path_of(config, path), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd =
+        open(incident_file_path(config, path), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return error_set(error, ERROR_IO, "can't open %s: %s", path, strerror(errno));
     }

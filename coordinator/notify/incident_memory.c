@@ -1,6 +1,7 @@
-/* An incident must end even if the process or the leader that began it is gone. So each node keeps
- * its open incidents on its disk, for its next process. The leader also sends its incidents to the
- * other nodes, which inherit them when it stops leading. */
+/* Keeps open incidents beyond the process and the leader that began them, because an incident must
+ * end even if these are gone. Each node saves its open incidents on its disk, for its next process.
+ * The leader also sends its incidents to the other nodes, which inherit them when the leader
+ * changes. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,7 +54,8 @@ void incident_memory_hear(struct alarms *alarms, uint64_t from, const uint8_t *b
     memory->heard = list;
     memory->heard_from = from;
     memory->heard_ms = clock_boottime_ms(alarms->clock);
-    /* The leader may have other receivers than this node. */
+    /* The leader may have other receivers than this node, so this node's receivers may not have
+     * been told. */
     for (uint32_t i = 0; i < list.count; i++) {
         for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
             enum incident_known *known = &list.items[i].known[r];
@@ -87,12 +89,14 @@ static void encode_any(void *context, const struct incident *incident) {
     codec_encode_incident(incident, context);
 }
 
+/* Leaves out the incidents that only this node can judge. */
 static void encode_unless_own(void *context, const struct incident *incident) {
     if (alarm_judge(incident->key.alarm) != ALARM_BY_ONE) {
         codec_encode_incident(incident, context);
     }
 }
 
+/* Moves `text` into `last`, and leaves `text` empty. */
 static void replace_text(struct buffer *last, struct buffer *text) {
     buffer_finish(last);
     *last = *text;

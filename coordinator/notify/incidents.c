@@ -12,7 +12,8 @@
 
 #define OUTAGE_GAP_MS 10000 /* an outage ends after this long without a cause */
 #define JUST_STARTED_MS 20000
-#define NAMES_MAX_BYTES 560 /* in a page's text; `services` has all names */
+/* The limit for names in a page's text; the field `services` has all names. */
+#define NAMES_MAX_BYTES 560
 
 enum watch_phase {
     WATCH_WAITS,   /* waits for page_after_ms, or for more services of its region */
@@ -25,7 +26,7 @@ struct outage_memory {
     LIST_ENTRY(outage_memory) link;
     char service[NAME_SIZE];
     uint64_t since_ms, noted_ms; /* when a cause was noted for the first and for the last time */
-    bool was_paged;              /* by any alarm */
+    bool was_paged;              /* whether any alarm has paged for this outage */
 };
 
 /* One alarm of one service, for as long as it has a cause. */
@@ -34,13 +35,14 @@ struct watch {
     struct incident_key key;
     enum watch_phase phase;
     char region[NAME_SIZE];
-    bool is_noted, is_due; /* in this round */
+    bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
     bool is_crowded;
-    bool is_only_page;   /* this is the one page of an outage that a person has decided about */
-    bool has_news;       /* in this round */
+    /* This alarm is the only page of an outage that a person has decided about. */
+    bool is_only_page;
+    bool has_news;       /* in this round, a cause has a higher `news` than was paged */
     uint64_t news;       /* the highest `news` of a cause that was paged */
     uint64_t since_ms;   /* since when the cause has held */
-    uint64_t due_ms;     /* the alarm first became due; 0 if it has not */
+    uint64_t due_ms;     /* when the alarm first became due; 0 if it has not */
     uint64_t grouped_ms; /* when its region's incident began */
     uint64_t few_ms;     /* since when that incident has had few services; 0 if it has many */
     char line[PAGER_DETAIL_SIZE];
@@ -134,8 +136,8 @@ static struct outage_memory *note_outage(struct incidents *incidents,
     return outage;
 }
 
-/* An outage about which a person has decided pages only once. Returns whether another alarm than
- * the cause's own has been that page. */
+/* An outage about which a person has decided pages only once. Returns whether the cause must stay
+ * silent because another alarm has already paged for the outage. */
 static bool is_silenced(const struct incidents *incidents, const struct outage_memory *outage,
                         const struct incident_cause *cause) {
     const struct watch *own = find_watch(incidents, cause->alarm, cause->service);
@@ -192,26 +194,26 @@ struct crowd {
     struct incident_key key;
     const char *region;
     uint32_t grouped_count, waiting_count;
-    uint64_t grouped_ms;                /* when the incident began; valid with grouped_count */
+    uint64_t grouped_ms;                /* when the incident began; valid if grouped_count > 0 */
     uint64_t first_due_ms, last_due_ms; /* of the services that wait */
 };
 
-static bool belongs(const struct watch *watch, const struct crowd *crowd) {
+static bool belongs_to_crowd(const struct watch *watch, const struct crowd *crowd) {
     return watch->is_due && watch->phase != WATCH_ALONE && watch->key.alarm == crowd->key.alarm &&
            text_equal(watch->region, crowd->region);
 }
 
-static struct crowd crowd_of(const struct incidents *incidents, const struct watch *one) {
+static struct crowd crowd_of(const struct incidents *incidents, const struct watch *member) {
     struct crowd crowd = {
-        .key.alarm = one->key.alarm, .region = one->region, .first_due_ms = UINT64_MAX};
+        .key.alarm = member->key.alarm, .region = member->region, .first_due_ms = UINT64_MAX};
     const struct watch *watch;
     (void)snprintf(crowd.key.subject, sizeof crowd.key.subject, INCIDENT_REGION_PREFIX "%s",
-                   one->region);
+                   member->region);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
-        if (belongs(watch, &crowd) && watch->phase == WATCH_GROUPED) {
+        if (belongs_to_crowd(watch, &crowd) && watch->phase == WATCH_GROUPED) {
             crowd.grouped_count++;
             crowd.grouped_ms = watch->grouped_ms;
-        } else if (belongs(watch, &crowd)) {
+        } else if (belongs_to_crowd(watch, &crowd)) {
             crowd.waiting_count++;
             crowd.first_due_ms =
                 watch->due_ms < crowd.first_due_ms ? watch->due_ms : crowd.first_due_ms;
@@ -224,8 +226,8 @@ static struct crowd crowd_of(const struct incidents *incidents, const struct wat
 
 /* Adds the waiting services to their region's incident, and pages with a text such as "us-east-1, 7
  * services: a, b, ...; noctuactl status". */
-static void begin_together(struct incidents *incidents, const struct crowd *crowd,
-                           uint64_t now_ms) {
+static void begin_region_incident(struct incidents *incidents, const struct crowd *crowd,
+                                  uint64_t now_ms) {
     struct buffer names, detail;
     struct watch *watch;
     uint32_t count = crowd->grouped_count + crowd->waiting_count;
@@ -234,7 +236,7 @@ static void begin_together(struct incidents *incidents, const struct crowd *crow
     buffer_init(&detail, 0);
     buffer_append_format(&detail, "%s, %u services:", crowd->region, count);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
-        if (!belongs(watch, crowd)) {
+        if (!belongs_to_crowd(watch, crowd)) {
             continue;
         }
         watch->phase = WATCH_GROUPED;
@@ -255,7 +257,8 @@ static void begin_together(struct incidents *incidents, const struct crowd *crow
     buffer_finish(&detail);
 }
 
-/* Gives a due watch its incident, unless more services of its region may follow. */
+/* Assigns a due watch to its own incident or to its region's incident. The watch keeps waiting if
+ * more services of its region may fail shortly. */
 static void assign_incident(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
     if (watch->region[0] == '\0' || pager_is_open(incidents->pager, &watch->key)) {
         watch->phase = WATCH_ALONE;
@@ -273,7 +276,7 @@ static void assign_incident(struct incidents *incidents, struct watch *watch, ui
         return;
     }
     if (is_together || is_inherited) {
-        begin_together(incidents, &crowd, now_ms);
+        begin_region_incident(incidents, &crowd, now_ms);
     } else {
         watch->phase = WATCH_ALONE;
     }
@@ -294,12 +297,13 @@ static void split_off_if_few_remain(const struct incidents *incidents, struct wa
 
 /* --- the end of a round --- */
 
-static void forget_what_is_gone(struct incidents *incidents, uint64_t now_ms) {
+static void forget_ended_causes(struct incidents *incidents, uint64_t now_ms) {
     struct watch *next = TAILQ_FIRST(&incidents->watches);
     TAILQ_INIT(&incidents->watches);
     for (struct watch *watch = next; watch != NULL; watch = next) {
         next = TAILQ_NEXT(watch, link);
-        /* A cause that ends while its region's services gather is paged all the same. */
+        /* If a cause ends while its watch waits for more services of the region, the cause is still
+         * paged. */
         watch->is_due = watch->is_due || (watch->phase == WATCH_WAITS && watch->due_ms != 0);
         if (watch->is_noted || watch->is_due) {
             TAILQ_INSERT_TAIL(&incidents->watches, watch, link);
@@ -365,7 +369,7 @@ void incidents_settle(struct incidents *incidents, uint64_t now_ms,
                       void *context) {
     struct ending ending = {incidents, is_over, context};
     struct watch *watch;
-    forget_what_is_gone(incidents, now_ms);
+    forget_ended_causes(incidents, now_ms);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
         if (watch->is_due) {
             page_if_ready(incidents, watch, now_ms);

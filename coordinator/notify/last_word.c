@@ -1,6 +1,6 @@
-/* The page `stopped`, for a node that can't go on. systemd starts such a node again every few
- * seconds, so a mark in a file says that the page is out: the next failures page nobody, and the
- * node ends the incident once it runs again. */
+/* Pages the alarm `stopped` for a node that can't go on. systemd restarts such a node every few
+ * seconds, so a mark in a file records that the page was delivered. Further failures then page
+ * nobody, and the node ends the incident once it runs again (alarms.c). */
 #include <fcntl.h>
 #include <limits.h>
 #include <spawn.h>
@@ -19,19 +19,20 @@
 
 /* --- the mark --- */
 
-/* The file's one byte. */
+/* The file holds one byte. MARK_SENT means that a page was attempted, and MARK_TOLD that the page
+ * was delivered. */
 enum mark { MARK_NONE = '-', MARK_SENT = 's', MARK_TOLD = 't' };
 
-/* The data directory may be what has failed; the temporary directory stands in for it. */
-enum place { IN_DATA, IN_TEMPORARY, PLACE_COUNT };
+/* The data directory may be the cause of the failure, so the temporary directory is a fallback. */
+enum mark_directory { IN_DATA, IN_TEMPORARY, MARK_DIRECTORY_COUNT };
 
-static const char *path_of(const struct node_config *config, enum place place,
-                           char path[PATH_MAX]) {
+static const char *mark_path(const struct node_config *config, enum mark_directory directory,
+                             char path[PATH_MAX]) {
     const char *temporary = getenv("TMPDIR");
-    if (place == IN_DATA) {
+    if (directory == IN_DATA) {
         (void)snprintf(path, PATH_MAX, "%s/last-word", config->data);
     } else {
-        /* Two nodes of one name may share a machine, in tests and drills. */
+        /* Two nodes with the same name may share a machine, in tests and drills. */
         (void)snprintf(path, PATH_MAX, "%s/noctuad-last-word-%016llx",
                        temporary != NULL && temporary[0] == '/' ? temporary : "/tmp",
                        (unsigned long long)replica_node_id(config->data, config->node));
@@ -39,12 +40,13 @@ static const char *path_of(const struct node_config *config, enum place place,
     return path;
 }
 
-/* Returns -1 if there is no such file, or if the file is somebody else's and so must not silence a
- * page. */
-static int open_mark(const struct node_config *config, enum place place, int flags) {
+/* Opens the mark's file. Returns -1 if there is no such file, or if it isn't a plain file of this
+ * user: another user's file must not silence a page. */
+static int open_mark(const struct node_config *config, enum mark_directory directory, int flags) {
     char path[PATH_MAX];
     struct stat status;
-    int fd = open(path_of(config, place, path), flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    int fd =
+        open(mark_path(config, directory, path), flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
     if (fd >= 0 && (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode) ||
                     status.st_uid != geteuid() || status.st_nlink != 1)) {
         (void)close(fd);
@@ -54,9 +56,9 @@ static int open_mark(const struct node_config *config, enum place place, int fla
 }
 
 /* Returns 0 if the mark can't be read. */
-static char read_mark(const struct node_config *config, enum place place) {
+static char read_mark(const struct node_config *config, enum mark_directory directory) {
     char mark = 0;
-    int fd = open_mark(config, place, O_RDONLY);
+    int fd = open_mark(config, directory, O_RDONLY);
     if (fd >= 0) {
         if (read(fd, &mark, 1) != 1) {
             mark = 0;
@@ -66,8 +68,9 @@ static char read_mark(const struct node_config *config, enum place place) {
     return mark;
 }
 
-static bool write_mark(const struct node_config *config, enum place place, int flags, char mark) {
-    int fd = open_mark(config, place, O_WRONLY | flags);
+static bool write_mark(const struct node_config *config, enum mark_directory directory, int flags,
+                       char mark) {
+    int fd = open_mark(config, directory, O_WRONLY | flags);
     bool written = fd >= 0 && write(fd, &mark, 1) == 1;
     if (fd >= 0) {
         (void)close(fd);
@@ -75,7 +78,8 @@ static bool write_mark(const struct node_config *config, enum place place, int f
     return written;
 }
 
-/* Only a running node creates the file in the data directory: `bootstrap` needs an empty one. */
+/* Writes the mark to the data directory, or else to the temporary directory. Only a running node
+ * creates the file in the data directory, because `bootstrap` needs that directory to be empty. */
 static void leave_mark(const struct node_config *config, enum mark mark) {
     if (!write_mark(config, IN_DATA, O_DSYNC, (char)mark)) {
         (void)write_mark(config, IN_TEMPORARY, O_CREAT, (char)mark);
@@ -94,14 +98,14 @@ bool last_word_take(const struct node_config *config) {
     bool in_data =
         (mark == MARK_SENT || mark == MARK_TOLD) && write_mark(config, IN_DATA, 0, MARK_NONE);
     bool in_temporary =
-        read_mark(config, IN_TEMPORARY) != 0 && unlink(path_of(config, IN_TEMPORARY, path)) == 0;
+        read_mark(config, IN_TEMPORARY) != 0 && unlink(mark_path(config, IN_TEMPORARY, path)) == 0;
     return in_data || in_temporary;
 }
 
 /* --- the failing node --- */
 
-/* This process may hang in a disk access or have corrupt memory, and its links must break now. So
- * another process pages, and this one doesn't wait for it. */
+/* This process may hang in a disk access or have corrupt memory, and its links to the other nodes
+ * must break now. So a new process sends the page, and this process doesn't wait for the result. */
 void last_word_spawn(const struct node_config *config, const char *config_path, const char *why) {
     char text[ERROR_MESSAGE_MAX];
     size_t length = strnlen(why, sizeof text - 1);
@@ -137,8 +141,8 @@ struct last_word {
 
 static void read_and_mark(uv_work_t *work) {
     struct last_word *word = work->data;
-    for (enum place place = 0; place < PLACE_COUNT; place++) {
-        word->was_told = word->was_told || read_mark(word->config, place) == MARK_TOLD;
+    for (enum mark_directory directory = 0; directory < MARK_DIRECTORY_COUNT; directory++) {
+        word->was_told = word->was_told || read_mark(word->config, directory) == MARK_TOLD;
     }
     if (!word->was_told) {
         leave_mark(word->config, MARK_SENT);
@@ -151,7 +155,9 @@ static void on_marked(uv_work_t *work, int status) {
     word->is_marked = true;
 }
 
-static void on_last_look(uv_timer_t *timer) {
+/* Begins the page once the mark is written, or after DISK_PATIENCE_MS, unless an earlier process
+ * has delivered the page. Ends the loop when nothing is left to deliver, or after LAST_WORD_MS. */
+static void on_last_word_timer(uv_timer_t *timer) {
     struct last_word *word = timer->data;
     uint64_t running_ms = clock_boottime_ms(&clock_system) - word->began_ms;
     bool is_repeated = word->is_marked && word->was_told;
@@ -196,7 +202,7 @@ int last_word_say(const struct node_config *config, const char *why) {
     (void)uv_queue_work(&loop, &word.work, read_and_mark, on_marked);
     (void)uv_timer_init(&loop, &timer);
     timer.data = &word;
-    (void)uv_timer_start(&timer, on_last_look, 0, 100);
+    (void)uv_timer_start(&timer, on_last_word_timer, 0, 100);
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     (void)uv_loop_close(&loop);
     return EXIT_SUCCESS;

@@ -32,11 +32,14 @@ void messages_note_receiver(struct messages *messages, const char *name, const c
 
 #define TRY_FOR_MS (UINT64_C(60) * 60 * 1000)
 
-/* A mail that has reached some of its addresses is committed while the others are still tried. */
+/* How far the entry TOLD for a message has come. COMMIT_OWED means that a proposal has failed and
+ * must be repeated. An e-mail that has reached some of its addresses is committed while the other
+ * addresses are still being tried. */
 enum commit_phase { COMMIT_NOT_YET, COMMIT_OWED, COMMIT_PROPOSED, COMMIT_OVER };
 
-/* One message to one receiver, until the receiver has it and that fact is committed. It may be lost
- * at any moment, because the committed state says who was told what. */
+/* One message to one receiver, until the receiver has the message and that fact is committed.
+ * Losing this structure is harmless, because the committed state says which receiver was told
+ * what. */
 struct outgoing {
     struct outgoing *next;
     struct messages *messages;
@@ -51,19 +54,20 @@ static void free_if_over(struct outgoing *outgoing) {
     if (outgoing->is_sending || outgoing->phase != COMMIT_OVER) {
         return;
     }
-    struct outgoing **at = &outgoing->messages->outbox;
-    while (*at != outgoing) {
-        at = &(*at)->next;
+    struct outgoing **cursor = &outgoing->messages->outbox;
+    while (*cursor != outgoing) {
+        cursor = &(*cursor)->next;
     }
-    *at = outgoing->next;
+    *cursor = outgoing->next;
     free(outgoing);
 }
 
-static void on_committed(void *context, enum error_code error, enum core_error answer,
-                         uint64_t index) {
+static void on_told_committed(void *context, enum error_code error, enum core_error answer,
+                              uint64_t index) {
     struct outgoing *outgoing = context;
     (void)index;
-    /* Any other refusal is final: another move has begun, or the fact was committed already. */
+    /* Every refusal except a stale term is final: another move has begun, or the fact was committed
+     * already. */
     bool is_over = error == ERROR_OK && answer != CORE_STALE_TERM;
     outgoing->phase = is_over || outgoing->messages->is_closing ? COMMIT_OVER : COMMIT_OWED;
     free_if_over(outgoing);
@@ -80,7 +84,7 @@ static void propose_told(struct outgoing *outgoing) {
     command.wall_ms = clock_wall_ms(messages->clock);
     command.told = outgoing->told;
     outgoing->phase = COMMIT_PROPOSED;
-    replica_propose(messages->replica, &command, on_committed, outgoing);
+    replica_propose(messages->replica, &command, on_told_committed, outgoing);
 }
 
 static void note_outcome(const struct outgoing *outgoing, enum message_outcome outcome,
@@ -100,7 +104,7 @@ static void note_outcome(const struct outgoing *outgoing, enum message_outcome o
                            outcome == MESSAGE_SENT ? "" : words);
 }
 
-static void on_outcome(void *context, enum message_outcome outcome, const char *words) {
+static void on_outgoing_outcome(void *context, enum message_outcome outcome, const char *words) {
     struct outgoing *outgoing = context;
     bool is_dropped = outcome == MESSAGE_DROPPED || outgoing->messages->is_closing;
     outgoing->is_sending = !message_outcome_is_final(outcome);
@@ -124,7 +128,8 @@ bool outbox_send(struct messages *messages, const struct notify_receiver *receiv
                  const struct message *message, const struct command_told *told,
                  message_cb on_first, void *context) {
     struct outgoing *outgoing = allocate_zeroed(sizeof *outgoing);
-    if (!messenger_send(messages->messenger, receiver, message, TRY_FOR_MS, on_outcome, outgoing)) {
+    if (!messenger_send(messages->messenger, receiver, message, TRY_FOR_MS, on_outgoing_outcome,
+                        outgoing)) {
         free(outgoing);
         return false;
     }
@@ -140,17 +145,17 @@ bool outbox_send(struct messages *messages, const struct notify_receiver *receiv
 
 /* Returns whether the receiver's last message about the same move or run isn't committed yet. */
 static bool outbox_has(const struct messages *messages, const struct command_told *told) {
-    for (const struct outgoing *at = messages->outbox; at != NULL; at = at->next) {
-        if (at->phase != COMMIT_OVER && at->told.run == told->run &&
-            text_equal(at->told.service, told->service) &&
-            text_equal(at->told.told.receiver, told->told.receiver)) {
+    for (const struct outgoing *cursor = messages->outbox; cursor != NULL; cursor = cursor->next) {
+        if (cursor->phase != COMMIT_OVER && cursor->told.run == told->run &&
+            text_equal(cursor->told.service, told->service) &&
+            text_equal(cursor->told.told.receiver, told->told.receiver)) {
             return true;
         }
     }
     return false;
 }
 
-/* Proposes again what an earlier proposal failed to commit. */
+/* Repeats the proposals that have failed. */
 static void outbox_commit_again(struct messages *messages) {
     for (struct outgoing *outgoing = messages->outbox; outgoing != NULL;
          outgoing = outgoing->next) {
@@ -174,7 +179,8 @@ static void outbox_drop(struct messages *messages) {
 
 /* --- what is due --- */
 
-/* If the message `initial` goes out late, the updates that were due before it count as sent. */
+/* Returns the number to commit for the message `number`. If the message `initial` goes out late,
+ * the updates that were due before then count as sent. */
 static uint32_t number_to_commit(const struct subject *subject, uint32_t number) {
     uint64_t start_ms = subject->run != NULL
                             ? message_incident_of(subject->run).start_wall_ms
@@ -206,8 +212,8 @@ static void send_if_due(struct messages *messages, struct subject *subject, enum
     if (!outbox_has(messages, &told) && compose_numbered(subject, number, &message)) {
         told.told.epoch = run != NULL ? message_incident_of(run).id : message.epoch;
         told.told.number = number_to_commit(subject, number);
-        (void)outbox_send(messages, receiver, &message, &told, NULL,
-                          NULL); /* else the next round tries again */
+        /* If the message can't be sent now, the next round tries again. */
+        (void)outbox_send(messages, receiver, &message, &told, NULL, NULL);
     }
 }
 

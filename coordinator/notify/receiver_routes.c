@@ -1,4 +1,4 @@
-/* The poller that tests this node's routes to the receivers of pages and of messages
+/* The poller that tests whether this node can reach the receivers of pages and of messages
  * (notify/receiver_test.h). The results go into the node's report. */
 #include <stdio.h>
 #include <string.h>
@@ -10,12 +10,13 @@
 #include "notify/receiver_test.h"
 #include "poller/route.h"
 
-enum { OF_PAGERDUTY, OF_WEBHOOK, OF_NOTIFY, PLACE_COUNT = OF_NOTIFY + RECEIVER_MAX };
+/* Positions in the array `slots`. The spec's receivers follow from OF_NOTIFY on. */
+enum { OF_PAGERDUTY, OF_WEBHOOK, OF_NOTIFY, SLOT_COUNT = OF_NOTIFY + RECEIVER_MAX };
 
 struct receiver_route {
-    struct route route; /* id 0: there is no receiver in this place */
+    struct route route; /* its id is 0 if this slot has no receiver */
     const struct poller *poller;
-    uint64_t tested_id; /* of the receiver that the running test is about */
+    uint64_t tested_id; /* the id of the receiver whose test is under way */
     bool is_testing;
 };
 
@@ -23,34 +24,34 @@ struct receiver_routes {
     struct poller poller;
     struct messages *messages;
     struct http_client *http;
-    struct receiver_route places[PLACE_COUNT];
+    struct receiver_route slots[SLOT_COUNT];
 };
 
-static void on_tested(void *context, const struct http_response *response) {
-    struct receiver_route *place = context;
+static void on_receiver_tested(void *context, const struct http_response *response) {
+    struct receiver_route *slot = context;
     const struct error *error = &response->error;
-    place->is_testing = false;
-    if (place->tested_id == place->route.id && error->code != ERROR_CANCELLED) {
-        route_end_test(&place->route, error->code == ERROR_OK ? NULL : error->message,
-                       poller_now_ms(place->poller), place->poller->options.every_ms);
+    slot->is_testing = false;
+    if (slot->tested_id == slot->route.id && error->code != ERROR_CANCELLED) {
+        route_end_test(&slot->route, error->code == ERROR_OK ? NULL : error->message,
+                       poller_now_ms(slot->poller), slot->poller->options.every_ms);
     }
 }
 
 /* Puts a receiver into a slot, or empties the slot if `address` is NULL. If the slot held another
  * receiver, the results of its tests are forgotten. */
-static void assign(struct receiver_route *place, enum route_kind kind, const char *name,
-                   const char *address, uint64_t services) {
+static void assign_slot(struct receiver_route *slot, enum route_kind kind, const char *name,
+                        const char *address, uint64_t services) {
     uint64_t id = address == NULL ? 0 : route_id_add(route_id_add(ROUTE_ID_START, name), address);
-    if (place->route.id != id) {
-        place->route = (struct route){.id = id, .kind = kind, .region = NONE_INDEX};
-        (void)TEXT_COPY(place->route.name, name);
+    if (slot->route.id != id) {
+        slot->route = (struct route){.id = id, .kind = kind, .region = NONE_INDEX};
+        (void)TEXT_COPY(slot->route.name, name);
     }
-    place->route.services = services;
+    slot->route.services = services;
 }
 
 /* Returns the services whose failovers the receiver is told of, as bits. */
-static uint64_t services_of(const struct receiver_routes *routes,
-                            const struct notify_receiver *receiver) {
+static uint64_t services_of_receiver(const struct receiver_routes *routes,
+                                     const struct notify_receiver *receiver) {
     const struct state *state = poller_state(&routes->poller);
     uint64_t services = 0;
     for (uint32_t i = 0; i < routes->messages->notify->service_count; i++) {
@@ -63,33 +64,34 @@ static uint64_t services_of(const struct receiver_routes *routes,
     return services;
 }
 
-static void assign_places(struct receiver_routes *routes) {
+static void assign_slots(struct receiver_routes *routes) {
     const struct node_config *config = routes->messages->config;
     uint64_t spec_index = poller_state(&routes->poller)->spec_index;
-    assign(&routes->places[OF_PAGERDUTY], ROUTE_PAGES, "alarm.pagerduty",
-           text_equal(config->alarm.pagerduty, "none") ? NULL : config->alarm.pagerduty_url,
-           UINT64_MAX);
-    assign(&routes->places[OF_WEBHOOK], ROUTE_PAGES, "alarm.url",
-           text_equal(config->alarm.url, "none") ? NULL : config->alarm.url, UINT64_MAX);
+    assign_slot(&routes->slots[OF_PAGERDUTY], ROUTE_PAGES, "alarm.pagerduty",
+                text_equal(config->alarm.pagerduty, "none") ? NULL : config->alarm.pagerduty_url,
+                UINT64_MAX);
+    assign_slot(&routes->slots[OF_WEBHOOK], ROUTE_PAGES, "alarm.url",
+                text_equal(config->alarm.url, "none") ? NULL : config->alarm.url, UINT64_MAX);
     if (routes->poller.spec_index == spec_index || !messages_read_notify(routes->messages)) {
         return;
     }
     routes->poller.spec_index = spec_index;
     for (uint32_t i = 0; i < RECEIVER_MAX; i++) {
         const struct notify_receiver *receiver = &routes->messages->notify->receivers[i];
-        struct receiver_route *place = &routes->places[OF_NOTIFY + i];
+        struct receiver_route *slot = &routes->slots[OF_NOTIFY + i];
         bool exists = i < routes->messages->notify->receiver_count;
         char name[ROUTE_NAME_SIZE];
         (void)snprintf(name, sizeof name, "receiver %s", receiver->name);
-        assign(place, ROUTE_MESSAGES, name, exists ? receiver_kind_text(receiver->kind) : NULL,
-               exists ? services_of(routes, receiver) : 0);
-        place->route.due_ms = 0; /* the new spec may have changed its address */
+        assign_slot(slot, ROUTE_MESSAGES, name, exists ? receiver_kind_text(receiver->kind) : NULL,
+                    exists ? services_of_receiver(routes, receiver) : 0);
+        slot->route.due_ms = 0; /* the new spec may have changed its address */
     }
 }
 
-/* A secret that can't be read is in the report already (unread_secret), and leaves no URL. */
-static void test_pages(struct receiver_routes *routes, struct receiver_route *place,
-                       bool of_pagerduty) {
+/* Tests the reach to PagerDuty or to the webhook. If the secret can't be read, there is no URL and
+ * the test counts as passed, because the report already names that secret (unread_secret). */
+static void test_alarm_receiver(struct receiver_routes *routes, struct receiver_route *slot,
+                                bool of_pagerduty) {
     static const struct http_response nothing_to_test = {.error.code = ERROR_OK};
     struct pager_receivers receivers;
     struct unread_secret unread[ALARM_SECRET_MAX];
@@ -98,9 +100,9 @@ static void test_pages(struct receiver_routes *routes, struct receiver_route *pl
                       : receivers.pagerduty_key[0] != '\0' ? receivers.pagerduty_url
                                                            : "";
     if (url[0] == '\0') {
-        on_tested(place, &nothing_to_test);
+        on_receiver_tested(slot, &nothing_to_test);
     } else {
-        receiver_test_url(routes->http, url, on_tested, place);
+        receiver_test_url(routes->http, url, on_receiver_tested, slot);
     }
     explicit_bzero(&receivers, sizeof receivers);
 }
@@ -108,32 +110,32 @@ static void test_pages(struct receiver_routes *routes, struct receiver_route *pl
 static void test_due_receivers(struct poller *poller) {
     struct receiver_routes *routes = (struct receiver_routes *)poller;
     uint64_t now_ms = poller_now_ms(&routes->poller);
-    assign_places(routes);
-    for (uint32_t i = 0; i < PLACE_COUNT; i++) {
-        struct receiver_route *place = &routes->places[i];
-        if (place->route.id == 0 || place->is_testing || !route_is_due(&place->route, now_ms)) {
+    assign_slots(routes);
+    for (uint32_t i = 0; i < SLOT_COUNT; i++) {
+        struct receiver_route *slot = &routes->slots[i];
+        if (slot->route.id == 0 || slot->is_testing || !route_is_due(&slot->route, now_ms)) {
             continue;
         }
-        place->is_testing = true;
-        place->tested_id = place->route.id;
-        route_begin_test(&place->route, now_ms);
+        slot->is_testing = true;
+        slot->tested_id = slot->route.id;
+        route_begin_test(&slot->route, now_ms);
         if (i < OF_NOTIFY) {
-            test_pages(routes, place, i == OF_PAGERDUTY);
+            test_alarm_receiver(routes, slot, i == OF_PAGERDUTY);
         } else {
             receiver_test(routes->http, &routes->messages->notify->receivers[i - OF_NOTIFY],
-                          routes->messages->config->secrets, on_tested, place);
+                          routes->messages->config->secrets, on_receiver_tested, slot);
         }
     }
 }
 
 void receiver_routes_report(struct receiver_routes *routes, struct report *report) {
-    assign_places(routes);
-    for (uint32_t i = 0; i < PLACE_COUNT; i++) {
-        route_report_failure(&routes->places[i].route, poller_now_ms(&routes->poller), report);
+    assign_slots(routes);
+    for (uint32_t i = 0; i < SLOT_COUNT; i++) {
+        route_report_failure(&routes->slots[i].route, poller_now_ms(&routes->poller), report);
     }
 }
 
-/* Nobody waits for this: the loop runs until the client has closed. */
+/* Nothing needs to wait for this callback, because the loop runs until the client has closed. */
 static void on_client_closed(void *context) {
     (void)context;
 }
@@ -153,8 +155,8 @@ enum error_code receiver_routes_create(const struct poller_options *options,
     struct receiver_routes *routes = poller_create(sizeof *routes, &ops, options);
     routes->messages = messages;
     routes->http = http;
-    for (uint32_t i = 0; i < PLACE_COUNT; i++) {
-        routes->places[i].poller = &routes->poller;
+    for (uint32_t i = 0; i < SLOT_COUNT; i++) {
+        routes->slots[i].poller = &routes->poller;
     }
     *ret = routes;
     return ERROR_OK;

@@ -1,4 +1,5 @@
-/* The timer, the resets and the closing of a periodic reading (see poller/poller.h). */
+/* The timer, the resets and the closing of a periodic reading. poller/poller.h describes how a
+ * reading uses these functions. */
 #include "poller/poller.h"
 
 #include <assert.h>
@@ -105,7 +106,8 @@ void *poller_create(size_t size_bytes, const struct poller_ops *ops,
 
 void poller_begin(struct poller *poller, const struct poller_schedule *schedule) {
     assert((schedule->pace == POLL_TICKING) == (schedule->tick_ms != 0));
-    /* A self-paced poller that skipped a turn because of the level would never get another. */
+    /* A self-paced poller that skipped a turn because of the feature level would never get another
+     * turn. */
     assert(schedule->pace != POLL_SELF_PACED || schedule->least_feature_level == 0);
     poller->schedule = *schedule;
     if (has_timer(poller)) {

@@ -1,12 +1,14 @@
-/* Keeps the results of the tests of one route, and words them for the report (poller/route.h). */
+/* Keeps the results of the tests of this node's reach to one outside system, and writes them into
+ * the node's report (see poller/route.h). */
 #include "poller/route.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 #include "base/log.h"
 #include "base/text.h"
 
-#define DOUBLINGS_MAX 12 /* then the retry is later than the longest `inspect.every` */
+#define DOUBLINGS_MAX 12 /* after this many, the delay exceeds the longest `inspect.every` */
 
 /* FNV-1a, with the text's NUL as a separator. */
 uint64_t route_id_add(uint64_t id, const char *text) {
@@ -42,7 +44,8 @@ void route_note_working(struct route *route, uint64_t now_ms, uint64_t every_ms)
     route->is_reported = false;
     route->failures = 0;
     route->failing_since_ms = 0;
-    route->began_ms = now_ms; /* a test that hangs since before says nothing against it */
+    /* A test that has hung since before this success must not fail at once. */
+    route->began_ms = now_ms;
     route->due_ms = now_ms + every_ms;
 }
 
@@ -66,7 +69,8 @@ void route_note_silence(struct route *route, uint64_t now_ms) {
     }
 }
 
-/* A new entry for the route; NULL: its kind is full, and *ret_last is the last entry of it. */
+/* Appends an entry to the report and returns the entry. Returns NULL if the report has no more room
+ * for this kind; *ret_last is then the last entry of the kind. */
 static struct report_route *add_entry(const struct route *route, struct report *report,
                                       struct report_route **ret_last) {
     uint32_t count = 0;
@@ -79,6 +83,7 @@ static struct report_route *add_entry(const struct route *route, struct report *
     if (count == ROUTES_OF_KIND_MAX) {
         return NULL;
     }
+    assert(report->route_count < ARRAY_LENGTH(report->routes));
     struct report_route *entry = &report->routes[report->route_count++];
     *entry = (struct report_route){
         .id = route->id, .kind = route->kind, .services = route->services, .region = route->region};

@@ -9,9 +9,9 @@
 #include "base/text.h"
 #include "core/state.h"
 
-#define LOOK_EVERY_MS 100
+#define POLL_EVERY_MS 100
 
-/* One check in one region. */
+/* The CloudWatch alarm of one check in one region. */
 struct asked_alarm {
     struct cloudwatch_checks *checks;
     struct asked_alarm *next;
@@ -22,7 +22,8 @@ struct asked_alarm {
     uint64_t next_ms;           /* CLOCK_BOOTTIME */
     struct probe_result result; /* of the question that is under way */
     bool is_asking;
-    bool is_dropped; /* while a question was under way; the answer frees the alarm */
+    /* The alarm was dropped during a request, and the request's callback frees it. */
+    bool is_dropped;
 };
 
 struct cloudwatch_checks {
@@ -34,7 +35,7 @@ struct cloudwatch_checks {
     struct asked_alarm *alarms;
 };
 
-static void on_answer(void *context, enum cloudwatch_answer answer) {
+static void on_cloudwatch_answer(void *context, enum cloudwatch_answer answer) {
     static const enum probe_result_code codes[CLOUDWATCH_ANSWER_COUNT] = {
         [CLOUDWATCH_OK] = PROBE_OK,
         [CLOUDWATCH_ALARM] = PROBE_ALARM,
@@ -69,19 +70,19 @@ static void ask_for_due_alarms(struct poller *poller) {
     uint64_t now_ms = poller_now_ms(poller);
     uint64_t index = poller_state(poller)->applied_index;
     if (checks->alarms != NULL) {
-        poller_continue_in(poller, LOOK_EVERY_MS);
+        poller_continue_in(poller, POLL_EVERY_MS);
     }
     for (struct asked_alarm *alarm = checks->alarms; alarm != NULL; alarm = alarm->next) {
         if (!alarm->is_asking && now_ms >= alarm->next_ms) {
             alarm->is_asking = true;
-            alarm->next_ms = now_ms + alarm->interval_ms - LOOK_EVERY_MS / 2;
+            alarm->next_ms = now_ms + alarm->interval_ms - POLL_EVERY_MS / 2;
             alarm->result = (struct probe_result){.start_index = index, .start_ms = now_ms};
-            cloudwatch_ask(checks->cloudwatch, &alarm->question, on_answer, alarm);
+            cloudwatch_ask(checks->cloudwatch, &alarm->question, on_cloudwatch_answer, alarm);
         }
     }
 }
 
-static void drop_all(struct cloudwatch_checks *checks) {
+static void drop_all_alarms(struct cloudwatch_checks *checks) {
     while (checks->alarms != NULL) {
         struct asked_alarm *alarm = checks->alarms;
         checks->alarms = alarm->next;
@@ -121,7 +122,7 @@ static void add_alarm(struct cloudwatch_checks *checks, const struct spec *spec,
 void cloudwatch_checks_configure(struct cloudwatch_checks *checks, struct probe_engine *engine,
                                  const struct probe_target *targets, uint32_t count) {
     checks->engine = engine;
-    drop_all(checks);
+    drop_all_alarms(checks);
     for (uint32_t i = 0; i < count; i++) {
         if (targets[i].type == PROBE_TYPE_FED && targets[i].is_source) {
             add_alarm(checks, &poller_state(&checks->poller)->spec, &targets[i]);
@@ -137,7 +138,7 @@ void cloudwatch_checks_configure(struct cloudwatch_checks *checks, struct probe_
 
 static void close_client(struct poller *poller) {
     struct cloudwatch_checks *checks = (struct cloudwatch_checks *)poller;
-    drop_all(checks);
+    drop_all_alarms(checks);
     if (checks->cloudwatch != NULL) {
         aws_client_close(checks->cloudwatch, NULL, NULL);
     }

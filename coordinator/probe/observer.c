@@ -9,7 +9,7 @@
 
 /* --- replica sets --- */
 
-/* If the proposal was refused or lost, the next round makes it again. */
+/* If the proposal was refused or lost, the next round repeats the proposal. */
 static void on_roster_proposed(void *context, enum error_code error, enum core_error answer,
                                uint64_t index) {
     struct observer *observer = context;

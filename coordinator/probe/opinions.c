@@ -1,5 +1,5 @@
-/* Turns the results of the probes into the opinions of this node's report. The rules that make a
- * failure count as evidence for a move are invariant 5 of docs/internals/protocol.md. */
+/* Turns the results of the probes into the opinions of this node's report. Invariant 5
+ * (docs/internals/protocol.md) has the rules that make a failure count as evidence for a move. */
 #include <stdio.h>
 #include <string.h>
 
@@ -48,10 +48,12 @@ bool observer_has_open_window(const struct observer *observer) {
     return has;
 }
 
-/* Invariant 5. A slow probe can't both start after a TICK and end before the move has to begin. So
- * the last failure also counts after later entries, for as long as no newer result is overdue. A
- * failure from before the node rejoined the group doesn't: the node's own network may have caused
- * it. */
+/* Returns whether the last failure still counts as evidence at the applied index (invariant 5).
+ *
+ * A slow probe can't both start after a TICK and end before the move has to begin. So the last
+ * failure also counts after later entries, for as long as no newer result is overdue. A failure
+ * from before the node rejoined the group doesn't count, because the node's own network may have
+ * caused that failure. */
 static bool failure_stands(const struct observer *observer, const struct probe_opinion *opinion) {
     return observer->state->feature_level >= 4 && opinion->has_evidence &&
            opinion->last_start_index >= observer->rejoined_index &&
@@ -69,14 +71,16 @@ static void note_mask(struct observer *observer, uint64_t now_ms) {
     observer->is_masked = is_masked;
 }
 
-/* Invariant 5. What failed while the node didn't trust its probes is no evidence afterwards. */
+/* Returns whether the failure dates from a time when the node didn't trust its probes. Such a
+ * failure is no evidence afterwards (invariant 5). */
 static bool failed_under_mask(const struct observer *observer,
                               const struct probe_opinion *opinion) {
     return observer->state->feature_level >= 4 &&
            opinion->evidence_start_ms < observer->unmasked_ms;
 }
 
-/* Failures that aren't in a row are evidence only if they go on after `confirm` (invariant 5). */
+/* Returns whether a probe has failed after the end of the confirm window. Failures that aren't
+ * consecutive are evidence only if they go on after `confirm` (invariant 5). */
 static bool has_outlasted_window(const struct observer *observer, uint32_t service,
                                  uint64_t failed_ms) {
     const struct seen_window *seen = &observer->windows[service];
@@ -84,6 +88,8 @@ static bool has_outlasted_window(const struct observer *observer, uint32_t servi
            failed_ms >= seen->seen_ms + steady_confirm_ms(observer->state, service);
 }
 
+/* Fills in the share of failed probes. Also clears the evidence of a region that isn't down, unless
+ * its failures have outlasted the confirm window. */
 static void fill_errors(const struct observer *observer, uint32_t service,
                         const struct probe_opinion *opinion, struct report_opinion *ret) {
     const struct state *state = observer->state;
@@ -98,8 +104,8 @@ static void fill_errors(const struct observer *observer, uint32_t service,
     ret->errors = opinion->errors;
     ret->errors_percent = opinion->errors_percent;
     ret->errors_day_percent = opinion->errors_day_percent;
-    uint32_t place = spec_find_check(spec, opinion->errors_check);
-    ret->errors_check = place == NONE_INDEX ? CHECK_MAX : place;
+    uint32_t check_index = spec_find_check(spec, opinion->errors_check);
+    ret->errors_check = check_index == NONE_INDEX ? CHECK_MAX : check_index;
 }
 
 /* Marks the regions whose share of failed probes is much lower than the active region's. Each node
@@ -134,7 +140,8 @@ static void fill_finding(const struct observer *observer, const struct probe_opi
     (void)TEXT_COPY(ret->worst_check, opinion->worst_check);
     (void)snprintf(ret->worst_code, sizeof ret->worst_code, "%s",
                    opinion->worst_check[0] == '\0' ? "" : probe_result_text(opinion->worst_code));
-    if (opinion->worst_code == PROBE_STATUS) { /* a firewall's 403 is not the service's 503 */
+    /* Add the status, so that people can tell a firewall's 403 from the service's 503. */
+    if (opinion->worst_code == PROBE_STATUS) {
         (void)snprintf(ret->worst_code, sizeof ret->worst_code, "%s %u",
                        probe_result_text(PROBE_STATUS), opinion->worst_http_status);
     }
@@ -157,6 +164,7 @@ static void fill_opinion(struct observer *observer, uint32_t service, uint32_t r
     fill_errors(observer, service, &opinion, ret);
 }
 
+/* Returns why a source (Prometheus or CloudWatch) gives no result, or SILENCE_NONE. */
 static enum source_silence silence_of(const struct probe_debounce *source) {
     if (source->state != PROBE_UNKNOWN || probe_result_kind(source->last.code) != PROBE_KIND_VOID) {
         return SILENCE_NONE;
@@ -196,15 +204,15 @@ static void note_check(void *context, const struct probe_check_view *check) {
     if (!ends && !target->is_source) {
         return;
     }
-    uint32_t place = spec_find_check(&notes->spec->services[target->service], target->check);
+    uint32_t check_index = spec_find_check(&notes->spec->services[target->service], target->check);
     struct report_checks *checks = &notes->report->opinions[target->service][target->region].checks;
     if (target->is_source) {
-        checks->silences[place] = (uint8_t)silence_of(check->debounce);
+        checks->silences[check_index] = (uint8_t)silence_of(check->debounce);
     }
     if (ends && (checks->certificate_end_wall_ms == 0 ||
                  certificate->end_wall_ms < checks->certificate_end_wall_ms)) {
         checks->certificate_end_wall_ms = certificate->end_wall_ms;
-        checks->certificate_check = place;
+        checks->certificate_check = check_index;
         checks->certificate_is_own = certificate->is_own;
     }
 }

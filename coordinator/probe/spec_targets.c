@@ -1,5 +1,5 @@
-/* Translates the checks of the spec into the targets of the probe engine, and configures the probes
- * again whenever the state calls for other targets (see probe/observer.h). */
+/* Translates the checks of the spec into the probe engine's `struct probe_target`, and configures
+ * the probes again whenever the state calls for other checks (see probe/observer.h). */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +12,7 @@
 #include "yaml/control.h"
 #include "yaml/sources.h"
 
+/* Returns whether the region is the service's home or one of its standbys. */
 static bool is_probed(const struct spec_service *service, uint32_t region) {
     if (service->home == region) {
         return true;
@@ -24,15 +25,16 @@ static bool is_probed(const struct spec_service *service, uint32_t region) {
     return false;
 }
 
-/* Files that a spec names lie in the node's secrets directory unless they are absolute. */
+/* Gives the path of a file that the spec names. A relative name refers to the node's secrets
+ * directory. */
 static void secret_path(const struct observer *observer, const char *name, char *path,
                         size_t size) {
     bool relative = name[0] != '\0' && name[0] != '/';
     int length = relative ? snprintf(path, size, "%s/%s", observer->config->secrets, name)
                           : snprintf(path, size, "%s", name);
     if (length < 0 || (size_t)length >= size) {
-        /* With a missing file, the probe reports that it can't run on this node, and casts no vote.
-         */
+        /* The path is too long. With a missing file, the probe says that it can't run on this node,
+         * and casts no vote. */
         (void)snprintf(path, size, "/nonexistent");
     }
 }
@@ -42,7 +44,8 @@ static void fill_source(const struct spec_check *check, const char *url, const c
     const struct check_source *source = &check->source;
     target->is_source = true;
     if (check->type == CHECK_CLOUDWATCH) {
-        /* Fed by cloudwatch_checks.c. Its URL is there to tell checks apart. */
+        /* cloudwatch_checks.c supplies the results of this check. The URL only serves to tell
+         * checks apart. */
         (void)snprintf(target->url, sizeof target->url, "%.63s %.255s %.190s", region, url,
                        source->role);
         return;
@@ -55,7 +58,7 @@ static void fill_source(const struct spec_check *check, const char *url, const c
     target->query.below = source->below[0] == '\0' ? -INFINITY : strtod(source->below, NULL);
     if (!source_expand_query(source, region, target->query.text)) {
         target->query.text[0] = '\0';
-        target->url[0] = '\0'; /* the probes log it, and leave it unknown */
+        target->url[0] = '\0'; /* the engine logs the bad URL, and the check stays unknown */
     }
 }
 
@@ -95,7 +98,8 @@ static void fill_target(const struct observer *observer, const struct spec *spec
     }
 }
 
-/* Fed by the watcher of the replica set. Its URL is there to tell checks apart. */
+/* Describes the check of a replica set, whose results the set's watcher supplies. The URL only
+ * serves to tell checks apart. */
 static void fill_set_target(const struct state *state, uint32_t service, uint32_t region,
                             uint32_t active, struct probe_target *ret) {
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
@@ -113,12 +117,16 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
     ret->critical = true;
     /* The service would use the same set, with or without a primary, in any other region. */
     ret->is_common = state->feature_level >= 4 && !spec_promotes(mongo);
-    /* While the primary is handed over, the region that is left has none to show. */
+    /* While the primary is being handed over, the region that the service leaves has no primary to
+     * show. */
     ret->excused = region == active ? PROBE_OK : PROBE_NO_PRIMARY;
 }
 
-/* A check that says nothing about a standby is probed where the service is active, and in a cold
- * standby while a move leads to it or away from it. */
+/* Lists the checks that must be probed, and returns their number. If `targets` is NULL, only counts
+ * the checks.
+ *
+ * A check that says nothing about a standby is probed where the service is active, and in a cold
+ * standby while a move leads to that standby or away from it. */
 static uint32_t fill_targets(const struct observer *observer, const struct state *state,
                              struct probe_target *targets) {
     uint32_t count = 0;
@@ -224,14 +232,15 @@ void observer_configure(struct observer *observer) {
         return;
     }
     warn_of_control(observer, observer->state);
-    configure_sets(observer, observer->state); /* first: the checks depend on its members */
+    /* Must come first, because the checks depend on the sets' members. */
+    configure_sets(observer, observer->state);
     configure_checks(observer);
 }
 
 void observer_configure_checks(struct observer *observer) {
     if (observer->is_from_disk) {
-        /* The watchers of the sets go by the disk too, and can't be configured from their own
-         * callback. So the probes must not return to the applied state here. */
+        /* The watchers of the replica sets follow the state on disk too, and can't be configured
+         * from their own callback. So the probes must not return to the applied state here. */
         observer->disk_targets_are_stale = true;
     } else {
         configure_checks(observer);
@@ -252,7 +261,8 @@ void observer_probe_by_disk(struct observer *observer, const struct state *on_di
     bool is_applied_spec = on_disk->spec_index == observer->state->spec_index;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
-        /* The watchers of replica sets and of CloudWatch go by the applied spec. */
+        /* The watchers of replica sets and of CloudWatch follow the applied spec, so their checks
+         * are left out if the disk has another spec. */
         if (is_applied_spec || targets[i].type != PROBE_TYPE_FED) {
             targets[kept++] = targets[i];
         }

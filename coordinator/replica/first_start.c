@@ -1,5 +1,5 @@
-/* `first_start: bootstrap`. A lost volume looks like a first start, so the node asks every peer,
- * in two rounds (docs/internals/protocol.md):
+/* Implements `first_start: bootstrap`. A lost volume looks like a first start, so the node asks
+ * every peer, in two rounds (docs/internals/protocol.md):
  *
  *   1. An empty node makes its directory while it is linked to every peer, and no peer has run.
  *   2. The node runs once every peer has made its directory, or one peer has run.
@@ -7,9 +7,9 @@
  * Without round 2, two fast nodes would start the group, and the third could not tell its own first
  * start from a lost volume.
  *
- * The HELLO of the links is both question and answer, so every release answers. A node that has run
- * has a boot number; a node that asks has boot number 0. No link to a node that has run comes up:
- * that node remembers nothing of the question. */
+ * The links' HELLO message is both question and answer, so peers of every release can answer. A
+ * node that has run has a boot number, and a node that asks has boot number 0. The link to a node
+ * that has run is refused, so that node remembers nothing of the question. */
 #include "replica/first_start.h"
 
 #include <signal.h>
@@ -20,8 +20,8 @@
 #include "base/text.h"
 #include "net/peers.h"
 
-#define LOOK_EVERY_MS 100
-#define TELL_EVERY_MS 30000
+#define CHECK_EVERY_MS 100
+#define LOG_EVERY_MS 30000
 
 static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
 
@@ -29,24 +29,24 @@ struct round {
     const struct replica_options *options;
     void (*on_wait)(void);
     struct peers *peers;
-    const char *has_run; /* the name of such a peer, or NULL */
+    const char *has_run; /* the name of a peer that has run, or NULL */
     uv_timer_t timer;
     uv_signal_t signals[ARRAY_LENGTH(signals)];
     struct peers_peer members[NODE_MAX]; /* in the order of options->peers */
-    uint64_t told_ms;
-    uint32_t made;         /* bits of the members that have made their directories */
-    uint32_t told_missing; /* bits, as last logged */
+    uint64_t logged_ms;
+    uint32_t made;           /* bits of the members that have made their directories */
+    uint32_t logged_missing; /* bits of the members that were last logged as missing */
     uint8_t members_digest[PEERS_STORAGE_UUID_BYTES];
-    bool is_made; /* this node's directory: round 2 */
+    bool is_made; /* this node has made its directory, so this is round 2 */
     bool is_cancelled;
 };
 
-static uint32_t place_of(const struct round *round, uint64_t id) {
-    uint32_t place = 0;
-    while (round->members[place].numeric_id != id) { /* the links know no other node */
-        place++;
+static uint32_t member_index(const struct round *round, uint64_t id) {
+    uint32_t position = 0;
+    while (round->members[position].numeric_id != id) { /* the links know no other node */
+        position++;
     }
-    return place;
+    return position;
 }
 
 /* This node has no storage and no log yet, so two fields of the HELLO have another meaning here:
@@ -64,9 +64,9 @@ static enum peers_refusal check_hello(const struct peer_hello *hello, struct err
                                       void *context) {
     struct round *round = context;
     const char *self = round->options->node;
-    uint32_t place = place_of(round, hello->numeric_id);
+    uint32_t position = member_index(round, hello->numeric_id);
     if (hello->boot != 0) {
-        round->has_run = round->members[place].id;
+        round->has_run = round->members[position].id;
         (void)error_set(reason, ERROR_REFUSED, "node %s %s", self,
                         round->is_made ? "is about to start" : "has an empty data directory");
         return PEERS_REFUSAL_OTHER;
@@ -79,22 +79,23 @@ static enum peers_refusal check_hello(const struct peer_hello *hello, struct err
                         self, hello->node);
         return PEERS_REFUSAL_OTHER;
     }
-    round->made |= (uint32_t)(hello->last_log_index > 0) << place;
+    round->made |= (uint32_t)(hello->last_log_index > 0) << position;
     return PEERS_REFUSAL_NONE;
 }
 
-/* A peer that is dialled may refuse before it says HELLO. Only a running node has these reasons. */
+/* A peer that this node dials may refuse the link before sending its HELLO. Only a running node
+ * refuses for the reasons below. */
 static void on_refused(uint64_t id, enum peers_refusal refusal, const char *reason, void *context) {
     struct round *round = context;
     (void)reason;
     if (refusal == PEERS_REFUSAL_STORAGE || refusal == PEERS_REFUSAL_LOG_BEHIND ||
         refusal == PEERS_REFUSAL_INCARNATION || refusal == PEERS_REFUSAL_VERSION) {
-        round->has_run = round->members[place_of(round, id)].id;
+        round->has_run = round->members[member_index(round, id)].id;
     }
 }
 
-static void on_message(uint64_t id, enum peers_message type, const uint8_t *payload,
-                       size_t size_bytes, void *context) {
+static void ignore_message(uint64_t id, enum peers_message type, const uint8_t *payload,
+                           size_t size_bytes, void *context) {
     (void)id;
     (void)type;
     (void)payload;
@@ -102,7 +103,8 @@ static void on_message(uint64_t id, enum peers_message type, const uint8_t *payl
     (void)context;
 }
 
-/* In round 1, an answer counts only while its link is up: the peer may have run since. */
+/* Returns the members that have yet to answer, as bits. In round 1, an answer counts only while its
+ * link is up, because the peer may have run since the link broke. */
 static uint32_t missing_members(const struct round *round) {
     uint32_t missing = 0;
     for (uint32_t i = 0; i < round->options->peer_count; i++) {
@@ -115,13 +117,13 @@ static uint32_t missing_members(const struct round *round) {
     return missing;
 }
 
-static void tell_missing(struct round *round, uint32_t missing) {
+static void log_missing_members(struct round *round, uint32_t missing) {
     uint64_t now_ms = clock_boottime_ms(round->options->clock);
-    if (missing == round->told_missing && now_ms - round->told_ms < TELL_EVERY_MS) {
+    if (missing == round->logged_missing && now_ms - round->logged_ms < LOG_EVERY_MS) {
         return;
     }
-    round->told_missing = missing;
-    round->told_ms = now_ms;
+    round->logged_missing = missing;
+    round->logged_ms = now_ms;
     char names[NODE_MAX * NAME_SIZE] = "";
     size_t length = 0;
     for (uint32_t i = 0; i < NODE_MAX; i++) {
@@ -146,13 +148,13 @@ static void end_round(struct round *round) {
     peers_close(round->peers, NULL, NULL);
 }
 
-static void on_look(uv_timer_t *timer) {
+static void on_round_timer(uv_timer_t *timer) {
     struct round *round = timer->data;
     uint32_t missing = missing_members(round);
     if (round->has_run != NULL || missing == 0) {
         end_round(round);
     } else {
-        tell_missing(round, missing);
+        log_missing_members(round, missing);
     }
 }
 
@@ -190,13 +192,13 @@ static enum error_code open_links(struct round *round, struct error *error) {
         .callbacks = {.fill_hello = fill_hello,
                       .check_hello = check_hello,
                       .on_refused = on_refused,
-                      .on_message = on_message},
+                      .on_message = ignore_message},
         .context = round,
     };
     return peers_create(own->loop, own->clock, own->entropy, &options, &round->peers, error);
 }
 
-/* Each round has links of its own, so that no peer keeps the HELLO of the round before. */
+/* Each round opens new links, so that no peer keeps the HELLO of the previous round. */
 enum error_code first_start_ask_peers(const struct replica_options *options, bool is_made,
                                       void (*on_wait)(void), struct error *error) {
     struct round round = {.options = options, .on_wait = on_wait, .is_made = is_made};
@@ -211,7 +213,7 @@ enum error_code first_start_ask_peers(const struct replica_options *options, boo
     }
     (void)uv_timer_init(options->loop, &round.timer);
     round.timer.data = &round;
-    (void)uv_timer_start(&round.timer, on_look, 0, LOOK_EVERY_MS);
+    (void)uv_timer_start(&round.timer, on_round_timer, 0, CHECK_EVERY_MS);
     peers_start(round.peers);
     (void)uv_run(options->loop, UV_RUN_DEFAULT);
     if (round.is_cancelled) {

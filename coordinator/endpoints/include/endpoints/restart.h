@@ -1,5 +1,6 @@
-/* Decides what a node shows and answers between its start and its first quorum, and stores the
- * routing answers that its next process may repeat. */
+/* Decides what a node shows to people and answers to load balancers between its start and its first
+ * quorum. Also stores the routing answers on disk, so that the node's next process can repeat them.
+ * publisher.c and the rounds of main/round.c call these functions. */
 #ifndef ENDPOINTS_RESTART_H
 #define ENDPOINTS_RESTART_H
 
@@ -14,7 +15,8 @@ struct restart_options {
     const struct clock *clock;
     struct replica *replica;
     const char *directory; /* the data directory */
-    /* These give the facts of the applied state, and those of the state that the disk holds. */
+    /* `facts` gathers the facts of the applied state, and `disk_facts` those of the state that was
+     * read from the disk. */
     void (*facts)(void *context, struct facts *ret);
     void (*disk_facts)(void *context, const struct state *on_disk, struct facts *ret);
     void *context;
@@ -22,17 +24,19 @@ struct restart_options {
 
 enum error_code restart_create(const struct restart_options *options, struct restart **ret_restart,
                                struct error *error);
-/* Gives the facts for people. Until the node has caught up, they are those of its disk. */
+/* Gathers the facts that are shown to people. Until the node has caught up, these describe the
+ * state on the node's disk. */
 void restart_shown_facts(struct restart *restart, struct facts *ret);
-/* Gives the facts for the endpoints, and decides whether these repeat the stored answers. began_ms
- * is the CLOCK_BOOTTIME at which the node began to run. */
+/* Gathers the facts for the endpoints, and decides whether the endpoints repeat the stored routing
+ * answers. began_ms is the CLOCK_BOOTTIME at which the node began to run. */
 void restart_endpoint_facts(struct restart *restart, uint64_t began_ms, struct facts *ret);
-/* Returns the last of these decisions. */
+/* Returns whether restart_endpoint_facts has last decided to repeat the stored answers. */
 bool restart_repeats_routes(const struct restart *restart);
-/* Stores the routing answers of these facts. Returns false if they must not be given yet. */
+/* Stores the routing answers that follow from the facts. Returns false if the endpoints must not
+ * give these answers yet, because their log entry isn't on this node's disk or memory is short. */
 bool restart_store_routes(struct restart *restart, const struct facts *facts);
-/* Stores the answers once more at shutdown. The node counts as away since it last published,
- * because it left the group then, however long its process takes to end. */
+/* Stores the answers once more at shutdown. The stored time is that of the last publication,
+ * because the node left the group then, however long its process takes to end. */
 void restart_store_last_routes(struct restart *restart);
 void restart_destroy(struct restart *restart);
 

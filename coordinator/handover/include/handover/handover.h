@@ -1,5 +1,5 @@
-/* Hands the leadership to another node: when a person asks for it, when this node shuts down, or
- * when another node can do more. heir.h chooses that node. */
+/* Hands the leadership to another node: when a person asks for a transfer, when this node shuts
+ * down, or when another node would be a better leader. heir.h chooses the next leader. */
 #ifndef HANDOVER_HANDOVER_H
 #define HANDOVER_HANDOVER_H
 
@@ -21,8 +21,8 @@ static inline bool handover_is_under_way(const struct handover *handover) {
  * false, and never calls back, if a transfer is under way. */
 bool handover_begin(struct handover *handover, uint64_t to, replica_transfer_cb callback,
                     void *context);
-/* Hands over if this leader's clock is wrong, or if another node reaches more. Call it each second.
- */
+/* Hands over if this leader's clock is wrong, or if another node reaches more than this leader.
+ * Call this function every second. */
 void handover_if_better(struct handover *handover, const struct facts *facts);
 /* Hands over because this leader shuts down. `heir` is the result of heir_choose. */
 void handover_at_shutdown(struct handover *handover, uint32_t heir);

@@ -1,9 +1,9 @@
 /* Chooses the heir: the node to which the leader hands leadership over. Also decides when a leader
- * hands over by itself. It must, because nothing moves under a leader whose clock is wrong (the
- * gate `clock`), or that can't reach a voter or a target.
+ * hands over by itself. That is necessary because no service can move while the leader's clock is
+ * wrong (the gate `clock`), or while the leader can't reach a voter or a target.
  *
- * handover.c carries the choice out. The functions do no I/O, and name nodes by their
- * index in state->nodes. */
+ * handover.c carries the choice out. The functions do no I/O, and name nodes by their index in
+ * state->nodes. */
 #ifndef HANDOVER_HEIR_H
 #define HANDOVER_HEIR_H
 

@@ -1,13 +1,11 @@
 /* Decides when this node pages people. Every node pages by itself, under the same keys, so one node
- * that reaches a receiver is enough.
+ * that reaches a receiver is enough. All times are CLOCK_BOOTTIME.
  *
  *   explain/concerns.h   says what is wrong now
- *   alarms.c             chooses the concerns that this node can judge, and says when one is over
+ *   alarms.c             chooses the concerns that this node can judge, and ends incidents
  *   incidents.c          waits until a concern has lasted, and groups the services of a region
  *   incident_memory.c    keeps open incidents beyond this process and beyond this leader
- *   pager.c              delivers the pages
- *
- * All times are CLOCK_BOOTTIME. */
+ *   pager.c              delivers the pages */
 #ifndef NOTIFY_ALARMS_H
 #define NOTIFY_ALARMS_H
 
@@ -27,7 +25,7 @@ struct incident_memory {
 };
 
 struct alarms {
-    /* The owner sets these four before alarms_begin, and closes the pager. */
+    /* The owner sets these four members before alarms_begin, and closes the pager. */
     const struct node_config *config;
     const struct clock *clock;
     struct replica *replica;
@@ -37,7 +35,7 @@ struct alarms {
     struct incident_memory memory;
     char unread_secret[32]; /* the key of the configuration whose secret can't be used, or "" */
     uint64_t readiness_ms;  /* when the alarm `not_ready` was last judged */
-    uint64_t last_word_ms;  /* when the node last looked for the mark of a last word */
+    uint64_t last_word_ms;  /* when the node last checked whether `stopped` was paged */
     uint64_t upgrade_ms;    /* when the previous version may last have paged; 0 if it hasn't */
     uint64_t old_keys;      /* the alarms whose key of that version may be open, as bits */
 };
@@ -46,7 +44,7 @@ struct alarms {
 #define ALARMS_HEARS_LEADER_MS 5000
 
 void alarms_begin(struct alarms *alarms, uint64_t now_ms);
-/* Begins and ends incidents. Call it twice a second. */
+/* Begins and ends incidents. Call this function twice a second. */
 void alarms_judge(struct alarms *alarms, const struct facts *facts);
 /* Fills in which alarms are open, for the endpoints. */
 void alarms_fill_facts(const struct alarms *alarms, struct facts *facts);
@@ -54,7 +52,7 @@ void alarms_finish(struct alarms *alarms);
 
 /* --- incident_memory.c --- */
 
-/* Takes the list of open incidents that the leader `from` has sent. */
+/* Stores the list of open incidents that the leader `from` has sent. */
 void incident_memory_hear(struct alarms *alarms, uint64_t from, const uint8_t *bytes,
                           size_t size_bytes);
 /* Inherits the incidents that the previous process left open. Returns false if that process was of
@@ -63,6 +61,8 @@ bool incident_memory_recall(struct alarms *alarms);
 /* Inherits the incidents of a node that has stopped leading. */
 void incident_memory_inherit(struct alarms *alarms, const struct facts *facts);
 enum leaders_word { LEADER_IS_SILENT, LEADER_SAYS_OPEN, LEADER_SAYS_OVER };
+/* Returns whether the leader's last list has the incident as open. Returns LEADER_IS_SILENT if
+ * there is no recent list. */
 enum leaders_word incident_memory_leaders_word(const struct incident_memory *memory,
                                                const struct incident_key *key, uint64_t now_ms);
 /* Saves the open incidents. A leader also sends them to the other nodes. */
@@ -89,20 +89,24 @@ struct unread_secret {
  * empty and is listed in `unread`. Returns the length of that list. */
 uint32_t alarm_receivers_read(const struct node_config *config, struct pager_receivers *ret,
                               struct unread_secret unread[ALARM_SECRET_MAX]);
-/* The same, but logs the secrets that can't be used. Returns the key of the first, or "". */
+/* Like alarm_receivers_read, but logs the secrets that can't be used. Returns the configuration key
+ * of the first such secret, or "" if all can be used. */
 const char *alarm_receivers_load(const struct node_config *config, struct pager_receivers *ret);
 /* Gives the pager the receivers of the current configuration. */
 void alarms_configure(struct alarms *alarms);
 
 /* --- last_word.c: the page of a node that can't go on --- */
 
-/* Creates the file for the mark now, while the disk has room. */
+/* Creates the file that records whether `stopped` was paged. This is done at the start, while the
+ * disk has room. */
 void last_word_prepare(const struct node_config *config);
-/* Starts a process that pages for this one, which is about to exit. */
+/* Starts a process that pages on behalf of this process, which is about to exit. */
 void last_word_spawn(const struct node_config *config, const char *config_path, const char *why);
-/* The work of that process: pages that the node has stopped. Returns its exit status. */
+/* The main function of the spawned process: pages that the node has stopped. Returns the exit
+ * status. */
 int last_word_say(const struct node_config *config, const char *why);
-/* Returns whether `stopped` was paged since the last call, also by an earlier process. */
+/* Returns whether `stopped` was paged since the last call, even by an earlier process, and clears
+ * the record of that page. */
 bool last_word_take(const struct node_config *config);
 
 #endif

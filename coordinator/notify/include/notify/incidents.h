@@ -15,10 +15,11 @@
 
 #define INCIDENTS_ALONE_MAX 5
 /* The checks find a region's services down one after the other, so each service waits this long for
- * the next before it pages. */
+ * the next failure before it pages. The whole wait is limited to INCIDENTS_GATHER_MAX_MS. */
 #define INCIDENTS_GATHER_MS 3000
 #define INCIDENTS_GATHER_MAX_MS 8000
-/* A service that fails later than this has an outage of its own. */
+/* A service that fails more than this long after the start of its region's incident has an outage
+ * of its own. */
 #define INCIDENTS_JOIN_MS 30000
 /* The last few services of a region's incident get their own incidents after this time. */
 #define INCIDENTS_BEHIND_MS 20000
@@ -26,11 +27,11 @@
 /* A concern that pages. */
 struct incident_cause {
     enum alarm alarm;
-    const char *service; /* "": the group */
+    const char *service; /* "" if the concern is about the group */
     const char *region;  /* the region that is down, or that a move leaves; "" if none */
     bool is_crowded;     /* more than INCIDENTS_ALONE_MAX services may run in that region */
     uint32_t page_after_ms;
-    bool told_once; /* with a region: pages only if nobody was paged for the outage yet */
+    bool told_once; /* if `region` is set, page only if nobody was paged for the outage yet */
     uint64_t news;  /* as in struct concern */
     const char *line;
 };
@@ -45,10 +46,12 @@ struct incidents {
 void incidents_init(struct incidents *incidents, struct pager *pager, uint64_t now_ms);
 void incidents_finish(struct incidents *incidents);
 
-/* If several causes have the same alarm and service, the first that is due gives the text. */
+/* Notes a cause that holds in this round. If several causes have the same alarm and service, the
+ * first cause that is due gives the text. */
 void incidents_note(struct incidents *incidents, const struct incident_cause *cause,
                     uint64_t now_ms);
-/* Says that this round doesn't look at the alarm, so that its causes of the last round stay. */
+/* Declares that this round doesn't judge the alarm, so that the alarm's causes of the last round
+ * are kept. */
 void incidents_skip(struct incidents *incidents, enum alarm alarm);
 /* Begins the incidents that are due. An open incident without a cause ends if `is_over` agrees. */
 void incidents_settle(struct incidents *incidents, uint64_t now_ms,

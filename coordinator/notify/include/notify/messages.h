@@ -1,7 +1,7 @@
 /* Decides which messages about moves and runs go out (docs/topics/messages.md). Only the leader
- * sends them. It derives what is due from the committed state (core/message.h), and commits what
- * each receiver has got, so that the next leader can go on from there. compose.c writes the texts,
- * and messenger.c delivers them. */
+ * sends messages. The leader derives what is due from the committed state (core/message.h), and
+ * commits what each receiver has got, so that the next leader can continue from there. compose.c
+ * writes the texts, and messenger.c delivers them. */
 #ifndef NOTIFY_MESSAGES_H
 #define NOTIFY_MESSAGES_H
 
@@ -12,7 +12,7 @@
 struct replica;
 
 struct messages {
-    /* The owner sets these three before messages_open. */
+    /* The owner sets these three members before messages_open. */
     const struct node_config *config;
     const struct clock *clock;
     struct replica *replica;
@@ -20,15 +20,15 @@ struct messages {
     struct messenger *messenger;
     struct outgoing *outbox;    /* the messages that are being sent or committed */
     struct notify *notify;      /* the spec's key `notify`, or NULL if it wasn't read yet */
-    uint64_t notify_spec_index; /* the spec from which it was read */
+    uint64_t notify_spec_index; /* the spec from which `notify` was read */
     struct receiver_trouble troubles[RECEIVER_MAX];
     uint32_t trouble_count;
     bool is_closing;
 };
 
 enum error_code messages_open(struct messages *messages, uv_loop_t *loop, struct error *error);
-/* Sends the messages that are due. Call it twice a second. If `leads` is false, drops the messages
- * that are under way. */
+/* Sends the messages that are due. Call this function twice a second. If `leads` is false, drops
+ * the messages that are under way. */
 void messages_send_due(struct messages *messages, bool leads);
 void messages_close(struct messages *messages, void (*on_closed)(void *context), void *context);
 
@@ -53,17 +53,19 @@ struct receiver_routes;
 enum error_code receiver_routes_create(const struct poller_options *options,
                                        struct messages *messages, struct receiver_routes **ret,
                                        struct error *error);
-/* Adds the routes that fail to the report. */
+/* Adds the receivers that this node can't reach to the report. */
 void receiver_routes_report(struct receiver_routes *routes, struct report *report);
 
 /* --- for the other files of this module --- */
 
-/* Brings messages->notify up to the committed spec. Returns false if there is no spec. */
+/* Reads messages->notify again if the committed spec has changed. Returns false if there is no
+ * spec. */
 bool messages_read_notify(struct messages *messages);
 /* Records what is wrong with a receiver, or that it works if `words` is "". */
 void messages_note_receiver(struct messages *messages, const char *name, const char *words);
-/* Tries to deliver the message for an hour, and commits `told` afterwards. on_first, which may be
- * NULL, gets only the first outcome. Returns false, and never calls back, if it can't be sent. */
+/* Tries to deliver the message for up to an hour, and commits `told` afterwards. on_first, which
+ * may be NULL, gets only the first outcome. Returns false, and never calls back, if the message
+ * can't be sent. */
 bool outbox_send(struct messages *messages, const struct notify_receiver *receiver,
                  const struct message *message, const struct command_told *told,
                  message_cb on_first, void *context);

@@ -21,7 +21,7 @@
 
 struct poller;
 
-/* Converts a pointer to a reading's own structure. */
+/* Converts a pointer to a reading's own structure into a pointer to its poller. */
 #define POLLER(reading) ((struct poller *)(reading))
 
 /* All functions but `poll` may be NULL. */
@@ -31,7 +31,7 @@ struct poller_ops {
     /* Forgets all findings, because this node has gained or lost the leadership, or because
      * poller_follow_spec has found a new spec. */
     void (*reset)(struct poller *poller);
-    /* Looks whether the entry that was just applied calls for an early reading. */
+    /* Checks whether the entry that was just applied calls for an early reading. */
     void (*on_applied)(struct poller *poller);
     /* Cancels requests and closes the reading's own clients. */
     void (*close)(struct poller *poller);
@@ -78,7 +78,8 @@ void poller_begin(struct poller *poller, const struct poller_schedule *schedule)
 void poller_lead(struct poller *poller, bool leads, uint64_t term);
 /* Tells the poller that a log entry was applied. */
 void poller_on_applied(struct poller *poller);
-/* Calls `poll` now, unless the schedule excludes this node or the poller is busy. */
+/* Calls `poll` now, unless the poller is busy or closing, or its schedule excludes this node or the
+ * group's feature level. */
 void poller_run(struct poller *poller);
 void poller_close(struct poller *poller);
 /* Call this only when the timer has closed and every request has ended. */
@@ -100,8 +101,8 @@ bool poller_has_current_spec(const struct poller *poller);
 /* Resets the reading if its findings belong to another spec than the applied one. */
 void poller_follow_spec(struct poller *poller);
 
-/* For a reading that makes one request at a time. `poll` isn't called until the request has ended,
- * so the request's callback must call poller_continue_in. */
+/* Marks the start of a request, for a reading that makes one request at a time. `poll` isn't called
+ * until the request has ended, so the request's callback must call poller_continue_in. */
 void poller_begin_request(struct poller *poller);
 /* Returns false if the poller is closing. The caller must then return at once. */
 bool poller_end_request(struct poller *poller);

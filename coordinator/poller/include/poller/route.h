@@ -1,5 +1,8 @@
-/* What a node remembers of the tests of one route (core/reach.h): when the next test is due, and
- * what the node's report says of the route. Times are CLOCK_BOOTTIME. No I/O but the log. */
+/* Records the tests of this node's reach to one outside system (core/reach.h): when the next test
+ * is due, and what the node's report says about the system. executor/route_watch.c and
+ * notify/receiver_routes.c run the tests.
+ *
+ * Times are CLOCK_BOOTTIME. The functions do no I/O except for logging. */
 #ifndef POLLER_ROUTE_H
 #define POLLER_ROUTE_H
 
@@ -9,7 +12,9 @@
 #include "core/policy.h"
 
 #define ROUTE_SILENT_MS 8000 /* a test without an answer for so long counts as failed */
-#define ROUTE_RETRY_MS 1000  /* after a failure; doubled each time, up to the usual interval */
+/* The delay before the next test after a failure. It doubles with each failure, up to the usual
+ * interval. */
+#define ROUTE_RETRY_MS 1000
 
 struct route {
     uint64_t id;
@@ -18,17 +23,20 @@ struct route {
     uint32_t region;
     char name[ROUTE_NAME_SIZE];
 
-    uint64_t due_ms;   /* of the next test; 0: at once */
-    uint64_t began_ms; /* of the last test */
-    bool is_busy;      /* that test has not ended */
-    uint32_t failures; /* in a row */
+    uint64_t due_ms;   /* when the next test is due; 0 if it is due at once */
+    uint64_t began_ms; /* when the last test began */
+    bool is_busy;      /* the last test has not ended */
+    uint32_t failures; /* consecutive failed tests */
     uint64_t failing_since_ms, failed_ms;
-    bool is_reported; /* as failing: after two failures, so that one lost packet warns nobody */
+    /* Whether the report names the failure. That takes two failed tests or ROUTE_SILENT_MS of
+     * failing, so that one lost packet warns nobody. */
+    bool is_reported;
     char cause[REASON_SIZE];
 };
 
 #define ROUTE_ID_START UINT64_C(0xcbf29ce484222325)
-/* Continues an id with one more of the texts that tell the route from others. */
+/* Hashes one more text into an id, and returns the new id. Begin with ROUTE_ID_START, and add all
+ * texts that distinguish the outside system from others. */
 uint64_t route_id_add(uint64_t id, const char *text);
 
 static inline bool route_is_due(const struct route *route, uint64_t now_ms) {
@@ -36,16 +44,19 @@ static inline bool route_is_due(const struct route *route, uint64_t now_ms) {
 }
 
 void route_begin_test(struct route *route, uint64_t now_ms);
-/* cause NULL: the route works. every_ms: the interval between two tests of a route that works. */
+/* Records the result of a test. `cause` says why the test failed, or is NULL if it passed. every_ms
+ * is the interval between tests that pass. */
 void route_end_test(struct route *route, const char *cause, uint64_t now_ms, uint64_t every_ms);
-/* Another request than a test has shown that the route works. */
+/* Records that an ordinary request, rather than a test, has reached the system. */
 void route_note_working(struct route *route, uint64_t now_ms, uint64_t every_ms);
-/* Call each second: a test that hangs fails before its own time-out. */
+/* Counts a test that hangs as failed, before the test's own timeout. Call this function every
+ * second. */
 void route_note_silence(struct route *route, uint64_t now_ms);
 
-/* Adds the route to the report if it fails. The last place of a kind takes all further ones. */
+/* Adds an entry to the report if the system can't be reached. If the report has no more room for
+ * this kind, the failure is merged into the kind's last entry. */
 void route_report_failure(const struct route *route, uint64_t now_ms, struct report *report);
-/* Adds that the route worked at that time, if the report has room. */
+/* Adds an entry which says that the system was reached at worked_ms, if the report has room. */
 void route_report_success(const struct route *route, uint64_t worked_ms, uint64_t now_ms,
                           struct report *report);
 

@@ -13,7 +13,8 @@ struct cloudwatch_checks;
 struct cloudwatch_checks *cloudwatch_checks_create(const struct poller_options *options,
                                                    struct aws_session *aws,
                                                    const struct entropy *entropy);
-/* From now on, asks for the alarms among these targets of the applied spec. */
+/* Replaces the alarms that are polled by the CloudWatch checks among `targets`, whose indexes must
+ * refer to the applied spec. */
 void cloudwatch_checks_configure(struct cloudwatch_checks *checks, struct probe_engine *engine,
                                  const struct probe_target *targets, uint32_t count);
 

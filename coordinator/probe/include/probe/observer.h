@@ -23,7 +23,8 @@ struct seen_window {
 };
 
 struct observer {
-    /* The owner sets these, creates and closes the last four, and begins with OBSERVER_NO_SPEC. */
+    /* The owner sets the members of this group, and creates and closes the last four of them. The
+     * owner also initializes `spec_index` to OBSERVER_NO_SPEC. */
     const struct node_config *config;
     const struct clock *clock;
     const struct state *state; /* the applied state */
@@ -38,9 +39,10 @@ struct observer {
     uint32_t feature_level;
     uint32_t active[SERVICE_MAX];
     uint32_t cold[SERVICE_MAX]; /* capacity_probed_regions() */
-    uint64_t failed_spec_index; /* the last spec for which that failed, so that it is logged once */
-    bool is_from_disk;          /* observer_probe_by_disk has configured the probes */
-    bool disk_targets_are_stale; /* its next call must configure them again */
+    /* The last spec whose probes couldn't be configured; avoids repeated logging. */
+    uint64_t failed_spec_index;
+    bool is_from_disk;           /* observer_probe_by_disk has configured the probes */
+    bool disk_targets_are_stale; /* observer_probe_by_disk must configure the probes again */
 
     /* opinions.c */
     struct seen_window windows[SERVICE_MAX];
@@ -48,7 +50,7 @@ struct observer {
      * the end of a snapshot. */
     uint64_t rejoined_index;
     bool is_masked;             /* the last report gave all opinions as unknown */
-    uint64_t unmasked_ms;       /* when that last ended; 0 if it never did */
+    uint64_t unmasked_ms;       /* when the masking last ended; 0 if it never did */
     struct report *disk_report; /* the result of observer_report_by_disk, or NULL */
 
     /* observer.c */
@@ -66,35 +68,38 @@ static inline bool observer_has_current_spec(const struct observer *observer) {
 
 /* Brings the probes in line with the spec, the active regions and the feature level. */
 void observer_configure(struct observer *observer);
-/* Configures the checks again, because other regions than before have members of a replica set.
- * While the probes go by the disk, the next call of observer_probe_by_disk does that. */
+/* Configures the checks again, because the regions that have members of a replica set have changed.
+ * While the probes follow the state on disk, this is left to the next call of
+ * observer_probe_by_disk. */
 void observer_configure_checks(struct observer *observer);
 /* A node that starts without a quorum applies nothing after its snapshot, so its log may hold a
- * newer spec or another active region. This configures the probes by that state until the next
- * entry is applied. The state may be uncommitted, so the probes count as not configured, and the
- * node casts no vote. */
+ * newer spec or another active region. This function configures the probes for the state on disk,
+ * until the next entry is applied. That state may be uncommitted, so the probes count as not
+ * configured, and the node casts no vote. */
 void observer_probe_by_disk(struct observer *observer, const struct state *on_disk);
 
 /* --- opinions.c --- */
 
 /* Starts the stopwatch of each window that is new in the state. */
 void observer_note_windows(struct observer *observer);
-/* Call this for each applied command, and with NULL for a snapshot. */
+/* Notes the entries which show that this node may have been cut off. Call this function for each
+ * applied command, and with NULL for a snapshot. */
 void observer_note_rejoining(struct observer *observer, const struct command *command,
                              uint64_t own_id);
 /* Returns whether the leader may need a report from after the last TICK to decide a move. */
 bool observer_has_open_window(const struct observer *observer);
 /* Adds the opinions and the windows to a report whose time and counts are filled in. */
 void observer_report(struct observer *observer, struct report *report);
-/* Returns what the probes of observer_probe_by_disk have found, or NULL if the probes go by the
- * applied spec. This report is only for people. `sent` is the last real report. */
+/* Returns what the probes of observer_probe_by_disk have found, or NULL if the probes follow the
+ * applied spec. The result is only shown to people, and never sent. `sent` is the last real
+ * report. */
 const struct report *observer_report_by_disk(struct observer *observer, const struct state *on_disk,
                                              const struct report *sent);
 
 /* --- observer.c --- */
 
 /* Gives the watchers of replica sets the members that the group knows. A leader also commits the
- * members that it has discovered. Call it each second. */
+ * members that it has discovered. Call this function every second. */
 void observer_share_rosters(struct observer *observer, bool leads);
 /* Adds this node's view of the replica sets to the report. */
 void observer_report_sets(const struct observer *observer, struct report *report);
