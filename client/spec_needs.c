@@ -131,7 +131,7 @@ static void on_secret(void *context, const char *secret, const char *key) {
 static json_t *collect(const struct spec *spec, const struct notify *notify) {
     struct collection collection = {
         .document = json_pack("{s[]s[]s[]s[]}", "aws", "kubernetes", "secrets", "hosts")};
-    needs_tell(&(struct needs){spec, on_aws, on_rbac, on_host, on_secret, &collection}, notify);
+    needs_list(&(struct needs){spec, on_aws, on_rbac, on_host, on_secret, &collection}, notify);
     if (collection.failed) {
         json_decref(collection.document);
         return NULL;

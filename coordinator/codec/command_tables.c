@@ -31,7 +31,7 @@ static const struct bind_row plan_step_rows[] = {
     ROW_NAME(PLAN_STEP, name),
     ROW_ENUM(PLAN_STEP, kind, STEP_KIND_COUNT),
     ROW_ANY(PLAN_STEP, needs),
-    ROW_PLACE(PLAN_STEP, zone, PLACE_OF_LATCH + 1),
+    ROW_PLACE(PLAN_STEP, zone, TARGET_NUMBER_OF_LATCH + 1),
     ROW_PLACE(PLAN_STEP, debt, DEBT_MAX),
     ROW_BOOL(PLAN_STEP, continue_on_failure),
 };

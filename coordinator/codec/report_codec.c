@@ -27,14 +27,14 @@ const struct bind_table lost_link_table =
     BIND_TABLE(struct lost_link, noctua__lost_link__descriptor, lost_link_rows);
 
 static const struct bind_row route_rows[] = {
-    ROW_ANY(struct report_route, id),       ROW_ENUM(struct report_route, kind, ROUTE_KIND_COUNT),
-    ROW_ANY(struct report_route, services), ROW_PLACE(struct report_route, region, REGION_MAX),
-    ROW_BOOL(struct report_route, works),   ROW_TIME(struct report_route, since_ms),
-    ROW_TIME(struct report_route, last_ms), ROW_TEXT(struct report_route, name),
-    ROW_TEXT(struct report_route, cause),
+    ROW_ANY(struct reach_entry, id),       ROW_ENUM(struct reach_entry, kind, REACH_KIND_COUNT),
+    ROW_ANY(struct reach_entry, services), ROW_PLACE(struct reach_entry, region, REGION_MAX),
+    ROW_BOOL(struct reach_entry, works),   ROW_TIME(struct reach_entry, since_ms),
+    ROW_TIME(struct reach_entry, last_ms), ROW_TEXT(struct reach_entry, name),
+    ROW_TEXT(struct reach_entry, cause),
 };
 const struct bind_table report_route_table =
-    BIND_TABLE(struct report_route, noctua__report_route__descriptor, route_rows);
+    BIND_TABLE(struct reach_entry, noctua__report_route__descriptor, route_rows);
 
 /* Bound to the fields of struct report that stand alone. */
 static const struct bind_row head_rows[] = {

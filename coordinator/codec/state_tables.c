@@ -64,7 +64,7 @@ static const struct bind_row step_rows[] = {
     ROW_NAME(struct step, name),
     ROW_ENUM(struct step, kind, STEP_KIND_COUNT),
     ROW_ANY(struct step, needs),
-    ROW_PLACE(struct step, zone, PLACE_OF_LATCH + 1),
+    ROW_PLACE(struct step, zone, TARGET_NUMBER_OF_LATCH + 1),
     ROW_PLACE(struct step, debt, DEBT_MAX),
     ROW_TEXT(struct step, debt_eid),
     ROW_BOOL(struct step, continue_on_failure),

@@ -155,7 +155,7 @@ static bool offset_is_right(uint32_t minutes) {
     return minutes - (ZONE_MINUTES_ZERO - DAY_MINUTES + 1) < 2 * DAY_MINUTES - 1;
 }
 
-bool time_zone_is_right(const struct spec_time_zone *zone) {
+bool time_zone_is_valid(const struct spec_time_zone *zone) {
     if (zone->to_summer.month == 0) {
         return zone->name[0] == '\0' || offset_is_right(zone->standard_minutes);
     }
@@ -164,12 +164,12 @@ bool time_zone_is_right(const struct spec_time_zone *zone) {
            change_is_right(&zone->to_standard);
 }
 
-bool schedule_is_right(const struct spec_schedule *schedule) {
+bool schedule_is_valid(const struct spec_schedule *schedule) {
     uint32_t day_rules = (uint32_t)(schedule->week != 0) + (schedule->day != 0); /* to name a day */
     bool is_monthly = schedule->kind == SCHEDULE_MONTHLY;
     return (unsigned)schedule->kind < SCHEDULE_KIND_COUNT && schedule->minute < DAY_MINUTES &&
            schedule->weekday < 7 && day_rules == is_monthly && schedule->week <= LAST_WEEK &&
            schedule->day <= 31 && schedule->months <= (is_monthly ? ALL_MONTHS : 0) &&
            (schedule->every_ms >= MINUTE_MS) == (schedule->kind == SCHEDULE_EVERY) &&
-           schedule->every_ms <= TIME_MAX_MS && time_zone_is_right(&schedule->zone);
+           schedule->every_ms <= TIME_MAX_MS && time_zone_is_valid(&schedule->zone);
 }

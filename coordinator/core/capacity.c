@@ -116,7 +116,7 @@ uint32_t capacity_still_raised(const struct service *service, uint32_t region) {
     for (uint32_t i = 0; i < execution->step_count && execution->to == region; i++) {
         const struct step *step = &execution->steps[i];
         if (step->kind == STEP_SCALE && !step_is_ended(step->phase)) {
-            capacity_bits |= UINT32_C(1) << (step->zone - PLACE_OF_CAPACITY);
+            capacity_bits |= UINT32_C(1) << (step->zone - TARGET_NUMBER_OF_CAPACITY);
         }
     }
     return capacity_bits;

@@ -30,10 +30,10 @@ uint32_t debts_count(const struct service *service) {
     return count;
 }
 
-enum debt_place debts_place(const struct service *service, uint32_t debt) {
+enum debt_target debts_target_of(const struct service *service, uint32_t debt) {
     if (debt >= service->debt_count) {
         const struct step *step = find_future_debt(&service->execution, debt - service->debt_count);
-        return step != NULL && step->zone == PLACE_OF_SET ? DEBT_AT_SET : DEBT_AT_ZONE;
+        return step != NULL && step->zone == TARGET_NUMBER_OF_SET ? DEBT_AT_SET : DEBT_AT_ZONE;
     }
     return service->debts[debt].of_set     ? DEBT_AT_SET
            : service->debts[debt].of_latch ? DEBT_AT_LATCH

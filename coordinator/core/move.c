@@ -113,7 +113,7 @@ static bool follows_standings(const struct execution *execution) {
 static bool may_be_redirected(const struct state *state, uint32_t service) {
     const uint32_t gates_of_people =
         GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
-    uint32_t region = move_turn_target(state, service);
+    uint32_t region = move_turn_destination(state, service);
     if (region == NONE_INDEX) {
         return false;
     }
@@ -263,7 +263,7 @@ uint32_t move_list_turns(const struct state *state, uint32_t service,
     return count;
 }
 
-uint32_t move_turn_target(const struct state *state, uint32_t service) {
+uint32_t move_turn_destination(const struct state *state, uint32_t service) {
     uint32_t regions[REGION_MAX];
     uint32_t count = move_list_turns(state, service, regions);
     for (uint32_t i = 0; i < count; i++) {
@@ -290,8 +290,8 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
         {GATE_VETOED, state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL},
         {GATE_TARGET_MAINTENANCE,
          under_maintenance(state, service, region) || under_maintenance(state, service, s->active)},
-        {GATE_TARGET_HEALTHY, !target_is_healthy(state, service, region)},
-        {GATE_TARGET_READY, !target_has_room(state, service, region)},
+        {GATE_TARGET_HEALTHY, !destination_is_healthy(state, service, region)},
+        {GATE_TARGET_READY, !destination_has_room(state, service, region)},
         {GATE_DEBTS, debts_count(s) >= DEBT_MAX},
         {GATE_FLAPPING,
          redirects_again && service_recent_moves(state, service) >= spec->policy.max_moves},

@@ -18,7 +18,7 @@ enum move_hold old_move_hold_of(const struct state *state, uint32_t service, enu
         return HOLD_NONE;
     }
     bool is_down = steady_is_voted_down(state, service, execution->to);
-    if (!steady_region_is(state, service, execution->to)) {
+    if (!region_is_steady(state, service, execution->to)) {
         return is_down ? HOLD_DOWN : HOLD_RETURNED;
     }
     if (!votes_say_alive(state, service, s->active)) {
@@ -37,7 +37,7 @@ void old_move_note_time(struct apply *a, uint32_t service) {
     const struct service *s = &state->services[service];
     if (old_move_hold_of(state, service, STEP_SWITCH) != HOLD_NONE &&
         s->execution.phase == EXECUTION_RUNNING && !move_has_promoted(&s->execution) &&
-        votes_say_alive(state, service, s->active) && steady_region_is(state, service, s->active)) {
+        votes_say_alive(state, service, s->active) && region_is_steady(state, service, s->active)) {
         execution_withdraw(a, service, WORDS_WITHDRAWN);
     }
 }
@@ -87,7 +87,7 @@ void old_move_count(struct apply *a, uint32_t service) {
         /* Committed time stands still between two TICKs, perhaps for days. So if no TICK has come
          * during a person's move, the next TICK dates the end of that move. */
         bool timed = a->state->tick_index > execution->decide_index || execution->automatic;
-        s->last_move_end_ms = timed ? time_or_one(a->state) : MOVE_END_UNTIMED_MS;
+        s->last_move_end_ms = timed ? committed_time_nonzero(a->state) : MOVE_END_UNTIMED_MS;
     }
     if (execution->automatic) {
         service_note_move(a->state, service);

@@ -104,7 +104,7 @@ const struct spec_zone *step_zone(const struct state *state, uint32_t service, u
     const struct step *at = &s->execution.steps[step];
     if (!step_is(at->kind, CLASS_BURN)) {
         const struct spec_service *spec = &state->spec.services[service];
-        bool of_latch = at->zone == PLACE_OF_LATCH && spec_has_latch(spec);
+        bool of_latch = at->zone == TARGET_NUMBER_OF_LATCH && spec_has_latch(spec);
         return at->zone < spec->zone_count ? &spec->zones[at->zone]
                : of_latch                  ? &spec->latch.bucket
                                            : NULL;
@@ -223,8 +223,8 @@ bool step_is_overtaken(const struct state *state, uint32_t service, uint32_t ste
     return is_overtaken(state, fence, eid);
 }
 
-bool step_is_obscured(const struct state *state, uint32_t service, uint32_t step,
-                      const char *fence) {
+bool step_fence_is_overwritten(const struct state *state, uint32_t service, uint32_t step,
+                               const char *fence) {
     const struct step *at = &state->services[service].execution.steps[step];
     char eid[EID_SIZE];
     char wanted[FENCE_SIZE];
@@ -258,8 +258,8 @@ bool step_has_lost_to_debt(const struct state *state, uint32_t service, uint32_t
     return debt != NULL && debt->of_latch;
 }
 
-enum step_action step_after_look(const struct state *state, uint32_t service, uint32_t step,
-                                 bool holds, const char **why) {
+enum step_action step_after_unfenced_read(const struct state *state, uint32_t service,
+                                          uint32_t step, bool holds, const char **why) {
     const struct execution *execution = &state->services[service].execution;
     bool attempted = execution->steps[step].phase == STEP_ATTEMPTED;
     if (holds) {
@@ -313,7 +313,8 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         return action_after_force(execution, reading, why);
     }
     bool of_marks = execution_kind_marks(execution->kind);
-    bool obscured = reading->fence_present && step_is_obscured(state, service, step, fence);
+    bool obscured =
+        reading->fence_present && step_fence_is_overwritten(state, service, step, fence);
     if (burns && (!reading->fence_present || obscured) && of_marks) {
         /* Without this case the debt could never be settled, and it would block every plan of the
          * service. */

@@ -56,7 +56,7 @@ static void add_scaling_steps(const struct spec_service *spec, enum step_kind ki
         char suffix[NAME_SIZE] = "-";
         (void)text_copy(suffix + 1, sizeof suffix - 1, spec->capacity[i].name);
         uint32_t step = add_step(plan, kind, suffix);
-        plan->steps[step].zone = PLACE_OF_CAPACITY + i;
+        plan->steps[step].zone = TARGET_NUMBER_OF_CAPACITY + i;
         plan->steps[step].continue_on_failure = kind == STEP_SCALE;
     }
 }
@@ -94,7 +94,7 @@ static uint64_t add_latch(const struct spec_service *spec, enum step_kind kind, 
         return 0;
     }
     uint32_t step = add_step(plan, kind, "-latch");
-    plan->steps[step].zone = PLACE_OF_LATCH;
+    plan->steps[step].zone = TARGET_NUMBER_OF_LATCH;
     plan->steps[step].needs = needs;
     plan->steps[step].continue_on_failure = operation != EXECUTION_PREPARE;
     return step_bit(step);
@@ -118,7 +118,7 @@ static uint64_t add_fence_steps(const struct spec_service *spec, enum execution_
     }
     if (spec_writes_config(&spec->mongo)) {
         uint32_t step = add_step(plan, kind, "-set");
-        plan->steps[step].zone = PLACE_OF_SET;
+        plan->steps[step].zone = TARGET_NUMBER_OF_SET;
         plan->steps[step].needs = before;
         marks |= step_bit(step);
     }
@@ -145,7 +145,7 @@ static void add_traffic(const struct spec_service *spec, enum execution_kind kin
  * latch makes the old request void. */
 static void latch_waits_for(struct plan *plan, uint64_t debts) {
     for (uint32_t i = 0; i < plan->count; i++) {
-        plan->steps[i].needs |= plan->steps[i].zone == PLACE_OF_LATCH ? debts : 0;
+        plan->steps[i].needs |= plan->steps[i].zone == TARGET_NUMBER_OF_LATCH ? debts : 0;
     }
 }
 
@@ -176,10 +176,10 @@ static struct settle_steps add_debts(const struct service *service, bool prepare
         uint32_t step = add_numbered(plan, STEP_SETTLE, i);
         plan->steps[step].debt = i;
         plan->steps[step].needs = needs;
-        if (debts_place(service, i) == DEBT_AT_LATCH && !prepares) {
+        if (debts_target_of(service, i) == DEBT_AT_LATCH && !prepares) {
             plan->steps[step].continue_on_failure = true;
             settle_steps.latch |= step_bit(step);
-        } else if (passes_zones && debts_place(service, i) == DEBT_AT_ZONE) {
+        } else if (passes_zones && debts_target_of(service, i) == DEBT_AT_ZONE) {
             settle_steps.zones |= step_bit(step);
         } else {
             settle_steps.all |= step_bit(step);
@@ -190,7 +190,7 @@ static struct settle_steps add_debts(const struct service *service, bool prepare
 
 static uint32_t add_on_set(struct plan *plan, enum step_kind kind, uint64_t needs) {
     uint32_t step = add_step(plan, kind, "");
-    plan->steps[step].zone = PLACE_OF_SET;
+    plan->steps[step].zone = TARGET_NUMBER_OF_SET;
     plan->steps[step].needs = needs;
     return step;
 }
@@ -393,8 +393,8 @@ static bool add_step_to_facts(const struct plan *plan, uint32_t i, const struct 
     enum step_kind kind = plan->steps[i].kind;
     uint32_t target = plan->steps[i].zone;
     bool of_zone = target < spec->zone_count;
-    bool of_set = target == PLACE_OF_SET && spec->mongo.used;
-    bool of_latch = target == PLACE_OF_LATCH && spec_has_latch(spec);
+    bool of_set = target == TARGET_NUMBER_OF_SET && spec->mongo.used;
+    bool of_latch = target == TARGET_NUMBER_OF_LATCH && spec_has_latch(spec);
     bool right = false;
     if ((unsigned)kind >= STEP_KIND_COUNT) {
         return false;
@@ -407,9 +407,9 @@ static bool add_step_to_facts(const struct plan *plan, uint32_t i, const struct 
     case TARGET_DEBT:
         target = plan->steps[i].debt;
         right = target < debts_count(service);
-        of_latch = right && debts_place(service, target) == DEBT_AT_LATCH;
+        of_latch = right && debts_target_of(service, target) == DEBT_AT_LATCH;
         facts->zone_debts |=
-            right && debts_place(service, target) == DEBT_AT_ZONE ? step_bit(i) : 0;
+            right && debts_target_of(service, target) == DEBT_AT_ZONE ? step_bit(i) : 0;
         break;
     case TARGET_ZONE:
         right = of_zone || of_latch;
@@ -421,7 +421,8 @@ static bool add_step_to_facts(const struct plan *plan, uint32_t i, const struct 
         right = of_zone || of_set || of_latch;
         break;
     case TARGET_COPIES:
-        right = target >= PLACE_OF_CAPACITY && target - PLACE_OF_CAPACITY < spec->capacity_count;
+        right = target >= TARGET_NUMBER_OF_CAPACITY &&
+                target - TARGET_NUMBER_OF_CAPACITY < spec->capacity_count;
         break;
     }
     if (!right || (facts->targets[kind] >> target & 1) != 0) {
@@ -544,7 +545,7 @@ static uint32_t capacity_target_bits(const struct spec_service *spec, bool stand
     uint32_t targets = 0;
     for (uint32_t i = 0; i < spec->capacity_count; i++) {
         bool counts = !standby || spec->capacity[i].has_standby;
-        targets |= counts ? UINT32_C(1) << (PLACE_OF_CAPACITY + i) : 0;
+        targets |= counts ? UINT32_C(1) << (TARGET_NUMBER_OF_CAPACITY + i) : 0;
     }
     return targets;
 }
@@ -554,9 +555,9 @@ static uint32_t capacity_target_bits(const struct spec_service *spec, bool stand
 static bool fences_are_sound(const struct spec_service *spec, const struct plan_facts *facts,
                              enum execution_kind kind) {
     uint32_t zones = (UINT32_C(1) << spec->zone_count) - 1;
-    uint32_t latch = spec_has_latch(spec) ? UINT32_C(1) << PLACE_OF_LATCH : 0;
-    uint32_t marks =
-        zones | latch | (spec_writes_config(&spec->mongo) ? UINT32_C(1) << PLACE_OF_SET : 0);
+    uint32_t latch = spec_has_latch(spec) ? UINT32_C(1) << TARGET_NUMBER_OF_LATCH : 0;
+    uint32_t marks = zones | latch |
+                     (spec_writes_config(&spec->mongo) ? UINT32_C(1) << TARGET_NUMBER_OF_SET : 0);
     uint32_t dns = execution_kinds[kind].records ? zones | latch : 0;
     uint32_t adopt = kind == EXECUTION_ADOPT ? marks : 0;
     if (kind == EXECUTION_PREPARE) {

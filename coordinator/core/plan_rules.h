@@ -27,11 +27,11 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
 /* Counts the services, other than this one, that are active in the region or are moving there. */
 uint32_t services_at_region(const struct state *state, uint32_t service, uint32_t region);
 /* Whether the region can take this service too, without exceeding its `max_active`. */
-bool target_has_room(const struct state *state, uint32_t service, uint32_t region);
-bool target_is_healthy(const struct state *state, uint32_t service, uint32_t region);
+bool destination_has_room(const struct state *state, uint32_t service, uint32_t region);
+bool destination_is_healthy(const struct state *state, uint32_t service, uint32_t region);
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
 
-/* --- verdict/recent.c --- */
+/* --- verdict/recent_moves.c --- */
 /* The next three functions are for moves with stages. This one is called when a step has started.
  * The move counts for `max_moves` once its cut-over begins. */
 void move_note_step(struct state *state, uint32_t service);

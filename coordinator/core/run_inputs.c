@@ -110,6 +110,7 @@ bool run_fill(struct run *run, const struct spec_runbook *runbook, const struct 
     return is_valid;
 }
 
-bool run_needs_another(const struct run *run, const struct run_step *step, const char *actor) {
+bool run_needs_other_approver(const struct run *run, const struct run_step *step,
+                              const char *actor) {
     return step->what.by == APPROVER_ANOTHER && text_equal(actor, run->actor) && !run->scheduled;
 }

@@ -41,7 +41,7 @@ bool run_program_is_lacking(const struct state *state, const struct report *repo
 /* Returns the leader's id for a step that isn't placed, or else the node of the run's previous
  * program, or 0 if there was none. */
 static uint64_t preferred_node_id(const struct state *state, const struct run *run) {
-    if (!run_step_is_placed(run, run->step)) {
+    if (!run_step_chooses_node(run, run->step)) {
         return state->leader_id;
     }
     for (uint32_t i = run->step; i-- > 0;) {
@@ -58,7 +58,7 @@ uint32_t run_choose_node(const struct state *state, const struct run *run,
     uint64_t preferred_id = preferred_node_id(state, run);
     /* A step that isn't placed stays on the leader, and fails there if the leader lacks the
      * program. Silently moving to another node, with other files on its disk, would be worse. */
-    bool is_placed = run_step_is_placed(run, run->step);
+    bool is_placed = run_step_chooses_node(run, run->step);
     uint32_t best = NONE_INDEX;
     uint32_t best_rank = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {

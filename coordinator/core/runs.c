@@ -332,7 +332,7 @@ enum core_error apply_run_choice(struct apply *a) {
     }
     struct run_step *step = &run->steps[run->step];
     if ((c->choice == CHOICE_APPROVE || c->choice == CHOICE_SKIP) &&
-        run_needs_another(run, step, a->command->origin.actor)) {
+        run_needs_other_approver(run, step, a->command->origin.actor)) {
         return CORE_ROLE;
     }
     if (run_is_before_switch(run) && run->phase == RUN_ASKS &&
@@ -462,7 +462,7 @@ static enum core_error start_step(struct apply *a, struct run *run, struct run_s
 static bool leader_may_end(const struct run *run, const struct run_step *step,
                            enum run_step_phase as) {
     bool from_waiting = run_step_moves(step->what.kind) || as == RUN_STEP_UNKNOWN ||
-                        (as == RUN_STEP_FAILED && run_step_is_placed(run, run->step));
+                        (as == RUN_STEP_FAILED && run_step_chooses_node(run, run->step));
     bool from_started = !run_step_moves(step->what.kind) && step->what.kind != RUN_APPROVE;
     return run->phase == RUN_OPEN && ((step->phase == RUN_STEP_WAITING && from_waiting) ||
                                       (step->phase == RUN_STEP_STARTED && from_started));

@@ -68,14 +68,15 @@ enum target_kind spec_target_kind(const struct spec_service *service, uint32_t t
     if (target < service->zone_count) {
         return spec_zone_kind(&service->zones[target]);
     }
-    if (target == PLACE_OF_SET) {
+    if (target == TARGET_NUMBER_OF_SET) {
         return service->mongo.used ? KIND_MONGO : TARGET_KIND_COUNT;
     }
-    if (target == PLACE_OF_LATCH) {
+    if (target == TARGET_NUMBER_OF_LATCH) {
         return spec_has_latch(service) ? KIND_LATCH : TARGET_KIND_COUNT;
     }
-    return target >= PLACE_OF_CAPACITY && target - PLACE_OF_CAPACITY < service->capacity_count
-               ? service->capacity[target - PLACE_OF_CAPACITY].kind
+    return target >= TARGET_NUMBER_OF_CAPACITY &&
+                   target - TARGET_NUMBER_OF_CAPACITY < service->capacity_count
+               ? service->capacity[target - TARGET_NUMBER_OF_CAPACITY].kind
                : TARGET_KIND_COUNT;
 }
 

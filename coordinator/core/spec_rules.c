@@ -216,7 +216,7 @@ static const char *runbook_of_moves_rule(const struct spec_service *service,
 static const char *runbook_rule(const struct spec *spec, const struct spec_service *service,
                                 const struct spec_runbook *runbook) {
     uint32_t service_index = (uint32_t)(service - spec->services);
-    if (!schedule_is_right(&runbook->schedule)) {
+    if (!schedule_is_valid(&runbook->schedule)) {
         return "a runbook's schedule is none";
     }
     if ((unsigned)runbook->counts_as >= RUN_PURPOSE_COUNT ||

@@ -55,18 +55,18 @@ struct script_step {
 /* Lists the script's steps in the order of a failover, and returns their number. The latch comes
  * before the records, because it works even while Route 53 refuses changes. */
 static uint32_t list_steps(const struct by_hand *move,
-                           struct script_step steps[PLACE_OF_LATCH + 1]) {
+                           struct script_step steps[TARGET_NUMBER_OF_LATCH + 1]) {
     const struct spec_service *service = &move->spec->services[move->service];
     uint32_t count = 0;
     for (uint32_t c = 0; c < service->capacity_count; c++) {
-        steps[count].target_number = PLACE_OF_CAPACITY + c;
+        steps[count].target_number = TARGET_NUMBER_OF_CAPACITY + c;
         (void)snprintf(steps[count++].name, STEP_NAME_SIZE, "scale-%s", service->capacity[c].name);
     }
     if (spec_promotes(&service->mongo)) {
-        steps[count++] = (struct script_step){"promote", PLACE_OF_SET};
+        steps[count++] = (struct script_step){"promote", TARGET_NUMBER_OF_SET};
     }
     if (spec_has_latch(service) && service->latch.region == move->to) {
-        steps[count++] = (struct script_step){"dns-latch", PLACE_OF_LATCH};
+        steps[count++] = (struct script_step){"dns-latch", TARGET_NUMBER_OF_LATCH};
     }
     for (uint32_t z = 0; z < service->zone_count; z++) {
         steps[count] = (struct script_step){"dns", z};
@@ -133,7 +133,7 @@ enum error_code by_hand_write(const struct by_hand *move, struct error *error) {
 #include "core/target_kinds.def"
     };
     const struct spec_service *service = &move->spec->services[move->service];
-    struct script_step steps[PLACE_OF_LATCH + 1];
+    struct script_step steps[TARGET_NUMBER_OF_LATCH + 1];
     uint32_t count = list_steps(move, steps);
     if (count == 0) {
         return error_set(

@@ -17,7 +17,7 @@ bool driver_fence_is_valid(const char *fence) {
                length;
 }
 
-struct error driver_error_on_the_way(const struct error *error) {
+struct error driver_error_as_retryable(const struct error *error) {
     struct error retryable = *error;
     if (error->code != ERROR_OK && error->code != ERROR_CANCELLED &&
         !error_retryable(error->code)) {

@@ -202,7 +202,7 @@ static void list_receiver_needs(const struct needs *needs, const struct notify_r
     }
 }
 
-void needs_tell(const struct needs *needs, const struct notify *notify) {
+void needs_list(const struct needs *needs, const struct notify *notify) {
     for (uint32_t s = 0; s < needs->spec->service_count; s++) {
         const struct spec_service *service = &needs->spec->services[s];
         for (uint32_t c = 0; c < service->check_count; c++) {

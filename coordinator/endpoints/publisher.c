@@ -17,7 +17,7 @@
 #define UNANSWERED_MAX 2
 
 /* Replaces the document's text. If `text` is NULL or memory is short, the old text stays. */
-static void keep_document(struct page_document *document, const char *text, uint64_t made_ms) {
+static void keep_document(struct web_document *document, const char *text, uint64_t made_ms) {
     struct view_text *kept = text == NULL ? NULL : view_text_create(text, strlen(text));
     if (kept != NULL) {
         view_text_release(document->page.text);
@@ -25,9 +25,9 @@ static void keep_document(struct page_document *document, const char *text, uint
     }
 }
 
-static void forget_document(struct page_document *document) {
+static void forget_document(struct web_document *document) {
     view_text_release(document->page.text);
-    *document = (struct page_document){0};
+    *document = (struct web_document){0};
 }
 
 static void forget_documents(struct publisher *publisher) {
@@ -37,7 +37,7 @@ static void forget_documents(struct publisher *publisher) {
 }
 
 static void renew_document(struct publisher *publisher, const struct facts *facts,
-                           struct page_document *document, const char *service) {
+                           struct web_document *document, const char *service) {
     bool follows = !facts->leads && facts->was_caught_up && !document_lacks_quorum(facts);
     document->renewed_ms = facts->now_ms;
     if (!follows || document->unanswered_count == UNANSWERED_MAX) {
@@ -60,7 +60,7 @@ static void fill_documents(struct publisher *publisher, const struct facts *fact
         publisher->spec_index = state->spec_index;
     }
     for (uint32_t position = 0; position <= state->spec.service_count; position++) {
-        struct page_document *document = &publisher->documents[position];
+        struct web_document *document = &publisher->documents[position];
         if (!http_endpoints_page_is_open(publisher->endpoints, position, facts->now_ms)) {
             forget_document(document);
         } else if (facts->now_ms - document->renewed_ms >= RENEW_EVERY_MS) {
@@ -73,13 +73,13 @@ static void fill_documents(struct publisher *publisher, const struct facts *fact
     }
 }
 
-bool publisher_hear_page(struct publisher *publisher, const char *service, uint64_t asked_ms,
-                         uint64_t now_ms, const char *text) {
+bool publisher_store_leader_document(struct publisher *publisher, const char *service,
+                                     uint64_t asked_ms, uint64_t now_ms, const char *text) {
     uint32_t found = state_find_service(publisher->state, service);
     if (service[0] != '\0' && found == NONE_INDEX) {
         return false;
     }
-    struct page_document *document =
+    struct web_document *document =
         &publisher->documents[service[0] == '\0' ? VIEW_PAGE_OF_GROUP : found + 1];
     /* Ignore an answer that is older than the current document. Also ignore an answer from the
      * future: the clock restarts at a reboot, so an answer to the previous process may carry a

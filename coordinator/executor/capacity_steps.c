@@ -40,8 +40,8 @@
 #define LOWER_SHOWS_MS 60000
 
 static const struct spec_capacity *capacity_of(const struct task *task, uint32_t service) {
-    assert(task_step(task, service)->zone >= PLACE_OF_CAPACITY);
-    uint32_t capacity = task_step(task, service)->zone - PLACE_OF_CAPACITY;
+    assert(task_step(task, service)->zone >= TARGET_NUMBER_OF_CAPACITY);
+    uint32_t capacity = task_step(task, service)->zone - TARGET_NUMBER_OF_CAPACITY;
     return &executor_state(task->executor)->spec.services[service].capacity[capacity];
 }
 
@@ -343,7 +343,7 @@ static enum supply supply_of(const struct task *waiting, uint32_t service, uint3
     const struct execution *execution = &state->services[service].execution;
     const struct step *step = &execution->steps[i];
     const struct spec_capacity *spec =
-        &state->spec.services[service].capacity[step->zone - PLACE_OF_CAPACITY];
+        &state->spec.services[service].capacity[step->zone - TARGET_NUMBER_OF_CAPACITY];
     bool prepares = execution->kind == EXECUTION_SWITCHOVER;
     uint32_t need = prepares ? step->number : capacity_enough(spec, step->number);
     const struct task *task = task_beside(waiting, i);
@@ -373,7 +373,8 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
     const struct state *state = executor_state(waiting->executor);
     const struct step *step = &state->services[service].execution.steps[i];
     const struct task *task = task_beside(waiting, i);
-    const char *name = state->spec.services[service].capacity[step->zone - PLACE_OF_CAPACITY].name;
+    const char *name =
+        state->spec.services[service].capacity[step->zone - TARGET_NUMBER_OF_CAPACITY].name;
     size_t used = strlen(text);
     if (task != NULL && task->heard_ms != 0) {
         char copies[REASON_SIZE];
@@ -397,7 +398,7 @@ static void end_waiting(struct task *task, uint32_t service, bool late, const ch
     const struct service *s = &state->services[service];
     const char *objection = capacity_objection(state, service);
     /* An automatic move isn't ended just because the active region answers for a moment. */
-    bool may_end = !s->execution.automatic || steady_region_is(state, service, s->active);
+    bool may_end = !s->execution.automatic || region_is_steady(state, service, s->active);
     if (objection == NULL) {
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, missing);
@@ -423,7 +424,7 @@ void task_await_capacity(struct task *task, uint32_t service) {
             continue;
         }
         enum supply supply = supply_of(task, service, i, waited_ms);
-        uint32_t capacity = execution->steps[i].zone - PLACE_OF_CAPACITY;
+        uint32_t capacity = execution->steps[i].zone - TARGET_NUMBER_OF_CAPACITY;
         late =
             late && waited_ms >= state->spec.services[service].capacity[capacity].ready_within_ms;
         all_ready = all_ready && is_all_ready(task, &execution->steps[i], i);

@@ -33,7 +33,7 @@ struct moment {
 /* The findings about one service, and its query under way. */
 struct watched {
     struct dns_watch *watch;
-    struct zone_asking *asking;
+    struct zone_answer_query *asking;
     struct moment moment;
     struct dns_answers answers, gathered; /* the last result, and the result in progress */
     struct set_checks checks;
@@ -91,7 +91,7 @@ static bool needs_queries(const struct dns_watch *watch, uint32_t service) {
     for (uint32_t i = 0; i < spec->record_count; i++) {
         const struct spec_record *record = &spec->records[i];
         any = any || (directs_users(record) &&
-                      zone_asks_names(driver_of(watch, &spec->zones[record->zone])));
+                      zone_queries_name_servers(driver_of(watch, &spec->zones[record->zone])));
     }
     return any && service_is_managed(&state->services[service]);
 }
@@ -136,10 +136,11 @@ static void ask_next_record(struct watched *watched) {
         }
         target_of_zone(state, watched->service, record->zone, &target);
         struct driver *driver = driver_of(watch, &target.zone.spec);
-        if (zone_can_ask(driver, &target.zone, &why)) {
+        if (zone_can_query(driver, &target.zone, &why)) {
             watch->asking_count++;
-            watched->asking = zone_ask(driver, &state->spec, watched->service, watched->record++,
-                                       watched->moment.active, on_answered, watched);
+            watched->asking =
+                zone_query_record(driver, &state->spec, watched->service, watched->record++,
+                                  watched->moment.active, on_answered, watched);
             return;
         }
         gather_answers(watched, &why);
@@ -159,7 +160,7 @@ static void on_answered(void *context, const struct dns_answers *answers) {
 
 static void stop_asking(struct watched *watched) {
     if (watched->asking != NULL) {
-        zone_ask_cancel(watched->asking);
+        zone_query_cancel(watched->asking);
         watched->asking = NULL;
         watched->watch->asking_count--;
     }

@@ -86,7 +86,7 @@ static bool target_matches_adoption(struct task *task, uint32_t service,
         }
         return reading->database.primary_region == execution->to;
     }
-    if (zone == PLACE_OF_LATCH) {
+    if (zone == TARGET_NUMBER_OF_LATCH) {
         return (stays && execution->kind == EXECUTION_ADOPT) ||
                latch_matches_region(target, reading, error);
     }
@@ -161,7 +161,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     if (!reading->fence_present) {
         return error_set(
             error, ERROR_NOT_FOUND, "there is no fence %s: run %s first", target_fence_name(target),
-            step->zone == PLACE_OF_LATCH ? ADVICE(dns_prepare, name) : ADVICE(adopt, name));
+            step->zone == TARGET_NUMBER_OF_LATCH ? ADVICE(dns_prepare, name) : ADVICE(adopt, name));
     }
     bool ours = fence_parse(reading->fence, state->cluster, &there);
     if (!ours || !text_equal(there.service, name)) {

@@ -88,8 +88,8 @@ enum latch_stage latch_find_stage(const struct latch_findings *found, const char
     if (pairs_follow_other_check(found, words)) {
         return LATCH_WAITS;
     }
-    if (found->write[0] != '\0') {
-        (void)snprintf(words, REASON_SIZE, "%s", found->write);
+    if (found->write_error[0] != '\0') {
+        (void)snprintf(words, REASON_SIZE, "%s", found->write_error);
         return LATCH_WAITS;
     }
     if (!found->object.fence_present) {

@@ -58,10 +58,10 @@ static void on_checks(void *context, const struct error *error, const struct lat
     struct latch_watch *watch = context;
     if (!watch->poller.is_closing) {
         struct latch_reading *reading = reading_slot_for(watch, watch->service_name);
-        (void)TEXT_COPY(reading->silence, error == NULL ? "" : error->message);
+        (void)TEXT_COPY(reading->checks_error, error == NULL ? "" : error->message);
         if (error == NULL) {
             reading->checks_ms = poller_now_ms(&watch->poller);
-            latch_judge_checks(checks, reading->checks);
+            latch_judge_checks(checks, reading->checks_problem);
             (void)TEXT_COPY(reading->move_id, checks->move.id);
         }
     }
@@ -76,7 +76,9 @@ static void on_writable(void *context, const struct error *error, const char *de
     }
     struct latch_reading *reading = reading_slot_for(watch, watch->service_name);
     reading->write_ms = poller_now_ms(&watch->poller);
-    (void)TEXT_COPY(reading->write, error != NULL ? error->message : denial != NULL ? denial : "");
+    (void)TEXT_COPY(reading->write_error, error != NULL    ? error->message
+                                          : denial != NULL ? denial
+                                                           : "");
     if (!watch->poller.leads) {
         end_turn(watch);
         return;
@@ -107,7 +109,7 @@ static void read_next_latch(struct poller *poller) {
 
 /* --- the complete reading of one latch --- */
 
-/* The state of one call of latch_watch_look. It reads each zone, then the object, then tests the
+/* The state of one call of latch_watch_survey. It reads each zone, then the object, then tests the
  * right to write, and finally reads the health checks. */
 struct survey {
     struct latch_watch *watch;
@@ -116,13 +118,13 @@ struct survey {
     uint32_t zone;
     struct latch_findings found;
     struct driver_blob states[ZONE_MAX];
-    latch_looked_cb on_looked;
+    latch_surveyed_cb on_looked;
     void *context;
 };
 
 static void end_survey(struct survey *survey, const struct error *error,
-                       const struct latch_look *result) {
-    latch_looked_cb on_looked = survey->on_looked;
+                       const struct latch_survey_result *result) {
+    latch_surveyed_cb on_looked = survey->on_looked;
     void *context = survey->context;
     free(survey);
     on_looked(context, error, result);
@@ -139,7 +141,7 @@ static uint32_t find_service(const struct survey *survey) {
 static void conclude_survey(struct survey *survey, uint32_t service) {
     const struct state *state = poller_state(&survey->watch->poller);
     const struct spec_service *spec = &state->spec.services[service];
-    struct latch_look result = {.stage = LATCH_WAITS};
+    struct latch_survey_result result = {.stage = LATCH_WAITS};
     struct latch_zone zones[ZONE_MAX];
     struct error error = {ERROR_OK, ""};
     buffer_init(&result.script, 0);
@@ -184,7 +186,7 @@ static void on_survey_writable(void *context, const struct error *error, const c
         end_survey(survey, error != NULL ? error : &spec_changed, NULL);
         return;
     }
-    (void)TEXT_COPY(survey->found.write, denial != NULL ? denial : "");
+    (void)TEXT_COPY(survey->found.write_error, denial != NULL ? denial : "");
     latch_read_checks(survey->watch->drivers[KIND_LATCH], &survey->target.latch, on_survey_checks,
                       survey);
 }
@@ -206,8 +208,8 @@ static void on_survey_object(void *context, const struct error *error,
                           survey);
         return;
     }
-    (void)snprintf(is_missing ? survey->found.no_bucket : survey->found.write, REASON_SIZE, "%s",
-                   error->message);
+    (void)snprintf(is_missing ? survey->found.no_bucket : survey->found.write_error, REASON_SIZE,
+                   "%s", error->message);
     latch_read_checks(survey->watch->drivers[KIND_LATCH], &survey->target.latch, on_survey_checks,
                       survey);
 }
@@ -255,8 +257,8 @@ static void continue_survey(struct survey *survey) {
     driver_read(survey->watch->drivers[KIND_LATCH], &survey->target, "", on_survey_object, survey);
 }
 
-void latch_watch_look(struct latch_watch *watch, uint32_t service, latch_looked_cb on_looked,
-                      void *context) {
+void latch_watch_survey(struct latch_watch *watch, uint32_t service, latch_surveyed_cb on_looked,
+                        void *context) {
     struct survey *survey = calloc(1, sizeof *survey);
     assert(survey != NULL && !watch->poller.is_closing);
     survey->watch = watch;
@@ -287,7 +289,7 @@ uint64_t latch_watch_unwritable(const struct latch_watch *watch) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct latch_reading *reading = latch_watch_find(watch, state->services[s].name);
         bool is_denied = spec_has_latch(&state->spec.services[s]) && reading != NULL &&
-                         reading->write[0] != '\0';
+                         reading->write_error[0] != '\0';
         bits |= is_denied ? UINT64_C(1) << s : 0;
     }
     return bits;

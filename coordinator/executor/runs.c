@@ -319,7 +319,7 @@ static void begin_program(struct work *work, const struct run *run) {
         allowed += may;
         unheard += may && reports[n] == NULL && !state->nodes[n].expired;
     }
-    if (run_step_is_placed(run, run->step) && unheard > 0 &&
+    if (run_step_chooses_node(run, run->step) && unheard > 0 &&
         now_ms - work->wanted_ms < REPORT_EXPIRE_MS) {
         return; /* wait for reports, or a new leader would choose the first node to report */
     }

@@ -35,8 +35,8 @@ static void on_set_read(void *context, const struct error *error,
         return;
     }
     const char *why = "";
-    enum step_action action =
-        step_after_look(executor_state(task->executor), service, task->step, seen->holds, &why);
+    enum step_action action = step_after_unfenced_read(executor_state(task->executor), service,
+                                                       task->step, seen->holds, &why);
     uint64_t again_ms = task->acted_ms + TASK_ACT_AGAIN_MS;
     if (action == ACTION_ATTEMPT && task->acted_ms != 0 &&
         executor_now(task->executor) < again_ms) {

@@ -159,7 +159,7 @@ bool target_of_step(const struct state *state, uint32_t service, uint32_t step,
     }
     const struct step *planned = &execution->steps[step];
     if (step_kinds[planned->kind].target == TARGET_COPIES) {
-        target_of_capacity(state, service, planned->zone - PLACE_OF_CAPACITY, execution->to,
+        target_of_capacity(state, service, planned->zone - TARGET_NUMBER_OF_CAPACITY, execution->to,
                            planned->number, ret);
         return true;
     }
@@ -167,7 +167,7 @@ bool target_of_step(const struct state *state, uint32_t service, uint32_t step,
     if (zone == NULL) {
         return false;
     }
-    if (planned->zone == PLACE_OF_LATCH) {
+    if (planned->zone == TARGET_NUMBER_OF_LATCH) {
         target_of_latch(state, service, execution->to, ret);
     } else if (!step_is(planned->kind, CLASS_BURN) && planned->kind != STEP_UNMARK) {
         target_of_zone(state, service, planned->zone, ret);
@@ -183,14 +183,14 @@ enum error_code target_desired(const struct state *state, uint32_t service, uint
                                uint32_t region, const struct driver_target *target,
                                const struct driver_reading *reading, struct driver_blob *ret,
                                char *diff, size_t diff_size, struct error *error) {
-    if (zone == PLACE_OF_LATCH) {
+    if (zone == TARGET_NUMBER_OF_LATCH) {
         latch_desired(&target->latch, &reading->state, ret, diff, diff_size);
         return ERROR_OK;
     }
     const struct zone_view view = {state, service, zone, &target->zone, reading};
-    return zone == PLACE_OF_SET ? mongo_driver_desired(&target->database, &reading->state, ret,
-                                                       diff, diff_size, error)
-                                : zone_desired(&view, region, ret, diff, diff_size, error);
+    return zone == TARGET_NUMBER_OF_SET ? mongo_driver_desired(&target->database, &reading->state,
+                                                               ret, diff, diff_size, error)
+                                        : zone_desired(&view, region, ret, diff, diff_size, error);
 }
 
 const char *target_fence_name(const struct driver_target *target) {

@@ -38,9 +38,9 @@ void target_of_capacity(const struct state *state, uint32_t service, uint32_t ca
 bool target_of_step(const struct state *state, uint32_t service, uint32_t step,
                     struct driver_target *ret);
 
-/* Computes what the zone's records should be while `region` is active. For PLACE_OF_SET it computes
- * the replica set's config, and for PLACE_OF_LATCH the latch's object. `diff` receives the
- * difference from the reading, as text for people. */
+/* Computes what the zone's records should be while `region` is active. For TARGET_NUMBER_OF_SET it
+ * computes the replica set's config, and for TARGET_NUMBER_OF_LATCH the latch's object. `diff`
+ * receives the difference from the reading, as text for people. */
 enum error_code target_desired(const struct state *state, uint32_t service, uint32_t zone,
                                uint32_t region, const struct driver_target *target,
                                const struct driver_reading *reading, struct driver_blob *ret,

@@ -21,7 +21,7 @@ void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
     struct backup_facts *found = &ret->found;
     *ret = (struct backup_verdict){.spec = spec, .found = {.key = "", .trouble = ""}};
     if (facts->backup != NULL) {
-        facts->backup(facts->trouble_context, service, backup, found);
+        facts->backup(facts->readings_context, service, backup, found);
     }
     ret->is_unread = found->trouble[0] != '\0';
     ret->is_listed = found->read_ms != 0;

@@ -189,7 +189,7 @@ static const struct override *find_override(const struct course_context *context
 static void find_turn(const struct course_context *context) {
     struct course *course = context->course;
     struct gate_reading gates[GATE_COUNT];
-    course->turn_to = move_turn_target(context->state, context->service);
+    course->turn_to = move_turn_destination(context->state, context->service);
     course->turn_gate = GATE_COUNT;
     if (course->turn_to != NONE_INDEX) {
         course->turn_gate = context->facts->policy != NULL
@@ -372,9 +372,9 @@ static uint32_t find_awaited_node(const struct course_context *context, const st
         before_switch_stopped_program(context->state, context->service);
     uint32_t node =
         program == NULL ? NONE_INDEX : state_find_node(context->state, program->node_id);
-    bool awaits =
-        node != NONE_INDEX && run->steps[run->step].phase == RUN_STEP_WAITING &&
-        before_switch_awaits_program(context->state, run, document_report(context->facts, node));
+    bool awaits = node != NONE_INDEX && run->steps[run->step].phase == RUN_STEP_WAITING &&
+                  before_switch_awaits_program(context->state, run,
+                                               document_node_report(context->facts, node));
     return awaits ? node : NONE_INDEX;
 }
 

@@ -11,7 +11,7 @@
 struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service) {
     struct dns_facts dns = {.answers.result = ANSWERS_OFF};
     if (facts->dns != NULL) {
-        facts->dns(facts->trouble_context, service, &dns);
+        facts->dns(facts->readings_context, service, &dns);
     }
     return dns;
 }
@@ -69,7 +69,7 @@ static bool zone_is_unchangeable(const struct facts *facts, const struct spec_se
     if (facts->target == NULL) {
         return false;
     }
-    facts->target(facts->trouble_context, spec->name, spec->zones[zone].id, ret);
+    facts->target(facts->readings_context, spec->name, spec->zones[zone].id, ret);
     bool needs_person =
         ret->result == TARGET_FOREIGN && ret->remedy != NULL && !text_equal(ret->remedy, "repair");
     return needs_person || ret->result == TARGET_UNREADABLE || ret->result == TARGET_IMMOVABLE;
@@ -85,10 +85,11 @@ static bool latch_moves_users(const struct facts *facts, uint32_t service, uint3
         facts->latch == NULL || facts->target == NULL) {
         return false;
     }
-    facts->latch(facts->trouble_context, service, &latch);
-    facts->target(facts->trouble_context, spec->name, LATCH_NAME, &object);
+    facts->latch(facts->readings_context, service, &latch);
+    facts->target(facts->readings_context, spec->name, LATCH_NAME, &object);
     return dns_latch_is_armed(&facts->state->services[service], &latch) &&
-           object.result == TARGET_RIGHT && latch.write[0] == '\0' && latch.checks[0] == '\0';
+           object.result == TARGET_RIGHT && latch.write_error[0] == '\0' &&
+           latch.checks_problem[0] == '\0';
 }
 
 bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {

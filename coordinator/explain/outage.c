@@ -293,7 +293,8 @@ static void say_no_destination(struct reasons *reasons) {
     uint32_t service = reasons->outage->service;
     struct policy_input own;
     enum gate why_not[REGION_MAX];
-    (void)policy_choose_target(state, document_policy(reasons->facts, &own), service, why_not);
+    (void)policy_choose_destination(state, document_policy_input(reasons->facts, &own), service,
+                                    why_not);
     uint32_t count = reasons->count;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const char *name = state->spec.regions[r].name;
@@ -425,7 +426,7 @@ bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t 
 
 bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]) {
-    uint32_t to = preview_choose_target(facts, outage->service);
+    uint32_t to = preview_choose_destination(facts, outage->service);
     bool is_disputed = outage->votes.up + outage->votes.degraded > 0 && !is_voted_down(outage);
     return !outage->is_alone && !is_disputed && to != NONE_INDEX &&
            outage_find_failover(facts, outage->service, to, command);

@@ -18,10 +18,11 @@
 #include "explain/document_parts.h"
 #include "dns.h"
 
-uint32_t preview_choose_target(const struct facts *facts, uint32_t service) {
+uint32_t preview_choose_destination(const struct facts *facts, uint32_t service) {
     struct policy_input own_input;
     enum gate why_not[REGION_MAX];
-    return policy_choose_target(facts->state, document_policy(facts, &own_input), service, why_not);
+    return policy_choose_destination(facts->state, document_policy_input(facts, &own_input),
+                                     service, why_not);
 }
 
 uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_t to,
@@ -31,8 +32,8 @@ uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_
     const struct service *s = &state->services[service];
     struct policy_input own_input;
     struct votes votes;
-    uint32_t failing = policy_read_gates(state, document_policy(facts, &own_input), service, to,
-                                         automatic, skip, view, gates);
+    uint32_t failing = policy_read_gates(state, document_policy_input(facts, &own_input), service,
+                                         to, automatic, skip, view, gates);
     if (!automatic) {
         return failing;
     }
@@ -74,12 +75,12 @@ static void hash_members(const struct move_preview *preview, struct buffer *text
     }
 }
 
-uint32_t preview_laggard(const struct facts *facts, uint32_t service) {
+uint32_t preview_lagging_standby(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct policy_input own_input;
     enum gate why_not[REGION_MAX];
-    uint32_t to =
-        policy_choose_target(facts->state, document_policy(facts, &own_input), service, why_not);
+    uint32_t to = policy_choose_destination(facts->state, document_policy_input(facts, &own_input),
+                                            service, why_not);
     if (to != NONE_INDEX) {
         return NONE_INDEX;
     }
@@ -145,7 +146,7 @@ static void begin_preview(const struct facts *facts, uint32_t service, uint32_t 
  * which fails on such a fence, doesn't apply to an adoption. */
 static void adopt_above_fences(const struct facts *facts, struct move_preview *preview) {
     struct policy_input own_input;
-    uint64_t newest = document_policy(facts, &own_input)->fence_epochs[preview->service];
+    uint64_t newest = document_policy_input(facts, &own_input)->fence_epochs[preview->service];
     if (newest >= preview->epoch && facts->state->feature_level >= 2) {
         preview->epoch = newest + 1;
     }
@@ -229,7 +230,7 @@ enum core_error preview_move(const struct facts *facts, uint32_t service, enum e
     if (service >= facts->state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
-    policy_view_set(facts->state, document_policy(facts, &own_input), service, &view);
+    policy_merge_set_view(facts->state, document_policy_input(facts, &own_input), service, &view);
     return preview_move_of_set(facts, service, kind, to, skipped_gates, &view, ret);
 }
 
@@ -318,7 +319,7 @@ bool preview_run_move(const struct facts *facts, const struct run *run, struct c
 }
 
 void preview_automatic(const struct facts *facts, uint32_t service, struct move_preview *ret) {
-    preview_automatic_to(facts, service, preview_choose_target(facts, service), ret);
+    preview_automatic_to(facts, service, preview_choose_destination(facts, service), ret);
 }
 
 void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t to,
@@ -327,7 +328,8 @@ void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t 
     begin_preview(facts, service, to, EXECUTION_FAILOVER, ret);
     ret->automatic = true;
     ret->failing = preview_read_gates(facts, service, to, true, 0, NULL, ret->gates);
-    policy_view_set(facts->state, document_policy(facts, &own_input), service, &ret->mongo);
+    policy_merge_set_view(facts->state, document_policy_input(facts, &own_input), service,
+                          &ret->mongo);
     if (to != NONE_INDEX && policy_plan(facts->state, service, EXECUTION_FAILOVER, to, 0,
                                         &ret->mongo, &ret->plan) == CORE_OK) {
         hash_plan(facts, ret);

@@ -11,7 +11,7 @@
 
 const struct report *reach_report(const struct facts *facts, uint32_t node) {
     assert(node < facts->state->node_count);
-    const struct report *report = document_report(facts, node);
+    const struct report *report = document_node_report(facts, node);
     bool is_usable =
         report != NULL && report->tells_reach && report->spec_index == facts->state->spec_index;
     return is_usable ? report : NULL;
@@ -26,8 +26,8 @@ const struct lost_link *reach_find_lost_link(const struct report *report, uint64
     return NULL;
 }
 
-const struct report_route *reach_find_route(const struct report *report, enum route_kind kind,
-                                            uint64_t id) {
+const struct reach_entry *reach_find_entry(const struct report *report, enum reach_kind kind,
+                                           uint64_t id) {
     for (uint32_t i = 0; i < report->route_count; i++) {
         if (report->routes[i].kind == kind && report->routes[i].id == id) {
             return &report->routes[i];
@@ -37,7 +37,7 @@ const struct report_route *reach_find_route(const struct report *report, enum ro
 }
 
 static bool has_lost_link(const struct facts *facts, uint32_t node, uint32_t other) {
-    const struct report *report = document_report(facts, node);
+    const struct report *report = document_node_report(facts, node);
     const struct lost_link *lost =
         report == NULL ? NULL : reach_find_lost_link(report, facts->state->nodes[other].id);
     return lost != NULL && lost->for_ms >= REACH_CUT_MS;
@@ -48,7 +48,7 @@ bool reach_link_is_cut(const struct facts *facts, uint32_t a, uint32_t b) {
     return has_lost_link(facts, a, b) && has_lost_link(facts, b, a);
 }
 
-bool reach_route_hinders(const struct report_route *route, uint32_t service, uint32_t to) {
+bool reach_entry_hinders(const struct reach_entry *route, uint32_t service, uint32_t to) {
     return !route->works && (route->services >> service & 1) != 0 &&
            (route->region == NONE_INDEX || route->region == to);
 }
@@ -107,7 +107,7 @@ bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
            (by_any.voters >= need && by_node.voters < need);
 }
 
-bool reach_route_is_needed(const struct state *state, const struct report_route *route,
+bool reach_entry_is_needed(const struct state *state, const struct reach_entry *route,
                            uint32_t service, uint32_t to) {
     return route->kind == ROUTE_ZONE || (route->kind == ROUTE_CAPACITY && to != NONE_INDEX &&
                                          capacity_is_cold(state, service, to));
@@ -116,9 +116,9 @@ bool reach_route_is_needed(const struct state *state, const struct report_route 
 static bool lacks_needed_target(const struct state *state, const struct report *report,
                                 uint32_t service, uint32_t to) {
     for (uint32_t i = 0; i < report->route_count; i++) {
-        const struct report_route *route = &report->routes[i];
-        if (reach_route_is_needed(state, route, service, to) &&
-            reach_route_hinders(route, service, to)) {
+        const struct reach_entry *route = &report->routes[i];
+        if (reach_entry_is_needed(state, route, service, to) &&
+            reach_entry_hinders(route, service, to)) {
             return true;
         }
     }
@@ -130,7 +130,7 @@ uint32_t reach_unable_nodes(const struct facts *facts, uint32_t service, uint32_
     struct mongo_view view;
     uint32_t lost = facts->state->services[service].active;
     uint32_t unable = 0;
-    policy_view_set(facts->state, document_policy(facts, &nothing), service, &view);
+    policy_merge_set_view(facts->state, document_policy_input(facts, &nothing), service, &view);
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report *report = reach_report(facts, n);
         if (report != NULL && (lacks_needed_target(facts->state, report, service, to) ||

@@ -61,7 +61,7 @@ static void build_leader_input(const struct facts *facts, uint32_t leader, uint3
                                struct policy_input *ret) {
     const struct state *state = facts->state;
     struct policy_input own;
-    *ret = *document_policy(facts, &own);
+    *ret = *document_policy_input(facts, &own);
     ret->absent_nodes = ~heard;
     if (facts->policy == NULL) {
         return;
@@ -94,7 +94,7 @@ static void silence_member(struct mongo_view *view, uint32_t index) {
  * an election. */
 static void view_without_region(const struct facts *facts, const struct policy_input *input,
                                 uint32_t service, uint32_t lost, struct mongo_view *ret) {
-    policy_view_set(facts->state, input, service, ret);
+    policy_merge_set_view(facts->state, input, service, ret);
     if (!facts->state->spec.services[service].mongo.used) {
         return;
     }
@@ -182,7 +182,7 @@ static void rehearse_under(const struct facts *facts, uint32_t service, uint32_t
     ret->heard = leader == NONE_INDEX ? 0 : heard_by(facts, ret->survivors, leader);
     build_leader_input(facts, leader, ret->heard | find_survivors(facts, ret->lost, true), &input);
     view_without_region(facts, &input, service, ret->lost, &ret->mongo);
-    ret->to = to != NONE_INDEX ? to : policy_choose_target(state, &input, service, why_not);
+    ret->to = to != NONE_INDEX ? to : policy_choose_destination(state, &input, service, why_not);
     ret->cut_off_members = silence_cut_off_voters(&ret->mongo, ret->to);
     ret->failing =
         policy_read_gates(state, &input, service, ret->to, true, 0, &ret->mongo, ret->gates);

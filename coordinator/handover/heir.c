@@ -9,7 +9,7 @@
 #include "core/clocks.h"
 #include "heir_reach.h"
 
-uint64_t heir_behind(const struct facts *facts, uint32_t node) {
+uint64_t heir_entries_behind(const struct facts *facts, uint32_t node) {
     assert(node < facts->state->node_count);
     uint32_t self = state_find_node(facts->state, facts->leader_id);
     uint64_t own = self == NONE_INDEX ? 0 : facts->links[self].match_index;
@@ -34,7 +34,7 @@ bool heir_has_wrong_clock(const struct facts *facts, uint32_t node) {
 /* Returns whether the node is a follower that is up, has a vote and has nearly the whole log. */
 static bool is_fit_follower(const struct facts *facts, uint32_t node) {
     return facts->state->nodes[node].id != facts->leader_id && facts->links[node].up &&
-           !facts->links[node].joining && heir_behind(facts, node) <= HEIR_BEHIND_MAX;
+           !facts->links[node].joining && heir_entries_behind(facts, node) <= HEIR_BEHIND_MAX;
 }
 
 /* Returns the fit follower that is least behind, or NONE_INDEX. With `needs_right_clock`, the
@@ -46,7 +46,8 @@ static uint32_t choose_least_behind(const struct facts *facts, const struct cloc
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         bool fit = is_fit_follower(facts, n) &&
                    (needs_right_clock ? clocks_is_right(clocks, n) : !clocks_is_wrong(clocks, n));
-        if (fit && (best == NONE_INDEX || heir_behind(facts, n) < heir_behind(facts, best))) {
+        if (fit && (best == NONE_INDEX ||
+                    heir_entries_behind(facts, n) < heir_entries_behind(facts, best))) {
             best = n;
         }
     }
@@ -121,7 +122,7 @@ static uint32_t choose_by_reach(const struct facts *facts, struct reach_advantag
                         : NONE_INDEX;
     uint32_t best = NONE_INDEX;
     struct clocks clocks;
-    if (self == NONE_INDEX || !heir_reach_is_short(facts, self)) {
+    if (self == NONE_INDEX || !heir_leader_may_lack_reach(facts, self)) {
         return NONE_INDEX;
     }
     read_clocks(facts, &clocks);
@@ -152,7 +153,7 @@ uint32_t heir_by_reach(const struct facts *facts, struct heir_memory *memory,
     uint64_t better_ms = facts->now_ms - memory->since_ms;
     uint64_t lacking_ms = advantage.proved_for_ms > better_ms ? advantage.proved_for_ms : better_ms;
     bool is_steady =
-        better_ms >= HEIR_LINKS_STEADY_MS || advantage.proved_for_ms >= HEIR_ROUTE_STEADY_MS;
+        better_ms >= HEIR_LINKS_STEADY_MS || advantage.proved_for_ms >= HEIR_TARGET_STEADY_MS;
     /* A decided move that hasn't begun within BEGIN_WITHIN_MS is held up by this leader's lack of
      * reach, so waiting longer is useless. */
     bool waits_for_decisions = better_ms < BEGIN_WITHIN_MS;

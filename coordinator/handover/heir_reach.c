@@ -74,14 +74,14 @@ static void compare_links(struct comparison *comparison) {
 /* Returns the tally in which this entry of a report counts, or NULL unless the entry is a failure
  * to reach a target that a move would need. */
 static struct tally *tally_for_failure(struct comparison *comparison,
-                                       const struct report_route *route) {
+                                       const struct reach_entry *route) {
     const struct state *state = comparison->facts->state;
     bool is_used = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         is_used = is_used ||
                   ((route->services >> s & 1) != 0 && !region_is_lost(state, s, route->region));
     }
-    if (route->works || !is_used || !route_is_of_target(route->kind)) {
+    if (route->works || !is_used || !reach_kind_is_of_target(route->kind)) {
         return NULL;
     }
     return &comparison->ranks[route->kind == ROUTE_ZONE ? RANK_NEEDED : RANK_USEFUL];
@@ -97,9 +97,9 @@ static void compare_targets(struct comparison *comparison) {
     uint64_t own_report_age_ms =
         comparison->facts->now_ms - comparison->facts->policy->received_ms[comparison->self];
     for (uint32_t i = 0; i < comparison->own->route_count; i++) {
-        const struct report_route *route = &comparison->own->routes[i];
-        const struct report_route *proof =
-            reach_find_route(comparison->theirs, route->kind, route->id);
+        const struct reach_entry *route = &comparison->own->routes[i];
+        const struct reach_entry *proof =
+            reach_find_entry(comparison->theirs, route->kind, route->id);
         struct tally *tally = tally_for_failure(comparison, route);
         uint64_t failing_ms = route->since_ms + own_report_age_ms;
         if (tally != NULL && proof != NULL && proof->works &&
@@ -111,8 +111,8 @@ static void compare_targets(struct comparison *comparison) {
         }
     }
     for (uint32_t i = 0; i < comparison->theirs->route_count; i++) {
-        const struct report_route *route = &comparison->theirs->routes[i];
-        const struct report_route *own = reach_find_route(comparison->own, route->kind, route->id);
+        const struct reach_entry *route = &comparison->theirs->routes[i];
+        const struct reach_entry *own = reach_find_entry(comparison->own, route->kind, route->id);
         struct tally *tally = tally_for_failure(comparison, route);
         if (tally != NULL) {
             count_difference(tally, own != NULL && !own->works, true, route->name);
@@ -143,7 +143,7 @@ static void compare_set(struct comparison *comparison, uint32_t service) {
     static const char *const name = "a member of a replica set";
     const struct facts *facts = comparison->facts;
     struct mongo_view view;
-    policy_view_set(facts->state, facts->policy, service, &view);
+    policy_merge_set_view(facts->state, facts->policy, service, &view);
     count_difference(&comparison->ranks[RANK_NEEDED],
                      lacks_set(facts, comparison->self, service, &view),
                      lacks_set(facts, comparison->other, service, &view), name);
@@ -158,7 +158,7 @@ static void compare_set(struct comparison *comparison, uint32_t service) {
     }
 }
 
-bool heir_reach_is_short(const struct facts *facts, uint32_t self) {
+bool heir_leader_may_lack_reach(const struct facts *facts, uint32_t self) {
     const struct report *own = reach_report(facts, self);
     bool lacks = own != NULL && (own->route_count > 0 || own->lost_link_count > 0);
     for (uint32_t s = 0; own != NULL && s < own->service_count; s++) {

@@ -16,7 +16,7 @@ struct reach_advantage {
 
 /* Returns whether the leader (`self`) may be failing to reach anything. If not, no node has an
  * advantage, so this cheap test saves the comparison. */
-bool heir_reach_is_short(const struct facts *facts, uint32_t self);
+bool heir_leader_may_lack_reach(const struct facts *facts, uint32_t self);
 
 /* Returns whether the other node reaches strictly more than the leader, and if so fills in *ret.
  *

@@ -84,8 +84,11 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
     const struct noctuad *node = context;
     const struct spec_service *spec = &node->state->spec.services[service];
     const struct latch_reading *reading = latch_watch_find(node->latch_watch, spec->name);
-    *ret = (struct latch_facts){
-        .are_pairs = true, .is_armed = true, .write = "", .checks = "", .silence = ""};
+    *ret = (struct latch_facts){.are_pairs = true,
+                                .is_armed = true,
+                                .write_error = "",
+                                .checks_problem = "",
+                                .checks_error = ""};
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         const struct inspection *found =
             inspector_find(node->inspector, spec->name, spec->zones[z].id);
@@ -97,10 +100,10 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
     }
     if (reading != NULL) {
         ret->write_ms = reading->write_ms;
-        ret->write = reading->write;
+        ret->write_error = reading->write_error;
         ret->checks_ms = reading->checks_ms;
-        ret->checks = reading->checks;
-        ret->silence = reading->silence;
+        ret->checks_problem = reading->checks_problem;
+        ret->checks_error = reading->checks_error;
     }
 }
 
@@ -191,7 +194,7 @@ static void gather_facts(struct noctuad *node, const struct state *state, struct
         ret->run_trouble = find_run_trouble;
         ret->latch = find_latch;
         ret->dns = find_dns;
-        ret->trouble_context = node;
+        ret->readings_context = node;
         ret->backup = find_backup;
     }
 }
@@ -222,7 +225,8 @@ struct latch_question {
     void *context;
 };
 
-static void on_latch_read(void *context, const struct error *error, const struct latch_look *look) {
+static void on_latch_read(void *context, const struct error *error,
+                          const struct latch_survey_result *look) {
     struct latch_question question = *(struct latch_question *)context;
     free(context);
     if (error != NULL) {
@@ -241,10 +245,10 @@ static void on_latch_read(void *context, const struct error *error, const struct
     question.callback(question.context, NULL, &answer);
 }
 
-void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callback,
-                        void *callback_context) {
+void node_read_latch(void *context, uint32_t service, operator_latch_cb callback,
+                     void *callback_context) {
     struct noctuad *node = context;
     struct latch_question *question = allocate_zeroed(sizeof *question);
     *question = (struct latch_question){callback, callback_context};
-    latch_watch_look(node->latch_watch, service, on_latch_read, question);
+    latch_watch_survey(node->latch_watch, service, on_latch_read, question);
 }

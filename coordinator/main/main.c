@@ -162,7 +162,7 @@ static int start_and_run(struct noctuad *node) {
     if (code == ERROR_CANCELLED) {
         return EXIT_SUCCESS;
     }
-    node_tell_failure(node, &error);
+    node_log_and_page_failure(node, &error);
     return EXIT_FAILURE;
 }
 
@@ -331,7 +331,7 @@ int main(int argc, char **argv) {
     case MODE_LAST_WORD:
         log_configure(config->log.level, config->log.format, config->node);
         (void)curl_global_init(CURL_GLOBAL_DEFAULT);
-        return last_word_say(config, arguments.last_word);
+        return last_word_page_stopped(config, arguments.last_word);
     case MODE_CHECK:
         return check_config(config, arguments.config);
     case MODE_BOOTSTRAP:

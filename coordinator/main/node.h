@@ -18,7 +18,7 @@
 #include "executor/leader.h"
 #include "executor/leases.h"
 #include "executor/local_programs.h"
-#include "executor/route_watch.h"
+#include "executor/reach_watch.h"
 #include "executor/runs.h"
 #include "explain/waiting_steps.h"
 #include "handover/handover.h"
@@ -78,8 +78,8 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     struct capacity_watch *capacity_watch;
     struct latch_watch *latch_watch;
     struct dns_watch *dns_watch;
-    struct route_watch *route_watch;
-    struct receiver_routes *receiver_routes;
+    struct reach_watch *reach_watch;
+    struct receiver_reach *receiver_reach;
     struct backup_watch *backup_watch;
     struct poller *pollers[NODE_POLLER_COUNT];
 
@@ -118,7 +118,7 @@ int node_run(struct noctuad *node);
 /* Fills in all options of the replica except the callbacks. */
 void node_replica_options(const struct noctuad *node, struct replica_options *ret);
 /* Logs why the node can't go on, and starts the process that pages about the failure. */
-void node_tell_failure(const struct noctuad *node, const struct error *error);
+void node_log_and_page_failure(const struct noctuad *node, const struct error *error);
 
 /* --- round.c --- */
 
@@ -148,7 +148,7 @@ void node_on_lease_polled(uv_async_t *async);
 void node_send_report(struct noctuad *node);
 /* If this node leads and its last report names a target that it can't reach, sends the report to
  * the followers, so that they test their own reach to that target. */
-void node_spread_failures(struct noctuad *node);
+void node_spread_reach_failures(struct noctuad *node);
 /* On the leader, answers a report that asks for leases. */
 void node_grant_leases(struct noctuad *node, const struct report *report);
 
@@ -158,8 +158,8 @@ void node_facts(void *context, struct facts *ret);
 /* Gathers the facts for a state that was read from the disk and may not be committed. */
 void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret);
 /* The member `look_at_latch` of struct operator_calls. */
-void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callback,
-                        void *callback_context);
+void node_read_latch(void *context, uint32_t service, operator_latch_cb callback,
+                     void *callback_context);
 
 /* --- drivers.c --- */
 

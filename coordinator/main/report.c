@@ -42,8 +42,8 @@ static void report_reach(struct noctuad *node, const struct replica_status *stat
     report->route_count = 0;
     if (report->tells_reach) {
         report_links(node, status, report);
-        route_watch_report(node->route_watch, report);
-        receiver_routes_report(node->receiver_routes, report);
+        reach_watch_add_to_report(node->reach_watch, report);
+        receiver_reach_add_to_report(node->receiver_reach, report);
     }
 }
 
@@ -100,13 +100,13 @@ void node_send_report(struct noctuad *node) {
     replica_send_report(node->replica, report);
 }
 
-void node_spread_failures(struct noctuad *node) {
+void node_spread_reach_failures(struct noctuad *node) {
     const struct report *report = &node->report;
     struct replica_status status;
     bool fails = false;
     for (uint32_t i = 0; i < report->route_count; i++) {
-        const struct report_route *route = &report->routes[i];
-        fails = fails || (!route->works && route_is_of_target(route->kind));
+        const struct reach_entry *route = &report->routes[i];
+        fails = fails || (!route->works && reach_kind_is_of_target(route->kind));
     }
     replica_read_status(node->replica, &status);
     if (fails && status.leads) {

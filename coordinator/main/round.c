@@ -40,9 +40,9 @@ void node_begin_pollers(struct noctuad *node) {
         {POLLER(node->observer.cloudwatch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED}},
         /* This node's reach to targets and to receivers. Below feature level 3, a report can't
          * carry the results. */
-        {POLLER(node->route_watch),
+        {POLLER(node->reach_watch),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .least_feature_level = 3}},
-        {POLLER(node->receiver_routes),
+        {POLLER(node->receiver_reach),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .least_feature_level = 3}},
         /* The newest backups in S3. */
         {POLLER(node->backup_watch), {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT}},
@@ -128,7 +128,7 @@ static void observe(uv_timer_t *timer) {
     pass_on_set_configs(node);
     run_pollers_without_timer(node);
     act_and_report(node);
-    node_spread_failures(node);
+    node_spread_reach_failures(node);
     if (!node->ending && !handover_is_under_way(&node->handover)) {
         node_facts(node, &facts);
         handover_if_better(&node->handover, &facts);
@@ -264,7 +264,7 @@ void node_on_report(void *context, const struct report *report) {
     struct noctuad *node = context;
     if (!node->stopping) {
         leader_on_report(node->leader, report);
-        route_watch_hear(node->route_watch, report, false);
+        reach_watch_compare_report(node->reach_watch, report, false);
         node_grant_leases(node, report);
     }
 }
@@ -274,7 +274,7 @@ void node_on_report(void *context, const struct report *report) {
 void node_on_leader_report(void *context, const struct report *report) {
     struct noctuad *node = context;
     if (!node->stopping) {
-        route_watch_hear(node->route_watch, report, true);
+        reach_watch_compare_report(node->reach_watch, report, true);
         run_pollers_without_timer(node);
     }
 }

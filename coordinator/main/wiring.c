@@ -59,7 +59,7 @@ static uint64_t lease_wait_ms(void *context, uint32_t service) {
     return leases_wait_ms(&node->leases, node->state, service, clock_boottime_ms(node->clock));
 }
 
-static bool send_run_message(void *context, const struct run *run, runs_told_cb on_told,
+static bool send_run_message(void *context, const struct run *run, runs_message_sent_cb on_told,
                              void *told_context) {
     struct noctuad *node = context;
     return messages_send_for_run(&node->messages, run, on_told, told_context);
@@ -128,8 +128,8 @@ static void request_web_document(void *context, uint64_t leader_id, const char *
 static void on_web_document(void *context, const char *service, uint64_t asked_ms,
                             const char *text) {
     struct noctuad *node = context;
-    if (publisher_hear_page(&node->publisher, service, asked_ms, clock_boottime_ms(node->clock),
-                            text)) {
+    if (publisher_store_leader_document(&node->publisher, service, asked_ms,
+                                        clock_boottime_ms(node->clock), text)) {
         node_publish_soon(node);
     }
 }
@@ -147,7 +147,7 @@ static void on_passed(void *context, uint64_t from, enum replica_passed kind, co
         return;
     }
     if (kind == REPLICA_INCIDENTS) {
-        incident_memory_hear(&node->alarms, from, bytes, size_bytes);
+        incident_memory_store_leader_list(&node->alarms, from, bytes, size_bytes);
     } else {
         operator_server_on_passed(node->server, from, kind == REPLICA_ANSWER, bytes, size_bytes);
     }
@@ -160,14 +160,14 @@ static void on_link_lost(void *context, uint64_t id) {
     }
 }
 
-void node_tell_failure(const struct noctuad *node, const struct error *error) {
+void node_log_and_page_failure(const struct noctuad *node, const struct error *error) {
     LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error->code)),
               LOG_TEXT("why", error->message));
     last_word_spawn(&node->config, node->config_path, error->message);
 }
 
 static void on_failed(void *context, const struct error *error) {
-    node_tell_failure(context, error);
+    node_log_and_page_failure(context, error);
     log_flush();
     /* This process can't be trusted to shut down in order. exit(3) isn't safe either: libuv's
      * destructor waits for its thread pool, and the failure may be a disk write that hangs in that
@@ -334,12 +334,12 @@ static enum error_code start_pollers(struct noctuad *node, struct error *error) 
                                            .proposer = {propose, current_state, node},
                                            .every_ms = node->config.inspect.every_ms};
     struct driver *watched[TARGET_KIND_COUNT];
-    if (receiver_routes_create(&options, &node->messages, &node->receiver_routes, error) !=
+    if (receiver_reach_create(&options, &node->messages, &node->receiver_reach, error) !=
         ERROR_OK) {
         return error->code;
     }
-    node->route_watch = route_watch_create(&options, node->drivers);
-    route_watch_drivers(node->route_watch, watched);
+    node->reach_watch = reach_watch_create(&options, node->drivers);
+    reach_watch_drivers(node->reach_watch, watched);
     node->inspector = inspector_create(&options, watched);
     node->capacity_watch = capacity_watch_create(&options, watched);
     node->latch_watch = latch_watch_create(&options, node->drivers);
@@ -382,8 +382,8 @@ static enum error_code start_workers(struct noctuad *node, struct error *error) 
     };
     /* The drivers are wrapped by the route watch, which tests this node's reach to a target as soon
      * as a request to that target fails. */
-    route_watch_drivers(node->route_watch, executor.drivers);
-    route_watch_drivers(node->route_watch, runs.drivers);
+    reach_watch_drivers(node->reach_watch, executor.drivers);
+    reach_watch_drivers(node->reach_watch, runs.drivers);
     node->programs = (struct local_programs){.config = &node->config,
                                              .clock = node->clock,
                                              .state = node->state,
@@ -469,7 +469,7 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
                   .change = operator_change,
                   .pass = operator_pass,
                   .try_messages = operator_try_messages,
-                  .look_at_latch = node_look_at_latch,
+                  .look_at_latch = node_read_latch,
                   .read_output = operator_read_output},
     };
     return operator_server_create(&options, &node->server, error);
@@ -552,7 +552,7 @@ int node_run(struct noctuad *node) {
     init_handles(node);
     if (create_modules(node, &error) != ERROR_OK) {
         /* The modules that did start hold only locks and files, which end with the process. */
-        node_tell_failure(node, &error);
+        node_log_and_page_failure(node, &error);
         return EXIT_FAILURE;
     }
     begin_running(node);

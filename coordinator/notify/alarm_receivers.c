@@ -1,5 +1,5 @@
 /* Reads the receivers of this node's pages and heartbeats from its configuration and its secrets.
- * The pager, the tests of receiver_routes.c and `noctuad --check-config` use the result. */
+ * The pager, the tests of receiver_reach.c and `noctuad --check-config` use the result. */
 #include <string.h>
 
 #include "base/log.h"

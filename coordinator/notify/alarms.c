@@ -177,7 +177,7 @@ static void end_stopped(struct alarms *alarms) {
 static void check_last_word(struct alarms *alarms, uint64_t now_ms) {
     if (now_ms - alarms->last_word_ms >= RUNS_AGAIN_MS) {
         alarms->last_word_ms = now_ms;
-        if (last_word_take(alarms->config)) {
+        if (last_word_clear_mark(alarms->config)) {
             end_stopped(alarms);
         }
     }
@@ -205,7 +205,7 @@ void alarms_judge(struct alarms *alarms, const struct facts *facts) {
     note_old_keys(&round);
     check_last_word(alarms, facts->now_ms);
     pager_send(alarms->pager);
-    incident_memory_keep(alarms, facts);
+    incident_memory_save_and_share(alarms, facts);
     pager_set_well(alarms->pager, facts->caught_up && has_quorum(facts) && !facts->state->halted);
 }
 

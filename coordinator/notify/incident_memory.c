@@ -40,8 +40,8 @@ bool incident_memory_recall(struct alarms *alarms) {
     return code != ERROR_NOT_FOUND;
 }
 
-void incident_memory_hear(struct alarms *alarms, uint64_t from, const uint8_t *bytes,
-                          size_t size_bytes) {
+void incident_memory_store_leader_list(struct alarms *alarms, uint64_t from, const uint8_t *bytes,
+                                       size_t size_bytes) {
     struct incident_memory *memory = &alarms->memory;
     struct incident_list list;
     if (codec_decode_incidents(bytes, size_bytes, &list, NULL) != ERROR_OK) {
@@ -148,7 +148,7 @@ static void share_with_followers(struct alarms *alarms, const struct facts *fact
     buffer_finish(&text);
 }
 
-void incident_memory_keep(struct alarms *alarms, const struct facts *facts) {
+void incident_memory_save_and_share(struct alarms *alarms, const struct facts *facts) {
     save_on_disk(alarms);
     if (facts->leads) {
         share_with_followers(alarms, facts);

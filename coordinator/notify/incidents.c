@@ -290,7 +290,7 @@ static void split_off_if_few_remain(const struct incidents *incidents, struct wa
         watch->few_ms = 0;
     } else if (watch->few_ms == 0) {
         watch->few_ms = now_ms;
-    } else if (now_ms - watch->few_ms >= INCIDENTS_BEHIND_MS) {
+    } else if (now_ms - watch->few_ms >= INCIDENTS_SPLIT_OFF_MS) {
         watch->phase = WATCH_ALONE;
     }
 }

@@ -92,7 +92,7 @@ void last_word_prepare(const struct node_config *config) {
     }
 }
 
-bool last_word_take(const struct node_config *config) {
+bool last_word_clear_mark(const struct node_config *config) {
     char path[PATH_MAX];
     char mark = read_mark(config, IN_DATA);
     bool in_data =
@@ -179,7 +179,7 @@ static void on_last_word_timer(uv_timer_t *timer) {
     }
 }
 
-int last_word_say(const struct node_config *config, const char *why) {
+int last_word_page_stopped(const struct node_config *config, const char *why) {
     struct pager_receivers receivers;
     struct error error = {ERROR_OK, ""};
     struct last_word word = {

@@ -17,7 +17,7 @@ notify_dep = declare_dependency(
     'messenger.c',
     'messenger_body.c',
     'pager.c',
-    'receiver_routes.c',
+    'receiver_reach.c',
     'receiver_test.c',
     include_directories: include_directories('include'),
     dependencies: [

@@ -158,7 +158,7 @@ static bool take_move(struct operator_request *request, const struct facts *fact
     }
     uint32_t active = facts->state->services[ret->service].active;
     uint32_t stays = active != NONE_INDEX ? active : spec->services[ret->service].home;
-    ret->to = execution_kind_moves(ret->kind)  ? preview_choose_target(facts, ret->service)
+    ret->to = execution_kind_moves(ret->kind)  ? preview_choose_destination(facts, ret->service)
               : ret->kind == EXECUTION_STANDBY ? only_standby(spec, ret->service, active)
                                                : stays;
     return true;
@@ -169,7 +169,8 @@ static void say_no_target(const struct facts *facts, uint32_t service, char *tex
     const struct spec *spec = &facts->state->spec;
     struct policy_input nothing;
     enum gate why_not[REGION_MAX];
-    (void)policy_choose_target(facts->state, document_policy(facts, &nothing), service, why_not);
+    (void)policy_choose_destination(facts->state, document_policy_input(facts, &nothing), service,
+                                    why_not);
     (void)snprintf(text, size, "no region can take %s", spec->services[service].name);
     const char *before = ": ";
     for (uint32_t r = 0; r < spec->region_count; r++) {
@@ -523,7 +524,7 @@ static bool complete_choice(struct operator_request *request, const struct facts
         return false;
     }
     if (request->command->kind == COMMAND_APPROVE && c->to[0] == '\0') {
-        uint32_t to = turns ? course.turn_to : preview_choose_target(facts, service);
+        uint32_t to = turns ? course.turn_to : preview_choose_destination(facts, service);
         if (to == NONE_INDEX) {
             request_fail(request, EXIT_CODE_REFUSED, "NO_REGION",
                          "no region can take %s now. Name one with --to REGION", s->name);

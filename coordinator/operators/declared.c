@@ -202,7 +202,7 @@ bool declared_take(struct operator_request *request, const struct facts *facts, 
     struct declared d = {request, state, service, to, ret};
     bool readmits = kind == EXECUTION_READMIT;
     struct policy_input nothing;
-    policy_view_set(state, document_policy(facts, &nothing), service, ret);
+    policy_merge_set_view(state, document_policy_input(facts, &nothing), service, ret);
     if ((move->member[0] != '\0') != readmits) {
         request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
                      readmits ? "name the member to readmit"
@@ -215,7 +215,7 @@ bool declared_take(struct operator_request *request, const struct facts *facts, 
         return false;
     }
     char why[REASON_SIZE];
-    if (kind == EXECUTION_ADOPT && document_set_is_none(facts, service, why, sizeof why)) {
+    if (kind == EXECUTION_ADOPT && document_uri_names_no_member(facts, service, why, sizeof why)) {
         request_fail(request, EXIT_CODE_REFUSED, "NO_MEMBER", "%s", why);
         return false;
     }

@@ -240,7 +240,7 @@ static bool take_dead_node(struct operator_request *request, const struct facts 
 static bool may_decide(struct operator_request *request, const struct run *run,
                        enum run_choice choice) {
     if ((choice == CHOICE_APPROVE || choice == CHOICE_SKIP) &&
-        run_needs_another(run, &run->steps[run->step], request->client->actor)) {
+        run_needs_other_approver(run, &run->steps[run->step], request->client->actor)) {
         request_fail(request, EXIT_CODE_NOT_AUTHORISED, core_error_name(CORE_ROLE),
                      "%s started this run, and the step says `by: another`: ask another operator",
                      run->actor);

@@ -89,7 +89,7 @@ static void judge_spec_against_state(const struct operator_request *request,
     if (!operator_spec_is_readable(facts, &c, answer)) {
         return;
     }
-    enum core_error error = state_judge_spec(facts->state, &c);
+    enum core_error error = state_check_spec(facts->state, &c);
     if (error == CORE_OK) {
         (void)snprintf(answer->message, sizeof answer->message,
                        "the spec is good (%" PRIu32 " warnings); it was not applied",

@@ -70,10 +70,10 @@ static uint32_t find_heir(struct operator_request *request, const struct facts *
                      "%s is silent, so it can't lead: choose another (%s)", to, ADVICE(nodes));
         return NONE_INDEX;
     }
-    if (heir_behind(facts, heir) > HEIR_BEHIND_MAX) {
+    if (heir_entries_behind(facts, heir) > HEIR_BEHIND_MAX) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
                      "%s is %" PRIu64 " entries behind: wait until it has caught up (%s)", to,
-                     heir_behind(facts, heir), ADVICE(nodes));
+                     heir_entries_behind(facts, heir), ADVICE(nodes));
         return NONE_INDEX;
     }
     if (heir_has_wrong_clock(facts, heir)) {

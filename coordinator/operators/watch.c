@@ -51,7 +51,7 @@ static void add_progress(struct operator_watch *watch, const struct facts *facts
         (void)TEXT_COPY(event.service, state->services[s].name);
         for (uint32_t i = 0; execution_is_open(execution) && i < execution->step_count; i++) {
             const struct step *step = &execution->steps[i];
-            const char *words = facts->trouble(facts->trouble_context, event.service, i);
+            const char *words = facts->trouble(facts->readings_context, event.service, i);
             if (step->kind != STEP_CAPACITY || step_is_ended(step->phase) || words[0] == '\0' ||
                 !event_fits(watch, &event) || text_equal(words, watch->progress[s])) {
                 continue;

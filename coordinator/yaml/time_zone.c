@@ -69,7 +69,7 @@ static bool take_summer(const char **text, struct spec_time_zone *zone) {
 
 bool time_zone_parse_rule(const char *text, struct spec_time_zone *ret) {
     return take_abbreviation(&text) && take_minutes(&text, true, &ret->standard_minutes) &&
-           (*text == '\0' || take_summer(&text, ret)) && *text == '\0' && time_zone_is_right(ret);
+           (*text == '\0' || take_summer(&text, ret)) && *text == '\0' && time_zone_is_valid(ret);
 }
 
 /* The file's last line; NULL: it is no file of the database. */

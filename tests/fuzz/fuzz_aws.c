@@ -6,7 +6,7 @@
 #include "aws/text.h"
 #include "aws/credential.h"
 #include "fuzz.h"
-#include "api_xml.h"
+#include "xml_bodies.h"
 
 static void run_change(const char *body, size_t size) {
     struct route53_change_info info;

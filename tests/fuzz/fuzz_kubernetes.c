@@ -38,13 +38,13 @@ static void run_reading(const uint8_t *data, size_t size, enum capacity_aim aim,
     const struct kubernetes_want want = {aim, number, "s/1.8/scale", RUN_OUTAGE_REFUSE};
     struct capacity_seen seen;
     struct error error;
-    if (kubernetes_see(&reading, &want, &seen, &error) != ERROR_OK) {
+    if (kubernetes_interpret_reading(&reading, &want, &seen, &error) != ERROR_OK) {
         json_decref(both);
         return;
     }
     assert(text_is_line(seen.words) && text_is_line(seen.copies.obstacle));
     (void)kubernetes_objection(&reading, &want);
-    kubernetes_foresee(&reading, seen.warning, sizeof seen.warning);
+    kubernetes_warn_of_shortfall(&reading, seen.warning, sizeof seen.warning);
     kubernetes_check_quotas(json_array_get(both, 2), object, number, &seen);
     assert(text_is_line(seen.warning) && text_is_line(seen.caution));
     bool is_done = true;
@@ -60,13 +60,14 @@ static void run_reading(const uint8_t *data, size_t size, enum capacity_aim aim,
     }
     if (aim != CAPACITY_RESTARTED) {
         assert(seen.holds == is_done);
-        assert(kubernetes_see(&reading, &want, &seen, &error) == ERROR_OK && seen.holds);
+        assert(kubernetes_interpret_reading(&reading, &want, &seen, &error) == ERROR_OK &&
+               seen.holds);
     }
     json_decref(both);
 }
 
 static void run_settings(const uint8_t *data, size_t size) {
-    struct kubernetes_place place;
+    struct kubernetes_location place;
     struct error error;
     char *text = fuzz_text(data, size);
     fuzz_taint(&place, sizeof place);

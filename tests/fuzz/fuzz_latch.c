@@ -27,8 +27,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (mode % 3 == 0) {
         read_object(text, size);
     } else if (mode % 3 == 1) {
-        (void)latch_take_list(text, size, &wanted, &checks, next, NULL);
-    } else if (latch_take_status(text, size, &checks.proof, NULL) == ERROR_OK) {
+        (void)latch_parse_check_list(text, size, &wanted, &checks, next, NULL);
+    } else if (latch_parse_check_status(text, size, &checks.proof, NULL) == ERROR_OK) {
         assert(checks.proof.successes <= checks.proof.reports);
     }
     return 0;

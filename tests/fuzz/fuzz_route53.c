@@ -63,7 +63,7 @@ static void check_fence(struct zone_records *records) {
     zone_records_destroy(again);
 }
 
-static void check_sets(const struct route53_page *page) {
+static void check_sets(const struct route53_listing_part *page) {
     struct zone_records *records = zone_records_create();
     struct error error;
     assert(records != NULL);
@@ -98,11 +98,11 @@ static void make_target(struct zone_target *target) {
 }
 
 /* The next page of the input, or the last one again. */
-static enum error_code next_page(const uint8_t **data, size_t *size, struct route53_page *page,
-                                 struct error *error) {
+static enum error_code next_page(const uint8_t **data, size_t *size,
+                                 struct route53_listing_part *page, struct error *error) {
     const uint8_t *end = memchr(*data, '\0', *size);
     size_t length = end == NULL ? *size : (size_t)(end - *data);
-    enum error_code code = route53_read_page((const char *)*data, length, page, error);
+    enum error_code code = route53_read_listing_part((const char *)*data, length, page, error);
     if (end != NULL) {
         *data += length + 1;
         *size -= length + 1;
@@ -121,7 +121,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     enum error_code code = ERROR_OK;
     for (unsigned i = 0; i < ROUNDS_MAX && code == ERROR_OK && !done && size > 0; i++) {
         struct route53_query query;
-        struct route53_page page;
+        struct route53_listing_part page;
         route53_reader_next(reader, &query);
         assert(query.name[0] != '\0');
         fuzz_taint(&page, sizeof page);
@@ -134,7 +134,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
             check_sets(&page);
         }
         code = route53_reader_take(reader, &query, &page, &done, &error);
-        route53_page_finish(&page);
+        route53_listing_part_finish(&page);
     }
     if (done) {
         route53_reader_result(reader, &reading);

@@ -18,7 +18,7 @@ static void apply(const struct scaler_numbers *numbers, struct scaler_reading *r
 
 static void change(const struct scaler_kind *kind, struct scaler_reading reading,
                    enum capacity_aim aim, uint32_t number) {
-    static const struct aws_place place = {.cluster = "main", .name = "web"};
+    static const struct aws_location place = {.cluster = "main", .name = "web"};
     const struct scaler_reading before = reading;
     struct scaler_numbers numbers;
     struct scaler_request request = {.target = NULL};

@@ -31,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     }
     uint64_t last_ms = schedule_last_ms(&schedule, NOW_MS);
     uint64_t next_ms = schedule_next_ms(&schedule, NOW_MS);
-    assert(schedule_is_right(&schedule));
+    assert(schedule_is_valid(&schedule));
     assert(last_ms != 0 && last_ms <= NOW_MS && NOW_MS < next_ms && next_ms != TIME_MAX_MS);
     return 0;
 }

@@ -187,8 +187,9 @@ enum error_code kubernetes_access_create(const struct capacity_options *options,
     return ERROR_OK;
 }
 
-void kubernetes_access_get(struct kubernetes_access *access, const struct kubernetes_place *place,
-                           bool refused, kubernetes_connection_cb on_connection, void *context) {
+void kubernetes_access_get(struct kubernetes_access *access,
+                           const struct kubernetes_location *place, bool refused,
+                           kubernetes_connection_cb on_connection, void *context) {
     struct kubernetes_connection connection = {.authorization = NULL};
     (void)access;
     (void)refused;

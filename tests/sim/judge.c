@@ -250,7 +250,7 @@ static void judge_refused(struct sim *sim, const struct step *step, const char *
     if (!judged_has_eid(&sim->judged->refused, eid)) {
         judged_add_eid(&sim->judged->refused, eid);
         /* What a set has lost again is not there. */
-        bool lost = step->zone == PLACE_OF_SET && sim->judged->set_went_back;
+        bool lost = step->zone == TARGET_NUMBER_OF_SET && sim->judged->set_went_back;
         if (judged_has_landed(sim->judged, eid) && !lost) {
             sim_broken(sim, "refused is not there (14)", "%s had landed", eid);
         }

@@ -39,7 +39,7 @@ enum yielding judged_yielding(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         /* The latch's region may be the one that has died: nobody waits for it. */
-        bool of_latch = step->kind == STEP_DNS && step->zone == PLACE_OF_LATCH;
+        bool of_latch = step->kind == STEP_DNS && step->zone == TARGET_NUMBER_OF_LATCH;
         others = others || (!is_of_capacity(step) && !of_latch && step->phase < STEP_DONE);
     }
     bool is_repair = execution->automatic && execution->kind == EXECUTION_REPAIR;
@@ -104,7 +104,7 @@ static void judge_copies(struct sim *sim, const struct state *state, uint32_t s)
     bool hindered = sim->judged->hindered_us[execution->to] >= kept->opened_us;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        uint32_t capacity = step->zone - PLACE_OF_CAPACITY;
+        uint32_t capacity = step->zone - TARGET_NUMBER_OF_CAPACITY;
         if (step->kind != STEP_SCALE || step->phase == STEP_RELEASED ||
             wait->phase == STEP_RELEASED || capacity >= JUDGED_CAPACITY_MAX) {
             continue;

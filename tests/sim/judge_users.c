@@ -296,7 +296,8 @@ static bool awaits_split_config(const struct look *look) {
             continue;
         }
         if (step->kind == STEP_PREFER ||
-            (step->kind == STEP_SETTLE && debts_place(look->service, step->debt) == DEBT_AT_SET)) {
+            (step->kind == STEP_SETTLE &&
+             debts_target_of(look->service, step->debt) == DEBT_AT_SET)) {
             return set_lacks_common_config(look->sim->set) &&
                    pages_mention(look->sim->pages, look->service->name, "rs.reconfig");
         }

@@ -105,7 +105,7 @@ static void judge_idle_step(const struct moment *m, uint64_t look_us) {
 static bool is_turn_due(const struct moment *m) {
     const struct spec_service *spec = &m->state->spec.services[m->s];
     const struct service *service = &m->state->services[m->s];
-    uint32_t to = move_turn_target(m->state, m->s);
+    uint32_t to = move_turn_destination(m->state, m->s);
     if (to == NONE_INDEX || spec->mode != MODE_AUTO || spec->mongo.used ||
         m->state->override_count > 0 || debts_count(service) >= DEBT_MAX) {
         return false;

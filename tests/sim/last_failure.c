@@ -443,7 +443,7 @@ static bool needs_route53(const struct state *state, const struct look *before, 
         bool must_move = before->services[s].closed == DUE && before->services[s].active == region;
         bool by_latch = state->feature_level == 3 && spec_has_latch(&state->spec.services[s]);
         for (uint32_t i = 0; i < service->debt_count && must_move && !by_latch; i++) {
-            if (debts_place(service, i) == DEBT_AT_ZONE) {
+            if (debts_target_of(service, i) == DEBT_AT_ZONE) {
                 return true;
             }
         }

@@ -28,7 +28,7 @@ static uint32_t read_targets(const struct sim *sim, const struct facts *facts, u
     for (uint32_t i = 0; i < count && found != MEDDLED_WITH; i++) {
         struct target_facts target;
         const char *zone = i < spec->zone_count ? spec->zones[i].id : NULL; /* or of the set */
-        facts->target(facts->trouble_context, spec->name, zone, &target);
+        facts->target(facts->readings_context, spec->name, zone, &target);
         bool old = target.result == TARGET_NOT_READ || facts->now_ms - target.read_ms > healed_ms;
         found = target.result == TARGET_FOREIGN ? MEDDLED_WITH : old ? NOT_READ : found;
     }
@@ -84,7 +84,7 @@ static void name_open_step(const struct facts *facts, uint32_t s, struct standin
     const struct execution *execution = &service->execution;
     for (uint32_t i = 0; execution_is_open(execution) && i < execution->step_count; i++) {
         if (!step_is_ended(execution->steps[i].phase)) {
-            const char *trouble = facts->trouble(facts->trouble_context, service->name, i);
+            const char *trouble = facts->trouble(facts->readings_context, service->name, i);
             (void)TEXT_COPY(ret->step, execution->steps[i].name);
             (void)TEXT_COPY(ret->trouble, trouble == NULL ? "" : trouble);
             return;

@@ -60,7 +60,7 @@ sim_sources = files(
   'programs.c',
   'queue.c',
   'ready.c',
-  'receiver_routes.c',
+  'receiver_reach.c',
   'recovery.c',
   'regions.c',
   'rerun.c',

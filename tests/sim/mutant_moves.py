@@ -4,7 +4,7 @@ from mutant import CORE, Mutant
 
 MOVE = CORE + "move.c"
 STANDING = CORE + "verdict/standing.c"
-RECENT = CORE + "verdict/recent.c"
+RECENT = CORE + "verdict/recent_moves.c"
 RUNBOOK = CORE + "before_switch.c"
 CONCERNS = "coordinator/explain/concerns/"
 
@@ -76,14 +76,14 @@ STANDINGS = {
     "returned-is-well": Mutant(
         "a region that has just come back stands as well",
         [SENT, TAKEN],
-        [(STANDING, "if (!steady_region_is(state, service, region)) {", "if (false) {")],
+        [(STANDING, "if (!region_is_steady(state, service, region)) {", "if (false) {")],
         world=(21, 100),
         options=("--with", "setbacks,before-switch,lease,third-region,two-services"),
     ),
     "cold-is-returned": Mutant(
         "a cold standby that has started must be alive for `confirm`",
         IDLE + [COSTS, LASTING],
-        [(STANDING, "if (!steady_region_is(state, service, region)) {", "if (s->back_ms[region] != 0) {")],
+        [(STANDING, "if (!region_is_steady(state, service, region)) {", "if (s->back_ms[region] != 0) {")],
         world=(20, 100),
         options=("--with", "setbacks,cold,errors,lease,repair"),
     ),
@@ -393,7 +393,7 @@ DEAD_DESTINATION = {
         [(RECENT, "    if (!move_has_redirected(s)) {\n",
           "    if (!move_has_redirected(s)) {\n"
           "        if (s->execution.has_stages && may_start_cooldown(&s->execution)) {\n"
-          "            s->last_move_end_ms = time_or_one(state);\n        }\n")],
+          "            s->last_move_end_ms = committed_time_nonzero(state);\n        }\n")],
         world=(3, 100),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),

@@ -32,7 +32,7 @@ MUTANTS = MOVE_MUTANTS | {
     "lucky-heir": Mutant(
         "a node that has failed to reach a zone gets leadership for one test that passes",
         ["leadership doesn't circle"],
-        [("coordinator/executor/route_watch.c", "tested->owed_passes = ROUTE_PASSES_AFTER_FAILURE;",
+        [("coordinator/executor/reach_watch.c", "tested->owed_passes = REACH_PASSES_AFTER_FAILURE;",
           "tested->owed_passes = 1;")],
         world=(4, 100),
         options=("--ready",),
@@ -47,8 +47,8 @@ MUTANTS = MOVE_MUTANTS | {
     "evidence-of-another-set": Mutant(
         "of a replica set a decision says something else than it rests on",
         ["a decision is made again from its evidence (21)"],
-        [(CORE + "verdict/policy.c", "    policy_view_set(r->state, r->input, s, &c->mongo);\n",
-          "    policy_view_set(r->state, r->input, s, &c->mongo);\n"
+        [(CORE + "verdict/policy.c", "    policy_merge_set_view(r->state, r->input, s, &c->mongo);\n",
+          "    policy_merge_set_view(r->state, r->input, s, &c->mongo);\n"
           "    c->mongo.facts.members[0].optime.seconds = 0;\n")],
         world=(8, 100),
     ),
@@ -127,7 +127,7 @@ MUTANTS = MOVE_MUTANTS | {
     "cooldown-from-start": Mutant(
         "the cooldown counts from the beginning of the last move",
         ["cooldown (9)"],
-        [(CORE + "verdict/recent.c", "s->last_move_end_ms = time_or_one(state);",
+        [(CORE + "verdict/recent_moves.c", "s->last_move_end_ms = committed_time_nonzero(state);",
           "s->last_move_end_ms = s->execution.start_ms + 1;")],
         world=(4, 100),
         options=("--staged", "decisions"),
@@ -135,7 +135,7 @@ MUTANTS = MOVE_MUTANTS | {
     "cooldown-of-a-switchover": Mutant(
         "what a person moved holds the next failover up",
         ["cooldown (9)", "a failure is followed by a move (22)", "users are brought to a region that can serve them (22)"],
-        [(CORE + "verdict/recent.c", "return execution->automatic && execution_kind_moves(",
+        [(CORE + "verdict/recent_moves.c", "return execution->automatic && execution_kind_moves(",
           "return execution_kind_moves(")],
         world=(4, 100),
     ),
@@ -165,7 +165,7 @@ MUTANTS = MOVE_MUTANTS | {
     "approval-of-old-epoch": Mutant(
         "an approval that was given for an earlier move counts for this one",
         ["one approval a window"],
-        [(CORE + "apply/people.c",
+        [(CORE + "apply/operator_commands.c",
           "    if (c->epoch != s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =",
           "    if (c->epoch > s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =")],
         world=(15, 100),
@@ -333,7 +333,7 @@ MUTANTS = MOVE_MUTANTS | {
     "debt-forgotten": Mutant(
         "a released step leaves no debt",
         ["nothing of an older epoch (13, 16)"],
-        [(CORE + "apply/people.c", "if (step_is(step->kind, CLASS_FENCED) && step->attempts > 0) {",
+        [(CORE + "apply/operator_commands.c", "if (step_is(step->kind, CLASS_FENCED) && step->attempts > 0) {",
           "if (step->kind == STEP_KIND_COUNT) {")],
         world=(1, 100),
         options=("--staged", "late-requests"),
@@ -349,13 +349,13 @@ MUTANTS = MOVE_MUTANTS | {
     "upsert": Mutant(
         "UPSERT instead of compare-and-swap",
         ["exactly once (12)", "chain of fences (13)"],
-        [("coordinator/driver/route53/api_xml.c",
+        [("coordinator/driver/route53/xml_bodies.c",
           "    code = delete_fence(&body, target, change, error);\n",
           "    code = false ? delete_fence(&body, target, change, error) : ERROR_OK;\n"),
-         ("coordinator/driver/route53/api_xml.c", '    write_items(&body, "DELETE", before);\n', ""),
-         ("coordinator/driver/route53/api_xml.c",
+         ("coordinator/driver/route53/xml_bodies.c", '    write_items(&body, "DELETE", before);\n', ""),
+         ("coordinator/driver/route53/xml_bodies.c",
           'write_fence(&body, "CREATE"', 'write_fence(&body, "UPSERT"'),
-         ("coordinator/driver/route53/api_xml.c",
+         ("coordinator/driver/route53/xml_bodies.c",
           'write_items(&body, "CREATE"', 'write_items(&body, "UPSERT"')],
         world=(1, 100),
         options=("--wild",),
@@ -364,12 +364,12 @@ MUTANTS = MOVE_MUTANTS | {
         "a batch compares the records, and goes over whatever fence is there",
         ["exactly once (12)", "chain of fences (13)", "nothing of an older epoch (13, 16)",
          "refused never lands (14)"],
-        [("coordinator/driver/route53/api_xml.c",
+        [("coordinator/driver/route53/xml_bodies.c",
           "    code = delete_fence(&body, target, change, error);\n",
           "    if (change->fence_after == NULL) {\n"
           "        code = delete_fence(&body, target, change, error);\n"
           "    }\n"),
-         ("coordinator/driver/route53/api_xml.c",
+         ("coordinator/driver/route53/xml_bodies.c",
           'write_fence(&body, "CREATE"', 'write_fence(&body, "UPSERT"')],
         world=(5, 100),
         options=("--wild",),
@@ -414,8 +414,8 @@ MUTANTS = MOVE_MUTANTS | {
     "fence-apart": Mutant(
         "a fence is written in a batch of its own, before its records",
         ["records follow their fence (12)"],
-        [("coordinator/driver/route53/api_xml.c", '    write_items(&body, "DELETE", before);\n', ""),
-         ("coordinator/driver/route53/api_xml.c", '    write_items(&body, "CREATE", after);\n',
+        [("coordinator/driver/route53/xml_bodies.c", '    write_items(&body, "DELETE", before);\n', ""),
+         ("coordinator/driver/route53/xml_bodies.c", '    write_items(&body, "CREATE", after);\n',
           "    (void)write_items;\n")],
         world=(1, 100),
         options=("--wild",),
@@ -423,9 +423,9 @@ MUTANTS = MOVE_MUTANTS | {
     "records-apart": Mutant(
         "records are written in a batch of their own, before their fence",
         ["records follow their fence (12)"],
-        [("coordinator/driver/route53/api_xml.c", "    code = delete_fence(&body, target, change, error);",
+        [("coordinator/driver/route53/xml_bodies.c", "    code = delete_fence(&body, target, change, error);",
           "    code = before != NULL ? ERROR_OK : delete_fence(&body, target, change, error);"),
-         ("coordinator/driver/route53/api_xml.c", "target, change->fence_after, error);",
+         ("coordinator/driver/route53/xml_bodies.c", "target, change->fence_after, error);",
           "target, before != NULL ? NULL : change->fence_after, error);")],
         world=(1, 100),
         options=("--wild",),
@@ -443,7 +443,7 @@ MUTANTS = MOVE_MUTANTS | {
     "veto-tie-lost": Mutant(
         "a veto that comes between decision and beginning holds nothing",
         ["no first intent under an override (8)"],
-        [(CORE + "apply/people.c", "        if (covered && covers_region) {",
+        [(CORE + "apply/operator_commands.c", "        if (covered && covers_region) {",
           "        if (covered && covers_region && c->kind == OVERRIDE_MAINTENANCE) {"),
          (CORE + "apply/step.c", "    if (error != CORE_OK || !execution->automatic) {",
           "    if (!execution->automatic) {"),
@@ -710,8 +710,8 @@ MUTANTS = MOVE_MUTANTS | {
         "the switch doesn't wait for a write that a majority of the replica set has",
         ["switched after a majority write (15)"],
         [("coordinator/executor/set_steps.c",
-          "        step_after_look(executor_state(task->executor), service, task->step, seen->holds, &why);",
-          "        step_after_look(executor_state(task->executor), service, task->step,\n"
+          "        step_after_unfenced_read(executor_state(task->executor), service, task->step, seen->holds, &why);",
+          "        step_after_unfenced_read(executor_state(task->executor), service, task->step,\n"
           "                        seen->holds || task_step(task, service)->kind == STEP_WRITE, &why);"),
          ("coordinator/executor/set_steps.c", "    if (error != NULL || !seen->holds) {",
           "    if (error != NULL) {")],
@@ -861,7 +861,7 @@ MUTANTS = MOVE_MUTANTS | {
     "rule-before-level": Mutant(
         "a newer version's rule holds before the group is at its level",
         ["one state a command (19)"],
-        [(CORE + "apply/people.c", "    if (state->feature_level >= FEATURE_LEVEL_NEWEST &&\n", "    if (\n")],
+        [(CORE + "apply/operator_commands.c", "    if (state->feature_level >= FEATURE_LEVEL_NEWEST &&\n", "    if (\n")],
         world=(2, 100),
         options=("--wild",),
     ),

@@ -348,7 +348,7 @@ void last_word_prepare(const struct node_config *config) {
     (void)config;
 }
 
-bool last_word_take(const struct node_config *config) {
+bool last_word_clear_mark(const struct node_config *config) {
     (void)config;
     return false;
 }

@@ -145,7 +145,7 @@ static void choose(const struct act *act, const struct facts *facts, enum comman
     if (kind == COMMAND_APPROVE) {
         bool of_the_last = service->epoch > 0 && chance_below(&act->sim->chance, 3) == 0;
         c->epoch -= of_the_last; /* that's what stood on the page */
-        uint32_t to = move_turn_target(facts->state, act->service); /* as the page says */
+        uint32_t to = move_turn_destination(facts->state, act->service); /* as the page says */
         to = to != NONE_INDEX
                  ? to
                  : world_draw_other(act->sim, service->adopted ? service->active : EAST);

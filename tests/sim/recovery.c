@@ -300,7 +300,7 @@ static void readmit(const struct look *look, bool early) {
         plan.count = 1;
         (void)TEXT_COPY(plan.steps[0].name, "readmit");
         plan.steps[0].kind = STEP_READMIT;
-        plan.steps[0].zone = PLACE_OF_SET;
+        plan.steps[0].zone = TARGET_NUMBER_OF_SET;
         plan.steps[0].debt = NONE_INDEX;
     }
     sim_say(look->node->sim, "somebody", "readmits %s%s", host, early ? ", perhaps too early" : "");

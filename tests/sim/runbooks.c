@@ -247,7 +247,7 @@ void runbooks_send(struct sim_runbooks *runbooks, struct sim_node *node,
 /* --- notify's announce.c --- */
 
 struct telling {
-    runs_told_cb on_told;
+    runs_message_sent_cb on_told;
     void *context;
 };
 

@@ -1,5 +1,5 @@
 /* Two versions in one group: a node applies by the core of the version that it runs, as its own
- * binary would. The older one's doesn't know the newer one's rule (apply/people.c). */
+ * binary would. The older one's doesn't know the newer one's rule (apply/operator_commands.c). */
 #include "node.h"
 
 enum core_error core_first_apply(struct state *state, uint64_t index,

@@ -31,7 +31,7 @@ struct event *event_add_service(struct apply *a, enum event_kind kind, uint32_t 
     return event;
 }
 
-void move_name_step(struct move *move, const char *name) {
+void history_add_step_name(struct move *move, const char *name) {
     size_t used = strnlen(move->plan, sizeof move->plan);
     size_t length = strlen(name);
     if (used + length + 2 <= sizeof move->plan) {
@@ -77,7 +77,7 @@ static void record_promotion_loss(const struct state *state, uint32_t service, s
     }
 }
 
-void move_add(struct apply *a, uint32_t service) {
+void history_add_move(struct apply *a, uint32_t service) {
     assert(service < a->state->spec.service_count);
     const struct service *s = &a->state->services[service];
     const struct execution *execution = &s->execution;
@@ -99,7 +99,7 @@ void move_add(struct apply *a, uint32_t service) {
     memcpy(move->reason, execution->reason, sizeof move->reason);
     memcpy(move->gates, execution->gates, sizeof move->gates);
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        move_name_step(move, execution->steps[i].name);
+        history_add_step_name(move, execution->steps[i].name);
     }
     record_promotion_loss(a->state, service, move);
 }
@@ -125,8 +125,8 @@ bool command_is_by_person(enum command_kind kind) {
     return command_least_role(kind) != ROLE_NONE;
 }
 
-enum core_error find_service_of(const struct state *state, const struct command_origin *by,
-                                const char *name, uint32_t *ret_service) {
+enum core_error find_service_owned_by(const struct state *state, const struct command_origin *by,
+                                      const char *name, uint32_t *ret_service) {
     uint32_t service = state_find_service(state, name);
     if (service == NONE_INDEX) {
         return CORE_NO_SERVICE;
@@ -140,7 +140,7 @@ enum core_error find_service_of(const struct state *state, const struct command_
 }
 
 enum core_error find_owned_service(const struct apply *a, const char *name, uint32_t *ret_service) {
-    return find_service_of(a->state, &a->command->origin, name, ret_service);
+    return find_service_owned_by(a->state, &a->command->origin, name, ret_service);
 }
 
 static enum core_error apply_by_kind(struct apply *a) {

@@ -100,7 +100,7 @@ enum core_error apply_turn(struct apply *a);
 enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to);
 /* Called at each TICK. Ends the service's open move if core/move.h says so (WAY_END), and drops the
  * approval of a TURN once the move's destination is alive again. */
-void move_note_time(struct apply *a, uint32_t service);
+void move_end_if_due(struct apply *a, uint32_t service);
 
 /* capacity.c */
 enum core_error apply_peak(struct apply *a);
@@ -128,7 +128,7 @@ void ledger_follow(struct apply *a, uint64_t known_events);
 /* message.c */
 enum core_error apply_told(struct apply *a);
 
-/* run_places.c */
+/* run_table.c */
 /* Returns the index in state->runs for a new run: a free slot, the slot of an ended run, or the
  * slot of a run that waits for a person and must end to make room. Returns NONE_INDEX if there is
  * no such slot. */
@@ -184,7 +184,7 @@ void before_switch_follow_pauses(struct apply *a);
  * the state lists no other region whose store may be writable. */
 uint32_t before_switch_from(const struct service *service, uint32_t to);
 
-/* people.c */
+/* operator_commands.c */
 enum core_error apply_spec(struct apply *a);
 enum core_error apply_override(struct apply *a);
 enum core_error apply_override_end(struct apply *a);
@@ -205,7 +205,7 @@ void override_drop(struct apply *a, uint64_t index);
 /* spec.c */
 /* Makes `spec` the state's spec, and moves the state of each service and region to the index that
  * its name has in the new spec. */
-void state_take_spec(struct state *state, const struct spec *spec);
+void state_install_spec(struct state *state, const struct spec *spec);
 
 /* apply.c */
 /* Appends an event to the ring, with the entry's index, times, actor and reason. The caller fills
@@ -214,17 +214,17 @@ struct event *event_add(struct apply *a, enum event_kind kind);
 /* Like event_add, and also fills in the service's name and epoch. */
 struct event *event_add_service(struct apply *a, enum event_kind kind, uint32_t service);
 /* Appends a row to the history of moves, made from the service's execution. */
-void move_add(struct apply *a, uint32_t service);
+void history_add_move(struct apply *a, uint32_t service);
 /* Appends a step's name to the plan in a row of the history. A name that doesn't fit is left
  * out. */
-void move_name_step(struct move *move, const char *name);
+void history_add_step_name(struct move *move, const char *name);
 
 /* Looks up the service that a person's command names. Returns CORE_NO_SERVICE if there is no such
  * service, and CORE_OWNER if the person may act only on the services of another owner. */
 enum core_error find_owned_service(const struct apply *a, const char *name, uint32_t *ret_service);
 /* Like find_owned_service, for the person in `by` instead of the entry's author. */
-enum core_error find_service_of(const struct state *state, const struct command_origin *by,
-                                const char *name, uint32_t *ret_service);
+enum core_error find_service_owned_by(const struct state *state, const struct command_origin *by,
+                                      const char *name, uint32_t *ret_service);
 
 /* Returns "" if `region` is out of range, for example NONE_INDEX. */
 const char *region_name(const struct state *state, uint32_t region);
@@ -235,7 +235,7 @@ const char *region_name(const struct state *state, uint32_t region);
 #define MOVE_END_UNTIMED_MS TIME_MAX_MS
 
 /* Returns committed time, but at least 1, because a stored time of 0 means "never". */
-static inline uint64_t time_or_one(const struct state *state) {
+static inline uint64_t committed_time_nonzero(const struct state *state) {
     return state->time_ms > 0 ? state->time_ms : 1;
 }
 

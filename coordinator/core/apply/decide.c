@@ -33,7 +33,7 @@ void lapse(struct apply *a, uint32_t service, const char *why) {
     struct event *event = event_add_service(a, EVENT_LAPSED, service);
     (void)TEXT_COPY(event->to, region_name(a->state, execution->to));
     (void)TEXT_COPY(event->detail, why);
-    move_add(a, service);
+    history_add_move(a, service);
     runs_note_end(a, service);
     if (s->suspect.open) {
         /* A confirm window allows only one DECIDE. The next decision needs a new window. */
@@ -194,8 +194,9 @@ static enum core_error check_automatic_gates(const struct apply *a) {
     if (service_recent_moves(state, c->service) >= spec->policy.max_moves) {
         return CORE_GATE;
     }
-    if (service->debt_count >= DEBT_MAX || !target_is_healthy(state, c->service, c->to) ||
-        !steady_region_is(state, c->service, c->to) || !target_has_room(state, c->service, c->to)) {
+    if (service->debt_count >= DEBT_MAX || !destination_is_healthy(state, c->service, c->to) ||
+        !region_is_steady(state, c->service, c->to) ||
+        !destination_has_room(state, c->service, c->to)) {
         return CORE_GATE;
     }
     if (errors_are_the_reason(state, c->service) &&
@@ -212,7 +213,7 @@ static uint32_t copies_for_step(const struct state *state, uint32_t service,
     if (step_kinds[step->kind].target != TARGET_COPIES) {
         return 0;
     }
-    uint32_t capacity = step->zone - PLACE_OF_CAPACITY;
+    uint32_t capacity = step->zone - TARGET_NUMBER_OF_CAPACITY;
     return step->kind == STEP_LOWER ? state->spec.services[service].capacity[capacity].standby
                                     : capacity_wanted(state, service, capacity);
 }
@@ -358,10 +359,10 @@ enum core_error apply_decide(struct apply *a) {
 
 bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip) {
     uint32_t failing = 0;
-    if (!target_is_healthy(state, service, to)) {
+    if (!destination_is_healthy(state, service, to)) {
         failing |= GATE_BIT(GATE_TARGET_HEALTHY);
     }
-    if (!target_has_room(state, service, to)) {
+    if (!destination_has_room(state, service, to)) {
         failing |= GATE_BIT(GATE_TARGET_READY);
     }
     if (state->services[service].debt_count >= DEBT_MAX) {
@@ -456,7 +457,7 @@ enum core_error apply_move(struct apply *a) {
 enum core_error move_open(struct apply *a, const struct command_move *c,
                           const struct command_origin *by) {
     uint32_t service;
-    enum core_error error = find_service_of(a->state, by, c->service, &service);
+    enum core_error error = find_service_owned_by(a->state, by, c->service, &service);
     if (error != CORE_OK) {
         return error;
     }

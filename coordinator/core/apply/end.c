@@ -128,7 +128,7 @@ static void execution_end(struct apply *a, uint32_t service) {
     (void)TEXT_COPY(event->region, region_name(a->state, execution->from));
     (void)TEXT_COPY(event->to, region_name(a->state, execution->to));
     event->value = execution->result;
-    move_add(a, service);
+    history_add_move(a, service);
     runs_note_end(a, service);
 }
 

@@ -413,7 +413,7 @@ enum core_error apply_tick(struct apply *a) {
     end_expired_overrides(a);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         standing_note_time(state, s, reached);
-        move_note_time(a, s);
+        move_end_if_due(a, s);
     }
     return CORE_OK;
 }
@@ -494,7 +494,7 @@ static void add_would_have_row(struct apply *a, const struct event *event) {
     struct plan plan;
     if (policy_plan(state, c->service, EXECUTION_FAILOVER, c->to, 0, &c->mongo, &plan) == CORE_OK) {
         for (uint32_t i = 0; i < plan.count; i++) {
-            move_name_step(move, plan.steps[i].name);
+            history_add_step_name(move, plan.steps[i].name);
         }
     }
 }

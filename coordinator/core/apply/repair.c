@@ -179,7 +179,7 @@ enum core_error apply_repair(struct apply *a) {
                     region_name(a->state, c->region));
     struct repairs *repairs = &s->repairs;
     memmove(repairs->time_ms + 1, repairs->time_ms, (REPAIR_MAX - 1) * sizeof repairs->time_ms[0]);
-    repairs->time_ms[0] = time_or_one(a->state);
+    repairs->time_ms[0] = committed_time_nonzero(a->state);
     repairs->epoch = c->epoch;
     repairs->wall_ms = a->command->wall_ms;
     memset(repairs->region, 0, sizeof repairs->region);

@@ -1,4 +1,4 @@
-/* Installs a new spec in the state, after apply_spec (people.c) has accepted it.
+/* Installs a new spec in the state, after apply_spec (operator_commands.c) has accepted it.
  *
  * The state refers to services, regions, capacities and runbooks by their indexes in the spec, and
  * a new spec may add, remove or reorder them. So everything that is stored by index is moved to the
@@ -230,7 +230,7 @@ static uint32_t drop_removed(struct state *state, const struct spec *spec) {
     return kept;
 }
 
-void state_take_spec(struct state *state, const struct spec *spec) {
+void state_install_spec(struct state *state, const struct spec *spec) {
     assert(spec->service_count <= SERVICE_MAX);
     assert(spec->region_count <= REGION_MAX);
     uint32_t count = drop_removed(state, spec);

@@ -53,7 +53,7 @@ static enum core_error check_fence(const struct apply *a, const struct service *
     if (!same_service && step->kind != STEP_ADOPT) {
         return CORE_NO_FENCE;
     }
-    if (a->state->feature_level >= 3 && step->zone == PLACE_OF_SET &&
+    if (a->state->feature_level >= 3 && step->zone == TARGET_NUMBER_OF_SET &&
         mongo_fence_keeper(a->state, a->command->step.service, a->command->step.fence) !=
             NONE_INDEX) {
         return CORE_NO_FENCE;
@@ -65,8 +65,8 @@ static enum core_error check_fence(const struct apply *a, const struct service *
     }
     /* The members that a forced config left out may form a replica set of their own, the "old
      * side". No step may change that set, but a person may adopt it. */
-    bool old_side = same_service && step->zone == PLACE_OF_SET && step->kind != STEP_ADOPT &&
-                    fence_is_of_old_side(&fence, service->forced_epoch);
+    bool old_side = same_service && step->zone == TARGET_NUMBER_OF_SET &&
+                    step->kind != STEP_ADOPT && fence_is_of_old_side(&fence, service->forced_epoch);
     return old_side ? CORE_CHANGED : CORE_OK;
 }
 
@@ -302,7 +302,8 @@ static enum core_error check_intent(const struct apply *a, const struct service 
 }
 
 static bool adopts_set(const struct state *state, const struct step *step) {
-    return state->feature_level >= 3 && step->kind == STEP_ADOPT && step->zone == PLACE_OF_SET;
+    return state->feature_level >= 3 && step->kind == STEP_ADOPT &&
+           step->zone == TARGET_NUMBER_OF_SET;
 }
 
 enum core_error apply_intent(struct apply *a) {
@@ -453,7 +454,7 @@ static bool outcome_is_proved(const struct state *state, uint32_t service_index,
     bool overtaken = step_is_overtaken(state, service_index, step_index, c->fence);
     bool unsent = step->phase == STEP_WAITING || step->phase == STEP_INTENDED;
     bool gone = c->fence[0] == '\0';
-    bool obscured = !gone && step_is_obscured(state, service_index, step_index, c->fence);
+    bool obscured = !gone && step_fence_is_overwritten(state, service_index, step_index, c->fence);
     switch (c->outcome) {
     case STEP_DONE:
         if (step->kind == STEP_UNMARK) {
@@ -569,7 +570,7 @@ enum core_error apply_outcome(struct apply *a) {
     if (step->kind == STEP_DNS && row->to == STEP_DONE) {
         move_note_redirect(a->state, c->service);
     }
-    if (step->kind == STEP_DNS && row->to == STEP_DONE && step->zone != PLACE_OF_LATCH) {
+    if (step->kind == STEP_DNS && row->to == STEP_DONE && step->zone != TARGET_NUMBER_OF_LATCH) {
         /* Both records of each pair now name the active region, so the latch moves no traffic. */
         service->armed = false;
     }

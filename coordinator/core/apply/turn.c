@@ -18,11 +18,11 @@
 static void note_failed_start(struct state *state, uint32_t service) {
     uint32_t cold = capacity_warming_region(state, service);
     if (cold != NONE_INDEX) {
-        state->services[service].failed_start_ms[cold] = time_or_one(state);
+        state->services[service].failed_start_ms[cold] = committed_time_nonzero(state);
     }
 }
 
-void move_note_time(struct apply *a, uint32_t service) {
+void move_end_if_due(struct apply *a, uint32_t service) {
     assert(service < a->state->spec.service_count);
     struct execution *execution = &a->state->services[service].execution;
     if (execution->approved_by[0] != '\0' &&

@@ -12,7 +12,7 @@ const char *mongo_state_text(enum mongo_state state) {
     return (unsigned)state < MONGO_STATE_COUNT ? texts[state] : "?";
 }
 
-const char *mongo_stranger_text(const char *trouble) {
+const char *mongo_non_member_text(const char *trouble) {
     if (text_equal(trouble, MONGO_TROUBLE_STANDALONE)) {
         return "is a standalone server: it runs without --replSet";
     }

@@ -1,4 +1,4 @@
-/* Merges what all nodes have reported about a replica set into one view (policy_view_set in
+/* Merges what all nodes have reported about a replica set into one view (policy_merge_set_view in
  * core/policy.h). The view has the newest config that any node has read, and for each member the
  * newest answer that any node has received. judge.c then judges the view.
  *
@@ -225,8 +225,8 @@ void mongo_view_of(const struct mongo_facts *facts, uint64_t fresh_ms, struct mo
     find_head(ret);
 }
 
-void policy_view_set(const struct state *state, const struct policy_input *input, uint32_t service,
-                     struct mongo_view *ret) {
+void policy_merge_set_view(const struct state *state, const struct policy_input *input,
+                           uint32_t service, struct mongo_view *ret) {
     assert(service < SERVICE_MAX);
     const struct mongo_facts *newest = NULL;
     uint64_t newest_late_ms = 0;

@@ -45,7 +45,7 @@ uint32_t services_at_region(const struct state *state, uint32_t service, uint32_
     return count;
 }
 
-bool target_has_room(const struct state *state, uint32_t service, uint32_t region) {
+bool destination_has_room(const struct state *state, uint32_t service, uint32_t region) {
     uint32_t room = state->spec.regions[region].max_active;
     return room == 0 || services_at_region(state, service, region) < room;
 }
@@ -60,7 +60,7 @@ static bool passes_as_cold(const struct state *state, uint32_t service, uint32_t
            (!is_left || standing_is_alive(standing_of(state, service, region)));
 }
 
-bool target_is_healthy(const struct state *state, uint32_t service, uint32_t region) {
+bool destination_is_healthy(const struct state *state, uint32_t service, uint32_t region) {
     return votes_say_alive(state, service, region) || passes_as_cold(state, service, region);
 }
 
@@ -86,7 +86,8 @@ static enum gate first_failing_destination_gate(const struct state *state,
     if (under_maintenance(state, service, region)) {
         return GATE_TARGET_MAINTENANCE;
     }
-    if (!target_has_values(state, service, region) || !target_has_room(state, service, region) ||
+    if (!target_has_values(state, service, region) ||
+        !destination_has_room(state, service, region) ||
         policy_lacks_history(state, input, service)) {
         return GATE_TARGET_READY;
     }
@@ -117,12 +118,12 @@ static bool has_fallen_silent(const struct state *state, uint32_t region) {
     return nodes > 0 && silent == nodes;
 }
 
-uint32_t policy_choose_target(const struct state *state, const struct policy_input *input,
-                              uint32_t service, enum gate why_not[REGION_MAX]) {
+uint32_t policy_choose_destination(const struct state *state, const struct policy_input *input,
+                                   uint32_t service, enum gate why_not[REGION_MAX]) {
     assert(service < SERVICE_MAX);
     const struct spec_service *spec = &state->spec.services[service];
     struct mongo_view view;
-    policy_view_set(state, input, service, &view);
+    policy_merge_set_view(state, input, service, &view);
     uint32_t active = state->services[service].active;
     uint32_t order[REGION_MAX + 2];
     uint32_t count = 0;
@@ -150,15 +151,15 @@ uint32_t policy_choose_target(const struct state *state, const struct policy_inp
         /* A risky region is chosen only if a person has approved it, or if no other region
          * passes. */
         bool risky = active < state->spec.region_count && shares_risk(&state->spec, region, active);
-        risky = risky || !steady_region_is(state, service, region);
+        risky = risky || !region_is_steady(state, service, region);
         risky = risky || errors_are_seen(state, service, region);
         risky =
             risky || (capacity_is_cold(state, service, region) && has_fallen_silent(state, region));
         if (!risky || (suspect->approved && region == suspect->approved_to)) {
             return region;
         }
-        if (second_choice == NONE_INDEX || (!steady_region_is(state, service, second_choice) &&
-                                            steady_region_is(state, service, region))) {
+        if (second_choice == NONE_INDEX || (!region_is_steady(state, service, second_choice) &&
+                                            region_is_steady(state, service, region))) {
             second_choice = region;
         }
     }
@@ -249,7 +250,7 @@ static void read_destination_gates(const struct state *state, const struct polic
     gates[GATE_TARGET_MAINTENANCE] =
         make_gate_reading(!under_maintenance(state, service, to), 0, 0);
     uint32_t room = state->spec.regions[to].max_active;
-    bool ready = target_has_values(state, service, to) && target_has_room(state, service, to);
+    bool ready = target_has_values(state, service, to) && destination_has_room(state, service, to);
     gates[GATE_TARGET_READY] = make_gate_reading(ready, services_at_region(state, service, to),
                                                  room == 0 ? UINT64_MAX : room - 1);
     if (policy_lacks_history(state, input, service)) {
@@ -312,13 +313,13 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     /* The destination must be steady only while a confirm window is open. Before that, it still has
      * the whole next window in which to become steady. */
     if (automatic && s->suspect.open && gates[GATE_TARGET_HEALTHY].result == GATE_PASS &&
-        !steady_region_is(state, service, to)) {
+        !region_is_steady(state, service, to)) {
         gates[GATE_TARGET_HEALTHY].result = GATE_FAIL;
         gates[GATE_TARGET_HEALTHY].value = GATE_TARGET_WAS_DOWN;
     }
     struct mongo_view seen;
     if (view == NULL) {
-        policy_view_set(state, input, service, &seen);
+        policy_merge_set_view(state, input, service, &seen);
         view = &seen;
     }
     mongo_read_gates(&spec->mongo, view, to, gates);

@@ -518,7 +518,7 @@ static void propose_note(struct policy_round *r, uint32_t s, enum suspect_note n
                                               .to = to,
                                               .failing_gates = failing};
         memcpy(command->note.gates, gates, sizeof command->note.gates);
-        policy_view_set(r->state, r->input, s, &command->note.mongo);
+        policy_merge_set_view(r->state, r->input, s, &command->note.mongo);
     }
 }
 
@@ -539,7 +539,7 @@ static struct command_decide *propose_move(struct policy_round *r, enum command_
     c->spec_index = r->state->spec_index;
     c->epoch = service->epoch + 1;
     memcpy(c->gates, gates, sizeof c->gates);
-    policy_view_set(r->state, r->input, s, &c->mongo);
+    policy_merge_set_view(r->state, r->input, s, &c->mongo);
     if (policy_plan(r->state, s, EXECUTION_FAILOVER, to, 0, &c->mongo, &c->plan) != CORE_OK) {
         r->out->count--;
         return NULL;
@@ -569,7 +569,7 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
     struct gate_reading gates[GATE_COUNT];
     enum gate why_not[REGION_MAX];
     policy_cite(state, r->input, s, &citations);
-    uint32_t to = policy_choose_target(state, r->input, s, why_not);
+    uint32_t to = policy_choose_destination(state, r->input, s, why_not);
     uint32_t failing = policy_read_gates(state, r->input, s, to, true, 0, NULL, gates);
     const uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
     uint32_t others = failing & ~evidence;

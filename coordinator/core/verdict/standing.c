@@ -30,7 +30,7 @@ enum standing standing_of(const struct state *state, uint32_t service, uint32_t 
             s->down_ms[region] == DOWN_FOR_LONG && !standing_is_starting(state, service, region);
         return is_dead ? STANDING_DEAD : STANDING_FAILING;
     }
-    if (!steady_region_is(state, service, region)) {
+    if (!region_is_steady(state, service, region)) {
         return STANDING_RETURNED;
     }
     return errors_are_seen(state, service, region) ? STANDING_SICK : STANDING_WELL;

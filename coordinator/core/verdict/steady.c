@@ -19,7 +19,7 @@ bool steady_is_voted_down(const struct state *state, uint32_t service, uint32_t 
     return votes.down + (votes.own == OPINION_DOWN) >= votes.need;
 }
 
-bool steady_region_is(const struct state *state, uint32_t service, uint32_t region) {
+bool region_is_steady(const struct state *state, uint32_t service, uint32_t region) {
     return state->services[service].back_ms[region] == 0 ||
            capacity_is_cold(state, service, region);
 }

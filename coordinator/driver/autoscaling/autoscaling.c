@@ -27,7 +27,7 @@ static void write_form(struct scaler_request *request, const char *action,
     (void)aws_append_query(&request->body, parameters, count);
 }
 
-static void write_group_question(const struct aws_place *location, enum capacity_aim aim,
+static void write_group_question(const struct aws_location *location, enum capacity_aim aim,
                                  const struct scaler_reading *reading, unsigned question,
                                  struct scaler_request *request) {
     struct aws_parameter parameters[] = {
@@ -121,7 +121,7 @@ static void read_activities(const struct xml_document *xml, const struct xml_nod
         if (!text_equal(status, "Failed") && !text_equal(status, "Cancelled")) {
             reading->is_starting = reading->is_starting || !text_equal(status, "Successful");
         } else if (reading->obstacle[0] == '\0' &&
-                   aws_parse_time(text_in(xml, item, "StartTime"), &reading->against_ms)) {
+                   aws_parse_time(text_in(xml, item, "StartTime"), &reading->obstacle_since_ms)) {
             driver_copy_words(reading->obstacle, sizeof reading->obstacle,
                               text_in(xml, item, "StatusMessage"));
         }
@@ -175,7 +175,7 @@ static enum error_code read_group_answer(unsigned question, const char *body, si
 
 /* --- changes --- */
 
-static void write_group_change(const struct aws_place *location,
+static void write_group_change(const struct aws_location *location,
                                const struct scaler_numbers *numbers,
                                struct scaler_request *request) {
     struct aws_parameter parameters[6] = {{0}, {0}, {"AutoScalingGroupName", location->name}};

@@ -8,8 +8,8 @@
 
 enum error_code aws_by_hand(const struct by_hand *move, uint32_t target_number, const char *lines,
                             struct error *error) {
-    uint32_t capacity = target_number - PLACE_OF_CAPACITY;
-    struct aws_place location;
+    uint32_t capacity = target_number - TARGET_NUMBER_OF_CAPACITY;
+    struct aws_location location;
     enum error_code code =
         aws_settings_read(move->spec->services[move->service].capacity[capacity].settings,
                           move->spec->regions[move->to].name, &location, error);

@@ -35,7 +35,7 @@ bool aws_is_external_id(const char *value) {
     return strlen(value) >= 2 && value[strspn(value, LETTERS DIGITS "_+=,.@:/-")] == '\0';
 }
 
-#define AT(member) SETTING_AT(struct aws_place, member)
+#define AT(member) SETTING_AT(struct aws_location, member)
 
 static const struct setting rows[] = {
     {"cluster", AT(cluster), is_ecs_name,
@@ -44,14 +44,14 @@ static const struct setting rows[] = {
      "not the name of an ECS service: at most 255 letters, digits, - and _"},
     {"group", AT(name), is_group,
      "not the name of an Auto Scaling group: at most 255 characters, no blank and no colon"},
-    AWS_ROLE_SETTING(struct aws_place),
-    AWS_EXTERNAL_ID_SETTING(struct aws_place),
+    AWS_ROLE_SETTING(struct aws_location),
+    AWS_EXTERNAL_ID_SETTING(struct aws_location),
 };
 static const struct settings_table table = {rows, ARRAY_LENGTH(rows)};
 
-enum error_code aws_settings_read(const char *settings, const char *region, struct aws_place *ret,
-                                  struct error *error) {
-    struct aws_place location = {.cluster = ""};
+enum error_code aws_settings_read(const char *settings, const char *region,
+                                  struct aws_location *ret, struct error *error) {
+    struct aws_location location = {.cluster = ""};
     if (!TEXT_COPY(location.region, region) ||
         settings_read(&table, settings, region, &location, error) != ERROR_OK) {
         return ERROR_INVALID;

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "core/limits.h"
 
-struct aws_place {
+struct aws_location {
     char region[NAME_SIZE]; /* Noctua's region, which is also the AWS region */
     char cluster[256];      /* of an ECS service */
     char name[256];         /* of the ECS service, or the Auto Scaling group */
@@ -18,8 +18,8 @@ struct aws_place {
 };
 
 /* Returns ERROR_INVALID if the settings are malformed, or were written by a later version. */
-enum error_code aws_settings_read(const char *settings, const char *region, struct aws_place *ret,
-                                  struct error *error);
+enum error_code aws_settings_read(const char *settings, const char *region,
+                                  struct aws_location *ret, struct error *error);
 
 struct by_hand;
 

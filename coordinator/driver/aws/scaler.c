@@ -30,7 +30,7 @@ struct scaler {
 
 struct operation {
     struct scaler scaler; /* a copy, because the driver is freed as soon as it begins to close */
-    struct aws_place location;
+    struct aws_location location;
     struct error
         settings_error; /* why the operation can't begin; its first call ends with this error */
     enum capacity_aim aim;
@@ -109,7 +109,7 @@ static bool names_quota(const char *words) {
 
 static void find_obstacle(const struct operation *op, struct driver_copies *copies) {
     const struct scaler_reading *reading = &op->reading;
-    uint64_t found_ms = reading->against_ms == 0 ? op->now_ms : reading->against_ms;
+    uint64_t found_ms = reading->obstacle_since_ms == 0 ? op->now_ms : reading->obstacle_since_ms;
     if (reading->blocked[0] != '\0' && reading->ready < reading->desired) {
         (void)TEXT_COPY(copies->obstacle, reading->blocked);
         copies->is_stuck = !reading->is_starting;
@@ -225,7 +225,7 @@ static void on_scaler_reply(void *context, const struct aws_reply *reply) {
     if (op->settings_error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
         error = op->settings_error; /* wrong settings matter more than missing keys */
     } else if (reply->outcome == AWS_UNANSWERED) {
-        error = driver_error_on_the_way(&reply->error);
+        error = driver_error_as_retryable(&reply->error);
     }
     if (error.code == ERROR_OK && is_changing(op)) {
         end_accepted(op, "written");
@@ -364,7 +364,7 @@ static void act_on_capacity(struct driver *driver, const struct capacity_target 
 
 static void prefetch_credentials(struct driver *driver, const struct driver_target *target) {
     const struct scaler *scaler = (struct scaler *)driver;
-    struct aws_place location;
+    struct aws_location location;
     if (aws_settings_read(target->capacity.settings, target->capacity.region, &location, NULL) ==
         ERROR_OK) {
         aws_prefetch_keys(scaler->aws, location.role, location.external_id);

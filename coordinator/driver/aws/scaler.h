@@ -27,11 +27,11 @@ struct scaler_reading {
     bool is_starting;        /* some copies are starting */
     char blocked[256];       /* why no copy can start, however many are requested; or "" */
     char obstacle[256];      /* why the last copy didn't start, or the restart waits; or "" */
-    uint64_t against_ms;     /* when `obstacle` arose, by AWS's clock; 0 if it holds now */
-    const char *caution;     /* for capacity_seen.caution; may be NULL */
-    uint64_t restart_ms;     /* when the last restart of all copies began, by AWS's clock */
-    bool is_restarted;       /* that restart has finished */
-    bool is_undone;          /* that restart has failed, was cancelled, or is rolled back */
+    uint64_t obstacle_since_ms; /* when `obstacle` arose, by AWS's clock; 0 if it holds now */
+    const char *caution;        /* for capacity_seen.caution; may be NULL */
+    uint64_t restart_ms;        /* when the last restart of all copies began, by AWS's clock */
+    bool is_restarted;          /* that restart has finished */
+    bool is_undone;             /* that restart has failed, was cancelled, or is rolled back */
 };
 
 /* The numbers that a change writes. NONE_INDEX leaves a number as it is. */
@@ -43,7 +43,7 @@ struct scaler_kind {
     unsigned question_count;
     /* Writes the request for a question. An empty body skips the question. The first question is
      * never skipped. */
-    void (*ask)(const struct aws_place *location, enum capacity_aim aim,
+    void (*ask)(const struct aws_location *location, enum capacity_aim aim,
                 const struct scaler_reading *reading, unsigned question,
                 struct scaler_request *request);
     /* Adds the answer to a question to the reading. Returns ERROR_PROTOCOL for a malformed answer,
@@ -51,7 +51,7 @@ struct scaler_kind {
     enum error_code (*hear)(unsigned question, const char *body, size_t size_bytes,
                             struct scaler_reading *reading, struct error *error);
     /* Writes the request that sets `numbers`, or that restarts every copy if `numbers` is NULL. */
-    void (*change)(const struct aws_place *location, const struct scaler_numbers *numbers,
+    void (*change)(const struct aws_location *location, const struct scaler_numbers *numbers,
                    struct scaler_request *request);
 };
 

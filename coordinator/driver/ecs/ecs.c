@@ -34,7 +34,7 @@ static void address_to_scaling(struct scaler_request *request, const char *targe
                                        "\"ScalableDimension\":\"ecs:service:DesiredCount\",");
 }
 
-static void write_ecs_question(const struct aws_place *location, enum capacity_aim aim,
+static void write_ecs_question(const struct aws_location *location, enum capacity_aim aim,
                                const struct scaler_reading *reading, unsigned question,
                                struct scaler_request *request) {
     (void)aim;
@@ -157,8 +157,8 @@ static enum error_code read_ecs_answer(unsigned question, const char *body, size
     return code;
 }
 
-static void write_ecs_change(const struct aws_place *location, const struct scaler_numbers *numbers,
-                             struct scaler_request *request) {
+static void write_ecs_change(const struct aws_location *location,
+                             const struct scaler_numbers *numbers, struct scaler_request *request) {
     struct buffer *body = &request->body;
     if (numbers != NULL && numbers->floor != NONE_INDEX) {
         address_to_scaling(request, SCALING "RegisterScalableTarget");

@@ -8,7 +8,7 @@
 #include "place.h"
 
 static void list_ecs_needs(const struct needs *needs, const char *settings, const char *region) {
-    struct aws_place location;
+    struct aws_location location;
     char arn[sizeof location.cluster + sizeof location.name + 128];
     if (aws_settings_read(settings, region, &location, NULL) != ERROR_OK) {
         return;

@@ -18,8 +18,9 @@ struct kubernetes_access {
     void *close_context;
 };
 
-void kubernetes_access_get(struct kubernetes_access *access, const struct kubernetes_place *place,
-                           bool refused, kubernetes_connection_cb on_connection, void *context) {
+void kubernetes_access_get(struct kubernetes_access *access,
+                           const struct kubernetes_location *place, bool refused,
+                           kubernetes_connection_cb on_connection, void *context) {
     assert(on_connection != NULL);
     if (access->closing) {
         struct error cancelled;

@@ -31,8 +31,9 @@ enum error_code kubernetes_access_create(const struct capacity_options *options,
 
 /* Calls on_connection exactly once, perhaps from inside this call. Set `refused` if the API
  * answered 401 to the previous credentials, so that a cached token is replaced. */
-void kubernetes_access_get(struct kubernetes_access *access, const struct kubernetes_place *place,
-                           bool refused, kubernetes_connection_cb on_connection, void *context);
+void kubernetes_access_get(struct kubernetes_access *access,
+                           const struct kubernetes_location *place, bool refused,
+                           kubernetes_connection_cb on_connection, void *context);
 
 /* Ends all open calls with ERROR_CANCELLED, frees `access`, and then calls on_closed. */
 void kubernetes_access_close(struct kubernetes_access *access, void (*on_closed)(void *context),

@@ -26,7 +26,7 @@ static const char raise_lines[] =
 
 /* Writes the lines that create a kubeconfig for an EKS cluster. settings.c has checked that
  * `cluster` is eks/NAME or arn:PARTITION:eks:REGION:ACCOUNT:cluster/NAME. */
-static void write_eks(const struct by_hand *move, const struct kubernetes_place *location) {
+static void write_eks(const struct by_hand *move, const struct kubernetes_location *location) {
     char region[NAME_SIZE];
     const char *from = text_starts_with(location->cluster, "arn:")
                            ? strstr(location->cluster, ":eks:") + strlen(":eks:")
@@ -41,7 +41,7 @@ static void write_eks(const struct by_hand *move, const struct kubernetes_place 
 }
 
 /* Writes the lines that put kubectl's options into "$@". */
-static void write_access(const struct by_hand *move, const struct kubernetes_place *location) {
+static void write_access(const struct by_hand *move, const struct kubernetes_location *location) {
     if (location->kubeconfig[0] != '\0') {
         by_hand_set(move, "file", location->kubeconfig + strlen("file:"));
         by_hand_set(move, "context", location->context);
@@ -59,8 +59,8 @@ static void write_access(const struct by_hand *move, const struct kubernetes_pla
 
 enum error_code kubernetes_by_hand(const struct by_hand *move, uint32_t target_number,
                                    struct error *error) {
-    uint32_t capacity = target_number - PLACE_OF_CAPACITY;
-    struct kubernetes_place location;
+    uint32_t capacity = target_number - TARGET_NUMBER_OF_CAPACITY;
+    struct kubernetes_location location;
     enum error_code code =
         kubernetes_settings_read(move->spec->services[move->service].capacity[capacity].settings,
                                  move->spec->regions[move->to].name, &location, error);

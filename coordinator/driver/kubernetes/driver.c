@@ -38,7 +38,7 @@ enum step { READ_OBJECT, READ_AUTOSCALERS, READ_QUOTAS, CHANGE_AUTOSCALER, CHANG
 
 struct operation {
     struct kubernetes_driver *driver;
-    struct kubernetes_place location;
+    struct kubernetes_location location;
     struct kubernetes_want want;
     char eid[EID_SIZE];
     /* The kubeconfig's namespace, if it differs and Noctua uses `default`; else "". */
@@ -293,10 +293,10 @@ static void conclude_reading(struct operation *op) {
     struct kubernetes_objection objection = kubernetes_objection(&reading, &op->want);
     struct error error;
     op->turn = 0;
-    if (kubernetes_see(&reading, &op->want, &op->seen, &error) != ERROR_OK) {
+    if (kubernetes_interpret_reading(&reading, &op->want, &op->seen, &error) != ERROR_OK) {
         end_failed(op, &error);
     } else if (op->rehearses) {
-        kubernetes_foresee(&reading, op->seen.warning, sizeof op->seen.warning);
+        kubernetes_warn_of_shortfall(&reading, op->seen.warning, sizeof op->seen.warning);
         driver_check_ceiling(&op->seen, op->want.number);
         change_next(op);
     } else if (op->on_look != NULL) {
@@ -424,7 +424,7 @@ static void on_prepared(void *context, const struct error *error,
 
 static void prepare_credentials(struct driver *driver, const struct driver_target *target) {
     const struct kubernetes_driver *own = (struct kubernetes_driver *)driver;
-    struct kubernetes_place location;
+    struct kubernetes_location location;
     assert(!own->closing);
     if (kubernetes_settings_read(target->capacity.settings, target->capacity.region, &location,
                                  NULL) == ERROR_OK) {

@@ -244,7 +244,7 @@ static void on_keys(void *context, const struct error *error, const struct aws_k
 }
 
 static bool is_entry_of(const struct entry *entry, const struct eks_name *name,
-                        const struct kubernetes_place *location) {
+                        const struct kubernetes_location *location) {
     return memcmp(&entry->name, name, sizeof *name) == 0 &&
            text_equal(entry->role, location->role) &&
            text_equal(entry->external_id, location->external_id);
@@ -252,7 +252,7 @@ static bool is_entry_of(const struct entry *entry, const struct eks_name *name,
 
 /* Finds or creates the entry for a cluster and role. Returns NULL if the cache is full. */
 static struct entry *find_entry(struct eks *eks, const struct eks_name *name,
-                                const struct kubernetes_place *location) {
+                                const struct kubernetes_location *location) {
     struct entry *entry = eks->entries;
     while (entry != NULL && !is_entry_of(entry, name, location)) {
         entry = entry->next;
@@ -285,7 +285,7 @@ static void invalidate_after_refusal(struct entry *entry) {
     }
 }
 
-void eks_get(struct eks *eks, const struct kubernetes_place *location, bool refused,
+void eks_get(struct eks *eks, const struct kubernetes_location *location, bool refused,
              kubernetes_connection_cb on_connection, void *context) {
     struct eks_name name;
     struct error error;

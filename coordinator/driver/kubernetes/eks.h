@@ -13,7 +13,7 @@ enum error_code eks_create(const struct capacity_options *options, struct eks **
                            struct error *error);
 
 /* Like kubernetes_access_get, for settings whose `cluster` names an EKS cluster. */
-void eks_get(struct eks *eks, const struct kubernetes_place *location, bool refused,
+void eks_get(struct eks *eks, const struct kubernetes_location *location, bool refused,
              kubernetes_connection_cb on_connection, void *context);
 
 /* Like kubernetes_access_close. */

@@ -195,7 +195,7 @@ static enum error_code read_files(struct login *login, struct error *error) {
 }
 
 void kubeconfig_login(struct exec_plugins *plugins, const char *secrets,
-                      const struct kubernetes_place *location, bool refused,
+                      const struct kubernetes_location *location, bool refused,
                       kubernetes_connection_cb on_connection, void *context) {
     struct login *login = allocate_zeroed(sizeof *login);
     struct secret_reference reference = {.name = ""};

@@ -11,7 +11,7 @@
 
 /* Like kubernetes_access_get, for settings with a `kubeconfig`. */
 void kubeconfig_login(struct exec_plugins *plugins, const char *secrets,
-                      const struct kubernetes_place *location, bool refused,
+                      const struct kubernetes_location *location, bool refused,
                       kubernetes_connection_cb on_connection, void *context);
 
 #define IN_CLUSTER_DIRECTORY "/var/run/secrets/kubernetes.io/serviceaccount"

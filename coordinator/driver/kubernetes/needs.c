@@ -12,7 +12,7 @@
 #define LABEL_SIZE (2 * URL_SIZE + 16)
 
 /* `arn` has the form arn:PARTITION:eks:REGION:ACCOUNT:cluster/NAME; settings.c has checked it. */
-static void list_eks_needs(const struct needs *needs, const struct kubernetes_place *location,
+static void list_eks_needs(const struct needs *needs, const struct kubernetes_location *location,
                            const char *arn) {
     const char *from = strstr(arn, ":eks:") + strlen(":eks:");
     char region[NAME_SIZE];
@@ -23,7 +23,7 @@ static void list_eks_needs(const struct needs *needs, const struct kubernetes_pl
 }
 
 /* Lists what the login needs, and writes a name of the cluster for people into `label`. */
-static void list_login_needs(const struct needs *needs, const struct kubernetes_place *location,
+static void list_login_needs(const struct needs *needs, const struct kubernetes_location *location,
                              char label[LABEL_SIZE]) {
     char arn[LABEL_SIZE];
     (void)text_copy(label, LABEL_SIZE, location->cluster);
@@ -43,7 +43,7 @@ static void list_login_needs(const struct needs *needs, const struct kubernetes_
 
 static void list_workload_needs(const struct needs *needs, const char *settings,
                                 const char *region) {
-    struct kubernetes_place location;
+    struct kubernetes_location location;
     char label[LABEL_SIZE];
     char words[LABEL_SIZE + 32];
     if (kubernetes_settings_read(settings, region, &location, NULL) != ERROR_OK) {

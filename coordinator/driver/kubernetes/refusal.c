@@ -26,7 +26,7 @@ static void read_status(const struct http_response *response, char words[WORDS_S
 /* Explains a 403. An RBAC refusal names the user to which the missing rule must be bound:
  * "deployments.apps "a" is forbidden: User "b" cannot patch resource ...". Webhooks and quotas also
  * refuse with 403, but without this wording. */
-static void explain_forbidden(const struct kubernetes_place *location, const char *resource,
+static void explain_forbidden(const struct kubernetes_location *location, const char *resource,
                               const char *words, struct kubernetes_refusal *ret) {
     const char *user = strstr(words, "User \"");
     bool is_object = text_equal(resource, location->resource);
@@ -42,7 +42,7 @@ static void explain_forbidden(const struct kubernetes_place *location, const cha
 }
 
 static void explain_status(const struct http_response *response,
-                           const struct kubernetes_place *location, const char *resource,
+                           const struct kubernetes_location *location, const char *resource,
                            const char *cluster, struct kubernetes_refusal *ret) {
     char words[WORDS_SIZE];
     bool is_invalid;
@@ -74,7 +74,7 @@ static void explain_status(const struct http_response *response,
 }
 
 bool kubernetes_is_refused(const struct http_response *response,
-                           const struct kubernetes_place *location, const char *resource,
+                           const struct kubernetes_location *location, const char *resource,
                            struct kubernetes_refusal *ret) {
     char cluster[128];
     (void)snprintf(cluster, sizeof cluster, "%.70s in %.50s",
@@ -84,7 +84,7 @@ bool kubernetes_is_refused(const struct http_response *response,
     if (response->error.code != ERROR_OK) {
         ret->reply = response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT;
         if (location->region[0] != '\0') { /* the region is empty if the settings were invalid */
-            ret->error = driver_error_on_the_way(&response->error);
+            ret->error = driver_error_as_retryable(&response->error);
             (void)error_prefix(&ret->error, "%s", cluster);
         }
         return true;

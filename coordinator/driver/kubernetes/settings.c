@@ -78,7 +78,7 @@ static bool is_context(const char *value) {
     return length > 0 && text_is_line(value) && value[0] != ' ' && value[length - 1] != ' ';
 }
 
-#define AT(member) SETTING_AT(struct kubernetes_place, member)
+#define AT(member) SETTING_AT(struct kubernetes_location, member)
 
 static const struct setting rows[] = {
     {"cluster", AT(cluster), is_cluster,
@@ -92,8 +92,8 @@ static const struct setting rows[] = {
      "not the name of a Deployment: at most 253 of a-z, 0-9 and inside - ."},
     {"statefulset", AT(name), is_subdomain,
      "not the name of a StatefulSet: at most 253 of a-z, 0-9 and inside - ."},
-    AWS_ROLE_SETTING(struct kubernetes_place),
-    AWS_EXTERNAL_ID_SETTING(struct kubernetes_place),
+    AWS_ROLE_SETTING(struct kubernetes_location),
+    AWS_EXTERNAL_ID_SETTING(struct kubernetes_location),
 };
 const struct settings_table kubernetes_settings = {rows, ARRAY_LENGTH(rows)};
 
@@ -102,8 +102,8 @@ enum error_code kubernetes_check_value(const char *key, const char *value, struc
 }
 
 enum error_code kubernetes_settings_read(const char *settings, const char *region,
-                                         struct kubernetes_place *ret, struct error *error) {
-    struct kubernetes_place location = {.cluster = ""};
+                                         struct kubernetes_location *ret, struct error *error) {
+    struct kubernetes_location location = {.cluster = ""};
     if (!TEXT_COPY(location.region, region)) {
         return error_set(error, ERROR_INVALID, "the region's name is too long");
     }

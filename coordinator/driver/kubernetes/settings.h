@@ -11,7 +11,7 @@
 #define KUBERNETES_NAME_SIZE 254
 
 /* The settings for one region, with $region expanded. */
-struct kubernetes_place {
+struct kubernetes_location {
     /* "eks/NAME", an EKS cluster's ARN or "in-cluster"; "" if `kubeconfig` is used */
     char cluster[URL_SIZE];
     char kubeconfig[URL_SIZE]; /* "file:NAME", in the secrets directory; or "" */
@@ -30,6 +30,6 @@ enum error_code kubernetes_check_value(const char *key, const char *value, struc
 
 /* Returns ERROR_INVALID if the settings are malformed, or were written by a later version. */
 enum error_code kubernetes_settings_read(const char *settings, const char *region,
-                                         struct kubernetes_place *ret, struct error *error);
+                                         struct kubernetes_location *ret, struct error *error);
 
 #endif

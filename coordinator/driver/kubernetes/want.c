@@ -128,7 +128,8 @@ static void find_obstacle(const json_t *object, const char *written, struct driv
 /* A Deployment with a stuck rollout divides new pods between the old version and the version that
  * doesn't come up. A StatefulSet starts no pod after a pod that isn't ready, unless its policy is
  * Parallel. */
-void kubernetes_foresee(const struct kubernetes_reading *reading, char *text, size_t size) {
+void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
+                                  size_t size) {
     const json_t *object = reading->object;
     const json_t *standstill = find_standstill(object);
     uint32_t ready = number_in(object, "status", "readyReplicas");
@@ -342,9 +343,9 @@ static bool is_scalable(const json_t *json, const char *number) {
                json_member_text(json_object_get(json, "metadata"), "resourceVersion"));
 }
 
-enum error_code kubernetes_see(const struct kubernetes_reading *reading,
-                               const struct kubernetes_want *want, struct capacity_seen *ret,
-                               struct error *error) {
+enum error_code kubernetes_interpret_reading(const struct kubernetes_reading *reading,
+                                             const struct kubernetes_want *want,
+                                             struct capacity_seen *ret, struct error *error) {
     const char *kind = json_member_text(reading->object, "kind");
     if ((!text_equal(kind, "Deployment") && !text_equal(kind, "StatefulSet")) ||
         !is_scalable(reading->object, "replicas")) {

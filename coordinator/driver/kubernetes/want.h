@@ -42,9 +42,9 @@ const json_t *kubernetes_find_autoscaler(const json_t *list, const json_t *objec
 
 /* Fills in *ret from the reading. Returns ERROR_PROTOCOL if the object is not a Deployment or
  * StatefulSet, or if the autoscaler is malformed. */
-enum error_code kubernetes_see(const struct kubernetes_reading *reading,
-                               const struct kubernetes_want *want, struct capacity_seen *ret,
-                               struct error *error);
+enum error_code kubernetes_interpret_reading(const struct kubernetes_reading *reading,
+                                             const struct kubernetes_want *want,
+                                             struct capacity_seen *ret, struct error *error);
 
 /* Why the object can't, or must not, be changed for the aim. */
 struct kubernetes_objection {
@@ -56,10 +56,12 @@ struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading
 
 /* Writes why additional replicas wouldn't all become ready although the API accepts the number, or
  * "" if no reason is known. */
-void kubernetes_foresee(const struct kubernetes_reading *reading, char *text, size_t size);
+void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
+                                  size_t size);
 
-/* Appends the JSON Patch for one part, or nothing if that part needs no change. kubernetes_see must
- * have accepted the reading. A raise lowers nothing, and a lowering raises nothing.
+/* Appends the JSON Patch for one part, or nothing if that part needs no change.
+ * kubernetes_interpret_reading must have accepted the reading. A raise lowers nothing, and a
+ * lowering raises nothing.
  *
  * The patch tests each number that it replaces, and the mark of Noctua's last change, so it takes
  * effect at most once. If there is no mark yet, a lowering or a restart tests that the whole object
@@ -86,7 +88,7 @@ struct kubernetes_refusal {
 /* Returns false if the response is a success. Otherwise fills in *ret and returns true. `resource`
  * is what the request asked for, such as "deployments". */
 bool kubernetes_is_refused(const struct http_response *response,
-                           const struct kubernetes_place *location, const char *resource,
+                           const struct kubernetes_location *location, const char *resource,
                            struct kubernetes_refusal *ret);
 
 #endif

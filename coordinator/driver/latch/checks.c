@@ -99,9 +99,10 @@ static void store_listed_check(const struct xml_document *document, const struct
     }
 }
 
-enum error_code latch_take_list(const char *body, size_t size_bytes,
-                                const struct latch_wanted *wanted, struct latch_checks *checks,
-                                char next[LATCH_MARKER_SIZE], struct error *error) {
+enum error_code latch_parse_check_list(const char *body, size_t size_bytes,
+                                       const struct latch_wanted *wanted,
+                                       struct latch_checks *checks, char next[LATCH_MARKER_SIZE],
+                                       struct error *error) {
     struct xml_document document;
     enum error_code code = xml_parse(body, size_bytes, &document, error);
     if (code != ERROR_OK) {
@@ -123,8 +124,8 @@ enum error_code latch_take_list(const char *body, size_t size_bytes,
     return code;
 }
 
-enum error_code latch_take_status(const char *body, size_t size_bytes, struct latch_check *check,
-                                  struct error *error) {
+enum error_code latch_parse_check_status(const char *body, size_t size_bytes,
+                                         struct latch_check *check, struct error *error) {
     struct xml_document document;
     enum error_code code = xml_parse(body, size_bytes, &document, error);
     if (code != ERROR_OK) {
@@ -224,11 +225,11 @@ static void on_reply(void *context, const struct aws_reply *reply) {
         return;
     }
     if (error.code == ERROR_OK && reading->current_check == NULL) {
-        error.code = latch_take_list(http->body, http->body_size_bytes, &reading->wanted,
-                                     &reading->checks, reading->marker, &error);
+        error.code = latch_parse_check_list(http->body, http->body_size_bytes, &reading->wanted,
+                                            &reading->checks, reading->marker, &error);
     } else if (error.code == ERROR_OK) {
-        error.code =
-            latch_take_status(http->body, http->body_size_bytes, reading->current_check, &error);
+        error.code = latch_parse_check_status(http->body, http->body_size_bytes,
+                                              reading->current_check, &error);
     }
     if (error.code != ERROR_OK) {
         (void)error_prefix(&error, "Route 53's health checks");

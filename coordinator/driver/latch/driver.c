@@ -121,7 +121,7 @@ static void put_object(struct operation *op, const struct latch_object *object) 
 static struct error describe_failure(const struct operation *op, const struct aws_reply *reply) {
     struct error error = reply->error;
     if (reply->outcome == AWS_UNANSWERED) {
-        error = driver_error_on_the_way(&reply->error);
+        error = driver_error_as_retryable(&reply->error);
     } else if (text_equal(reply->refusal.code, "PermanentRedirect")) {
         error.code = ERROR_INVALID; /* the bucket is in another region */
     } else if (error.code == ERROR_DENIED && reply->refusal.class != AWS_ERROR_DENIED) {

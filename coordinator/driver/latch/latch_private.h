@@ -1,6 +1,6 @@
 /* Private declarations of the latch's driver (driver/latch.h): the driver's struct, the object's
  * format, and pure functions that parse Route 53's replies about health checks.
- * route53/in_force.c uses one of those parsers too. Source: Route 53 API reference,
+ * route53/zone_ops.c uses one of those parsers too. Source: Route 53 API reference,
  * ListHealthChecks, GetHealthCheckStatus. */
 #ifndef DRIVER_LATCH_PRIVATE_H
 #define DRIVER_LATCH_PRIVATE_H
@@ -31,12 +31,13 @@ struct latch_wanted {
 void latch_wanted(const char *cluster, const struct latch_target *target, struct latch_wanted *ret);
 /* Parses one part of the listing of health checks, and fills in those of the two checks that it
  * contains. `next` receives the marker of the next part, or "" after the last part. */
-enum error_code latch_take_list(const char *body, size_t size_bytes,
-                                const struct latch_wanted *wanted, struct latch_checks *checks,
-                                char next[LATCH_MARKER_SIZE], struct error *error);
+enum error_code latch_parse_check_list(const char *body, size_t size_bytes,
+                                       const struct latch_wanted *wanted,
+                                       struct latch_checks *checks, char next[LATCH_MARKER_SIZE],
+                                       struct error *error);
 /* Parses a reply to GetHealthCheckStatus, and adds its observations to the counts in `check`. */
-enum error_code latch_take_status(const char *body, size_t size_bytes, struct latch_check *check,
-                                  struct error *error);
+enum error_code latch_parse_check_status(const char *body, size_t size_bytes,
+                                         struct latch_check *check, struct error *error);
 
 /* --- object.c --- */
 

@@ -1,4 +1,4 @@
-/* Lists the IAM permissions and hosts that a node needs for a service's latch. needs_tell
+/* Lists the IAM permissions and hosts that a node needs for a service's latch. needs_list
  * (driver/needs.h) calls this file for each service. */
 #include "driver/needs.h"
 

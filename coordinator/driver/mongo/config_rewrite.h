@@ -36,7 +36,7 @@ bool config_write(const bson_t *config, const struct rewrite *how, bson_t *to);
 enum error_code config_keep_state(const bson_t *config, struct driver_blob *ret,
                                   struct error *error);
 /* Sets and returns ERROR_CORRUPT, with the message that the config can't be read. */
-enum error_code config_is_none(struct error *error);
+enum error_code config_unreadable_error(struct error *error);
 
 /* These functions copy nothing: a result is valid only as long as the data that it was taken from.
  * They return false or NULL if the value is missing or has another type. */

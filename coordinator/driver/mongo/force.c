@@ -190,7 +190,7 @@ static void explain_silent_member(const struct mongo_op *op, struct driver_readi
     const struct scan_member *member = scan_find(&op->scan, host);
     const char *trouble =
         member == NULL ? "" : set_answer_trouble(&member->answer, op->scan.set.name);
-    const char *why = mongo_stranger_text(trouble);
+    const char *why = mongo_non_member_text(trouble);
     if (why == NULL && member != NULL && member->answer.result == MONGO_RESULT_AUTH) {
         why = NO_LOGIN;
     }

@@ -528,7 +528,7 @@ static void explain_unknown(const struct mongo_scan *scan, struct error *error) 
         }
     }
     if (stranger != NULL) {
-        (void)error_set(error, ERROR_INVALID, "%.120s %s", host, mongo_stranger_text(stranger));
+        (void)error_set(error, ERROR_INVALID, "%.120s %s", host, mongo_non_member_text(stranger));
     } else {
         (void)error_set(error, ERROR_UNAVAILABLE, "no member tells the set's config (%s)",
                         scan->trouble[0] == '\0' ? "not of this set" : scan->trouble);

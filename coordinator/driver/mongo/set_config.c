@@ -11,7 +11,7 @@
 
 #include "base/text.h"
 
-enum error_code config_is_none(struct error *error) {
+enum error_code config_unreadable_error(struct error *error) {
     return error_set(error, ERROR_CORRUPT, "the replica set's config can't be read");
 }
 
@@ -250,7 +250,7 @@ static enum error_code read_fence(const bson_t *members, struct driver_reading *
     ret->fence_present = false;
     ret->fence[0] = '\0';
     if (!bson_iter_init(&iter, members)) {
-        return config_is_none(error);
+        return config_unreadable_error(error);
     }
     while (bson_iter_next(&iter)) {
         bson_t member;
@@ -285,15 +285,15 @@ enum error_code mongo_config_split(const bson_t *config, struct driver_reading *
     bool is_whole = bson_validate(config, BSON_VALIDATE_NONE, NULL);
     enum error_code code = is_whole && config_view_members(config, &members)
                                ? read_fence(&members, ret, error)
-                               : config_is_none(error);
+                               : config_unreadable_error(error);
     if (code == ERROR_OK && !config_write(config, &bare, &state)) {
-        code = config_is_none(error);
+        code = config_unreadable_error(error);
     }
     if (code == ERROR_OK) {
         code = config_keep_state(&state, &ret->state, error);
     }
     if (code == ERROR_OK && mongo_config_version(&ret->state) == 0) {
-        code = config_is_none(error);
+        code = config_unreadable_error(error);
     }
     bson_destroy(&state);
     return code;
@@ -316,5 +316,5 @@ enum error_code mongo_config_join(const struct driver_blob *state, const char *f
     struct rewrite how = {.fence = fence, .version = version};
     return config_view_state(state, &config) && config_write(&config, &how, ret)
                ? ERROR_OK
-               : config_is_none(error);
+               : config_unreadable_error(error);
 }

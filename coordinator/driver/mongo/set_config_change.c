@@ -77,7 +77,7 @@ static enum error_code rewrite_state(const bson_t *config, const struct rewrite 
     bson_t written = BSON_INITIALIZER;
     enum error_code code = config_write(config, how, &written)
                                ? config_keep_state(&written, ret, error)
-                               : config_is_none(error);
+                               : config_unreadable_error(error);
     bson_destroy(&written);
     return code;
 }
@@ -94,7 +94,7 @@ enum error_code mongo_config_prefer(const struct driver_blob *state, const char 
     memset(wanted, 0, sizeof wanted);
     if (!config_view_state(state, &config) || !config_view_members(&config, &members) ||
         !read_ranks(&members, region_tag, region, &ranked)) {
-        return config_is_none(error);
+        return config_unreadable_error(error);
     }
     for (uint32_t i = 0; i < ranked.count; i++) {
         bool electable = ranked.priorities[i] > 0;
@@ -159,12 +159,12 @@ enum error_code mongo_config_force(const struct driver_blob *state, const struct
     memset(wanted, 0, sizeof wanted);
     if (!config_view_state(state, &config) || !config_view_members(&config, &members) ||
         !bson_iter_init(&iter, &members)) {
-        return config_is_none(error);
+        return config_unreadable_error(error);
     }
     for (; bson_iter_next(&iter); position++) {
         bson_t member;
         if (position == CONFIG_MEMBER_MAX || !config_view_inner(&iter, &member)) {
-            return config_is_none(error);
+            return config_unreadable_error(error);
         }
         const char *host = config_text(&member, "host");
         wanted[position].left_out = is_one_of(host, dead);
@@ -204,7 +204,7 @@ enum error_code mongo_config_take_votes(const struct driver_blob *state,
     memset(wanted, 0, sizeof wanted);
     if (!config_view_state(state, &config) || !config_view_members(&config, &members) ||
         !bson_iter_init(&iter, &members)) {
-        return config_is_none(error);
+        return config_unreadable_error(error);
     }
     for (uint32_t position = 0; position < CONFIG_MEMBER_MAX && bson_iter_next(&iter); position++) {
         bson_t member;
@@ -227,7 +227,7 @@ enum error_code mongo_config_left_out(const struct driver_blob *state,
     *ret_count = 0;
     if (!config_view_state(state, &config) || !config_view_members(&config, &members) ||
         !bson_iter_init(&iter, &members)) {
-        return config_is_none(error);
+        return config_unreadable_error(error);
     }
     while (bson_iter_next(&iter)) {
         bson_t member;
@@ -368,7 +368,7 @@ enum error_code mongo_config_readmit(const struct driver_blob *state, const char
     memset(wanted, 0, sizeof wanted);
     if (!config_view_state(state, &config) || !config_view_members(&config, &members)) {
         bson_destroy(&others);
-        return config_is_none(error);
+        return config_unreadable_error(error);
     }
     struct rewrite how = {.keeps_fence = true, .keeps_term = true, .members = wanted};
     bool comes_in = left_out->size_bytes > 0;

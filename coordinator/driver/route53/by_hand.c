@@ -65,9 +65,9 @@ static enum error_code write_values(struct buffer *script, const struct spec_rec
     struct zone_record wanted = {.value_count = 0};
     (void)TEXT_COPY(wanted.name, record->name);
     (void)TEXT_COPY(wanted.type, record->type);
-    /* zone_record_say needs a record with a value, so start with a placeholder. */
+    /* zone_record_update_values needs a record with a value, so start with a placeholder. */
     enum error_code code = zone_record_set_values(&wanted, "?", error);
-    code = code == ERROR_OK ? zone_record_say(&wanted, text, error) : code;
+    code = code == ERROR_OK ? zone_record_update_values(&wanted, text, error) : code;
     if (code == ERROR_OK) {
         json_t *values = json_array();
         for (const char *value = zone_record_value(&wanted, NULL); value != NULL;

@@ -14,7 +14,7 @@
 #include "base/text.h"
 #include "aws/text.h"
 #include "call.h"
-#include "api_xml.h"
+#include "xml_bodies.h"
 
 enum {
     CALL_MAX = 256, /* counts both waiting and running calls */

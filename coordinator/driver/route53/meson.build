@@ -1,8 +1,8 @@
 driver_sources += files(
-  'api_xml.c',
+  'xml_bodies.c',
   'budget.c',
   'driver.c',
-  'in_force.c',
+  'zone_ops.c',
   'pair.c',
   'reader.c',
   'request.c',

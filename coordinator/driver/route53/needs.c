@@ -1,5 +1,5 @@
 /* Lists the IAM permissions and hosts that a node needs for a service's Route 53 zones.
- * needs_tell (driver/needs.h) calls this file for each service. */
+ * needs_list (driver/needs.h) calls this file for each service. */
 #include "driver/needs.h"
 
 #include <stdio.h>

@@ -109,7 +109,7 @@ static enum error_code add_record(struct route53_reader *reader, struct error *e
     if (code != ERROR_OK) {
         return code;
     }
-    bool twice = at == reader->fence_name && zone_is_in_place_of_fence(wanted_type(reader, i));
+    bool twice = at == reader->fence_name && zone_type_blocks_fence(wanted_type(reader, i));
     for (uint32_t j = 0; j < i; j++) {
         twice = twice || (reader->records[j].name == at &&
                           strcmp(wanted_type(reader, j), wanted_type(reader, i)) == 0 &&
@@ -214,9 +214,10 @@ void route53_reader_next(const struct route53_reader *reader, struct route53_que
 
 /* Parses a set, and says in *ret_read whether that succeeded. A set that couldn't be written
  * back becomes an obstacle to every change, but isn't an error, so the rest is still read. */
-static enum error_code read_set(struct route53_reader *reader, const struct route53_page *page,
-                                const struct xml_node *set, struct zone_record *ret_record,
-                                bool *ret_read, struct error *error) {
+static enum error_code read_set(struct route53_reader *reader,
+                                const struct route53_listing_part *page, const struct xml_node *set,
+                                struct zone_record *ret_record, bool *ret_read,
+                                struct error *error) {
     struct error refused;
     enum error_code code = zone_record_read(&page->document, set, ret_record, &refused);
     *ret_read = code == ERROR_OK;
@@ -228,8 +229,8 @@ static enum error_code read_set(struct route53_reader *reader, const struct rout
 }
 
 static enum error_code store_fence_set(struct route53_reader *reader,
-                                       const struct route53_page *page, const struct xml_node *set,
-                                       struct error *error) {
+                                       const struct route53_listing_part *page,
+                                       const struct xml_node *set, struct error *error) {
     struct zone_records *fences = reader->fences;
     bool read = false;
     if (fences->count == DRIVER_RECORD_MAX) {
@@ -259,7 +260,7 @@ static const struct routing {
     {"TrafficPolicyInstanceId", "a traffic policy", false},
 };
 
-static const struct routing *find_routing(const struct route53_page *page,
+static const struct routing *find_routing(const struct route53_listing_part *page,
                                           const struct xml_node *set) {
     static const struct routing simple = {"", "a simple", true};
     for (size_t i = 0; i < ARRAY_LENGTH(routings); i++) {
@@ -294,8 +295,9 @@ static void note_other_set(struct wanted_record *wanted, const char *type,
 
 /* Stores one set of a failover pair. The two sets may be listed in either order. */
 static enum error_code store_pair_set(struct route53_reader *reader,
-                                      const struct route53_page *page, const struct xml_node *set,
-                                      struct wanted_record *wanted, struct error *error) {
+                                      const struct route53_listing_part *page,
+                                      const struct xml_node *set, struct wanted_record *wanted,
+                                      struct error *error) {
     if (!wanted->found) {
         wanted->is_half = true;
         return read_set(reader, page, set, &wanted->record, &wanted->found, error);
@@ -307,12 +309,13 @@ static enum error_code store_pair_set(struct route53_reader *reader,
 
 /* Stores the set if it is the fence or a wanted record. Otherwise notes how the set affects the
  * wanted records of its name. `name` is an index in reader->names. */
-static enum error_code store_set(struct route53_reader *reader, const struct route53_page *page,
+static enum error_code store_set(struct route53_reader *reader,
+                                 const struct route53_listing_part *page,
                                  const struct xml_node *set, uint32_t name, struct error *error) {
     assert(name < reader->name_count);
     const char *type = xml_child_text(&page->document, set, "Type");
     const char *identifier = xml_child_text(&page->document, set, "SetIdentifier");
-    if (name == reader->fence_name && type != NULL && zone_is_in_place_of_fence(type)) {
+    if (name == reader->fence_name && type != NULL && zone_type_blocks_fence(type)) {
         return store_fence_set(reader, page, set, error);
     }
     identifier = identifier == NULL ? "" : identifier;
@@ -373,7 +376,7 @@ static bool is_same_query(const struct route53_query *a, const struct route53_qu
  * starts in the middle of a name's sets, and is useful only as this reader's continuation. */
 static enum coverage find_coverage(const struct route53_reader *reader, uint32_t name,
                                    const struct route53_query *query,
-                                   const struct route53_page *page, bool listed) {
+                                   const struct route53_listing_part *page, bool listed) {
     bool whole_zone = query->name[0] == '\0' && !page->truncated;
     bool asked = strcmp(query->name, reader->names[name].text) == 0;
     bool goes_on = page->truncated && strcmp(page->next_name, reader->names[name].text) == 0;
@@ -393,8 +396,9 @@ static enum coverage find_coverage(const struct route53_reader *reader, uint32_t
 /* Finds the index of the set's name in reader->names. The index is name_count if the name isn't
  * wanted. */
 static enum error_code find_name(const struct route53_reader *reader,
-                                 const struct route53_page *page, const struct xml_node *set,
-                                 uint32_t *ret_name, struct error *error) {
+                                 const struct route53_listing_part *page,
+                                 const struct xml_node *set, uint32_t *ret_name,
+                                 struct error *error) {
     const char *name = xml_child_text(&page->document, set, "Name");
     char canonical[ZONE_NAME_SIZE];
     if (name == NULL || zone_name_canonicalize(name, canonical, NULL) != ERROR_OK) {
@@ -410,7 +414,7 @@ static enum error_code find_name(const struct route53_reader *reader,
 
 static enum error_code find_coverages(const struct route53_reader *reader,
                                       const struct route53_query *query,
-                                      const struct route53_page *page,
+                                      const struct route53_listing_part *page,
                                       enum coverage ret[NAME_COUNT_MAX], struct error *error) {
     bool listed[NAME_COUNT_MAX + 1] = {false};
     const struct xml_node *set = xml_first_child(&page->document, page->sets);
@@ -428,7 +432,8 @@ static enum error_code find_coverages(const struct route53_reader *reader,
     return ERROR_OK;
 }
 
-static enum error_code store_sets(struct route53_reader *reader, const struct route53_page *page,
+static enum error_code store_sets(struct route53_reader *reader,
+                                  const struct route53_listing_part *page,
                                   const enum coverage coverages[NAME_COUNT_MAX],
                                   struct error *error) {
     const struct xml_node *set = xml_first_child(&page->document, page->sets);
@@ -467,7 +472,7 @@ static bool prepare_names(struct route53_reader *reader, const struct route53_qu
 
 /* Marks the names that this part of the listing has completed. If a name's sets were cut off,
  * remembers the query that continues them. */
-static void mark_done(struct route53_reader *reader, const struct route53_page *page,
+static void mark_done(struct route53_reader *reader, const struct route53_listing_part *page,
                       const enum coverage coverages[NAME_COUNT_MAX]) {
     for (uint32_t i = 0; i < reader->name_count; i++) {
         struct wanted_name *name = &reader->names[i];
@@ -606,7 +611,7 @@ static enum error_code end_pass(struct route53_reader *reader, bool *ret_done,
 
 enum error_code route53_reader_take(struct route53_reader *reader,
                                     const struct route53_query *query,
-                                    const struct route53_page *page, bool *ret_done,
+                                    const struct route53_listing_part *page, bool *ret_done,
                                     struct error *error) {
     enum coverage coverages[NAME_COUNT_MAX] = {COVERS_NOTHING};
     uint32_t whole = 0;

@@ -1,6 +1,6 @@
 /* Assembles one consistent reading of a target's fence and records from a zone's listing, which
- * Route 53 returns in parts (struct route53_page). The reader chooses the queries and interprets
- * the parts, and request.c does the I/O.
+ * Route 53 returns in parts (struct route53_listing_part). The reader chooses the queries and
+ * interprets the parts, and request.c does the I/O.
  *
  * The fence and the records must come from the same moment, which is certain if one part holds
  * them all. Otherwise the reader repeats its pass over all names until two passes in a row
@@ -13,7 +13,7 @@
 
 #include "driver/driver.h"
 #include "record.h"
-#include "api_xml.h"
+#include "xml_bodies.h"
 
 #define ROUTE53_PAGE_MAX 100 /* the most parts of a listing that one pass may use */
 #define ROUTE53_PASS_MAX 5
@@ -43,7 +43,7 @@ void route53_reader_next(const struct route53_reader *reader, struct route53_que
  * must have been requested after this reader was created and had taken its previous part. */
 enum error_code route53_reader_take(struct route53_reader *reader,
                                     const struct route53_query *query,
-                                    const struct route53_page *page, bool *ret_done,
+                                    const struct route53_listing_part *page, bool *ret_done,
                                     struct error *error);
 
 /* Copies the fence, state, obstacle and summary of a complete reading. Leaves reading->sync

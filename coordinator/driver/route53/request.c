@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "aws/text.h"
 #include "call.h"
-#include "api_xml.h"
+#include "xml_bodies.h"
 
 enum {
     CONNECT_TIMEOUT_MS = 5000,
@@ -88,7 +88,7 @@ static void give_up_read(struct route53_call *call, const struct aws_reply *repl
     if (reply->outcome == AWS_REFUSED) {
         end_read_with_error(call, describe_refusal(call, reply));
     } else if (reply->outcome == AWS_UNANSWERED) {
-        end_read_with_error(call, driver_error_on_the_way(&reply->error));
+        end_read_with_error(call, driver_error_as_retryable(&reply->error));
     } else {
         route53_call_end(call, &reply->error);
     }
@@ -126,7 +126,7 @@ static void on_get_change_reply(void *context, const struct aws_reply *reply) {
                ERROR_OK) {
         call->sync = info.insync ? DRIVER_SYNC_INSYNC : DRIVER_SYNC_PENDING;
     } else {
-        end_read_with_error(call, driver_error_on_the_way(&error));
+        end_read_with_error(call, driver_error_as_retryable(&error));
         return;
     }
     call->change_id[0] = '\0';
@@ -152,7 +152,7 @@ static void on_get_reply(void *context, const struct aws_reply *reply) {
 }
 
 static void feed_listing_part(struct route53_call *call, const struct route53_query *query,
-                              const struct route53_page *page) {
+                              const struct route53_listing_part *page) {
     struct error error = {ERROR_OK, ""};
     bool done = false;
     call->backoffs = 0;
@@ -173,9 +173,10 @@ static void on_list_reply(void *context, const struct aws_reply *reply) {
     const struct route53_query query = sending_call->query;
     const struct http_response *http = reply->http;
     struct error error = reply->error;
-    struct route53_page page;
-    bool has_page = reply->outcome == AWS_SUCCEEDED &&
-                    route53_read_page(http->body, http->body_size_bytes, &page, &error) == ERROR_OK;
+    struct route53_listing_part page;
+    bool has_page =
+        reply->outcome == AWS_SUCCEEDED &&
+        route53_read_listing_part(http->body, http->body_size_bytes, &page, &error) == ERROR_OK;
     for (struct route53_call *call = owner->first; call != NULL; call = call->next) {
         if (call->listing != sending_call) {
             continue;
@@ -184,13 +185,13 @@ static void on_list_reply(void *context, const struct aws_reply *reply) {
         if (has_page) {
             feed_listing_part(call, &query, &page);
         } else if (reply->outcome == AWS_SUCCEEDED) {
-            end_read_with_error(call, driver_error_on_the_way(&error));
+            end_read_with_error(call, driver_error_as_retryable(&error));
         } else {
             retry_or_give_up_read(call, reply);
         }
     }
     if (has_page) {
-        route53_page_finish(&page);
+        route53_listing_part_finish(&page);
     }
 }
 

@@ -18,7 +18,7 @@
 #define DNS_PORT 53
 #define TRY_MAX 3 /* a datagram may get lost, or a server may fail */
 
-struct zone_asking {
+struct zone_answer_query {
     struct name_query *query;
     zone_answered_cb on_answered;
     void *context;
@@ -86,17 +86,17 @@ struct zone_servers *zone_servers_learn(struct driver *driver, const struct zone
     return found;
 }
 
-bool zone_asks_names(struct driver *driver) {
+bool zone_queries_name_servers(struct driver *driver) {
     const struct zone_lookup *servers = lookup_of(driver);
     return servers->of_zones || servers->address[0] != '\0';
 }
 
-bool zone_can_ask(struct driver *driver, const struct zone_target *zone,
-                  struct dns_answers *ret_why) {
+bool zone_can_query(struct driver *driver, const struct zone_target *zone,
+                    struct dns_answers *ret_why) {
     const struct zone_servers *found = zone_servers_learn(driver, zone);
     *ret_why = (struct dns_answers){.result = ANSWERS_OFF};
     if (found == NULL) {
-        return zone_asks_names(driver);
+        return zone_queries_name_servers(driver);
     }
     if (found->is_private) {
         ret_why->result = ANSWERS_PRIVATE;
@@ -110,7 +110,7 @@ bool zone_can_ask(struct driver *driver, const struct zone_target *zone,
     return !found->is_private && found->count > 0;
 }
 
-static void finish_asking(struct zone_asking *asking, enum answers_result result,
+static void finish_asking(struct zone_answer_query *asking, enum answers_result result,
                           const char *what) {
     struct dns_answers answers = {.result = result,
                                   .may_be_cached = asking->lookup.address[0] != '\0'};
@@ -127,7 +127,7 @@ static void finish_asking(struct zone_asking *asking, enum answers_result result
 
 /* Returns true if the answer contains `value`. The value may be spelled as people write it: with
  * capitals, a trailing dot, or a longer form of an address. */
-static bool is_in_answer(const struct zone_asking *asking, const char *value, size_t length) {
+static bool is_in_answer(const struct zone_answer_query *asking, const char *value, size_t length) {
     int family = text_equal(asking->record.type, "AAAA") ? AF_INET6 : AF_INET;
     struct in6_addr address;
     char normalized[DNS_NAME_SIZE];
@@ -144,7 +144,7 @@ static bool is_in_answer(const struct zone_asking *asking, const char *value, si
     return false;
 }
 
-static void count_values(struct zone_asking *asking) {
+static void count_values(struct zone_answer_query *asking) {
     for (uint32_t r = 0; r < REGION_MAX; r++) {
         for (const char *line = asking->record.value[r].text; *line != '\0';) {
             size_t length = strcspn(line, "\n");
@@ -156,7 +156,7 @@ static void count_values(struct zone_asking *asking) {
 
 /* Ends the query with the region that matches the most values. Regions may share values, and the
  * active region wins a tie. */
-static void finish_with_best_region(struct zone_asking *asking) {
+static void finish_with_best_region(struct zone_answer_query *asking) {
     assert(asking->active < REGION_MAX);
     uint32_t best = asking->active;
     char what[REASON_SIZE];
@@ -174,11 +174,11 @@ static void finish_with_best_region(struct zone_asking *asking) {
     finish_asking(asking, best == asking->active ? ANSWERS_RIGHT : ANSWERS_ELSEWHERE, what);
 }
 
-static void resolve_next_alias(struct zone_asking *asking);
+static void resolve_next_alias(struct zone_answer_query *asking);
 
 static void on_alias_resolved(void *context, const struct error *error,
                               const struct name_values *values) {
-    struct zone_asking *asking = context;
+    struct zone_answer_query *asking = context;
     char what[REASON_SIZE];
     /* Give up if the active region's addresses are unknown. Otherwise an address that it shares
      * with another region would count for that other region. */
@@ -200,7 +200,7 @@ static void on_alias_resolved(void *context, const struct error *error,
 
 /* Resolves the alias name of the next region that has one. After the last region, ends the
  * query. */
-static void resolve_next_alias(struct zone_asking *asking) {
+static void resolve_next_alias(struct zone_answer_query *asking) {
     const struct spec_record *record = &asking->record;
     while (asking->region < REGION_MAX && record->value[asking->region].text[0] == '\0') {
         asking->region++;
@@ -216,9 +216,9 @@ static void resolve_next_alias(struct zone_asking *asking) {
 
 /* --- querying the record --- */
 
-static void try_server(struct zone_asking *asking);
+static void try_server(struct zone_answer_query *asking);
 
-static void retry_query(struct zone_asking *asking, const struct error *error) {
+static void retry_query(struct zone_answer_query *asking, const struct error *error) {
     char what[REASON_SIZE];
     if (++asking->tries < TRY_MAX) {
         try_server(asking);
@@ -229,7 +229,7 @@ static void retry_query(struct zone_asking *asking, const struct error *error) {
 }
 
 static void on_answer(void *context, const struct error *error, const struct name_values *values) {
-    struct zone_asking *asking = context;
+    struct zone_answer_query *asking = context;
     if (error != NULL && error->code == ERROR_NOT_FOUND) {
         finish_asking(asking, ANSWERS_UNVERIFIED, "has no value at the name server");
     } else if (error != NULL) {
@@ -244,14 +244,14 @@ static void on_answer(void *context, const struct error *error, const struct nam
     }
 }
 
-static void query_record(struct zone_asking *asking, const char *address) {
+static void query_record(struct zone_answer_query *asking, const char *address) {
     asking->query = name_query_start(asking->lookup.loop, address, asking->record.name,
                                      asking->record.type, on_answer, asking);
 }
 
 static void on_server_resolved(void *context, const struct error *error,
                                const struct name_values *values) {
-    struct zone_asking *asking = context;
+    struct zone_answer_query *asking = context;
     char address[ZONE_ADDRESS_SIZE];
     if (error != NULL) {
         retry_query(asking, error);
@@ -264,7 +264,7 @@ static void on_server_resolved(void *context, const struct error *error,
 
 /* Queries the configured name server, or else resolves the name of the zone's next server in
  * order to query that server. */
-static void try_server(struct zone_asking *asking) {
+static void try_server(struct zone_answer_query *asking) {
     const struct zone_servers *zone = &asking->zone;
     if (zone->count == 0) {
         query_record(asking, asking->lookup.address);
@@ -275,10 +275,10 @@ static void try_server(struct zone_asking *asking) {
                                      on_server_resolved, asking);
 }
 
-struct zone_asking *zone_ask(struct driver *driver, const struct spec *spec, uint32_t service,
-                             uint32_t record, uint32_t active, zone_answered_cb on_answered,
-                             void *context) {
-    struct zone_asking *asking = allocate_zeroed(sizeof *asking);
+struct zone_answer_query *zone_query_record(struct driver *driver, const struct spec *spec,
+                                            uint32_t service, uint32_t record, uint32_t active,
+                                            zone_answered_cb on_answered, void *context) {
+    struct zone_answer_query *asking = allocate_zeroed(sizeof *asking);
     asking->on_answered = on_answered;
     asking->context = context;
     asking->lookup = *lookup_of(driver);
@@ -298,7 +298,7 @@ struct zone_asking *zone_ask(struct driver *driver, const struct spec *spec, uin
     return asking;
 }
 
-void zone_ask_cancel(struct zone_asking *asking) {
+void zone_query_cancel(struct zone_answer_query *asking) {
     name_query_cancel(asking->query);
     free(asking);
 }

@@ -333,7 +333,7 @@ static bool find_in_spec(const struct spec_service *service, const struct zone_r
         }
         for (uint32_t r = 0; r < REGION_MAX; r++) {
             const char *identifier = record->value[r].set_identifier;
-            if (identifier[0] != '\0' && zone_record_is(set, name, record->type, identifier)) {
+            if (identifier[0] != '\0' && zone_record_has_key(set, name, record->type, identifier)) {
                 *ret = (struct zone_checked_set){.record = i, .region = r};
                 return true;
             }

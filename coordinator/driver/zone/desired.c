@@ -40,7 +40,7 @@ static uint32_t find_record_position(const struct plan *plan, const struct drive
         const struct zone_record *record = &plan->before->items[at];
         bool of_pair = half[0] != '\0';
         const char *identifier = of_pair ? record->set_identifier : key->set_identifier;
-        if (zone_record_is(record, name, key->type, identifier) &&
+        if (zone_record_has_key(record, name, key->type, identifier) &&
             (!of_pair || strcmp(record->failover, half) == 0)) {
             return at;
         }
@@ -126,7 +126,7 @@ static enum error_code set_values(struct plan *plan, const struct zone_value *va
         return refuse_record(plan, record,
                              "is an alias: give `alias`, or make it a plain one first");
     }
-    enum error_code code = zone_record_say(record, value->text, plan->error);
+    enum error_code code = zone_record_update_values(record, value->text, plan->error);
     if (code == ERROR_OK && strcmp(record->type, "CNAME") == 0 && record->value_count != 1) {
         code = refuse_record(plan, record, "can have one target only");
     }
@@ -321,7 +321,7 @@ static void append_diff(const struct plan *plan, uint32_t position, struct buffe
     append_change(&changes, "TTL ", was->ttl, is->ttl);
     append_change(&changes, "zone_id ", was->alias_zone, is->alias_zone);
     if (changes.size_bytes > 0) {
-        zone_record_describe_place(was, diff);
+        zone_record_describe_key(was, diff);
         buffer_append_format(diff, ": %s\n", changes.data);
     }
     buffer_finish(&before);

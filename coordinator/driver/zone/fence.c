@@ -38,7 +38,7 @@ enum error_code zone_fence_make(const char *fence_name, const char *fence,
 }
 
 /* A CNAME counts too, because DNS allows no other record at a CNAME's name. */
-bool zone_is_in_place_of_fence(const char *type) {
+bool zone_type_blocks_fence(const char *type) {
     return strcmp(type, "TXT") == 0 || strcmp(type, "CNAME") == 0;
 }
 
@@ -49,7 +49,7 @@ static void decode_fence_text(const char *value, char text[DRIVER_FENCE_MAX]) {
     size_t length = 0;
     bool quoted = false;
     unsigned char byte;
-    while (length < DRIVER_FENCE_MAX - 1 && zone_next_of_text(&value, &quoted, &byte)) {
+    while (length < DRIVER_FENCE_MAX - 1 && zone_next_txt_byte(&value, &quoted, &byte)) {
         char one[2] = {':', '\0'};
         if (byte > ' ' && byte < 0x7f) {
             one[0] = (char)tolower(byte);

@@ -326,8 +326,8 @@ bool zone_record_write(const struct zone_record *record, struct buffer *buffer) 
     return buffer_append_text(buffer, "</ResourceRecordSet>");
 }
 
-bool zone_record_is(const struct zone_record *record, const char *key_name, const char *type,
-                    const char *set_identifier) {
+bool zone_record_has_key(const struct zone_record *record, const char *key_name, const char *type,
+                         const char *set_identifier) {
     char name[ZONE_NAME_SIZE];
     return strcmp(record->type, type) == 0 && strcmp(record->set_identifier, set_identifier) == 0 &&
            zone_name_canonicalize(record->name, name, NULL) == ERROR_OK &&
@@ -339,7 +339,7 @@ static int length_without_dot(const char *name) {
     return (int)(length - (length > 1 && name[length - 1] == '.'));
 }
 
-void zone_record_describe_place(const struct zone_record *record, struct buffer *buffer) {
+void zone_record_describe_key(const struct zone_record *record, struct buffer *buffer) {
     bool is_set = record->set_identifier[0] != '\0';
     buffer_append_format(buffer, "%.*s %s%s%s%s", length_without_dot(record->name), record->name,
                          record->type, is_set ? " [" : "", record->set_identifier,
@@ -361,7 +361,7 @@ void zone_record_describe_value(const struct zone_record *record, struct buffer 
 }
 
 void zone_record_describe(const struct zone_record *record, struct buffer *buffer) {
-    zone_record_describe_place(record, buffer);
+    zone_record_describe_key(record, buffer);
     buffer_append_format(buffer, "%s%s%s%s ", record->weight[0] != '\0' ? " weight " : "",
                          record->weight, record->failover[0] != '\0' ? " " : "", record->failover);
     zone_record_describe_value(record, buffer);

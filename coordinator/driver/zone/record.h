@@ -49,7 +49,7 @@ unsigned char zone_next_byte(const char **at);
 /* Reads the next byte of a TXT value, whose strings are joined as a DNS client joins them. An
  * escape such as \" counts as one byte. Returns false at the end of the value. *quoted must be
  * false before the first call. */
-bool zone_next_of_text(const char **at, bool *quoted, unsigned char *ret_byte);
+bool zone_next_txt_byte(const char **at, bool *quoted, unsigned char *ret_byte);
 
 /* Writes the canonical form of a name: lower case, with one trailing dot, and with every byte
  * outside [a-z0-9-_.] as \ooo. Fails with ERROR_INVALID if the name is empty, is too long, or
@@ -68,7 +68,8 @@ enum error_code zone_record_set_values(struct zone_record *record, const char *t
 /* Like zone_record_set_values, but leaves the record unchanged if it already has these values in
  * another spelling. A TXT value that doesn't begin with a quote is quoted, escaped and split
  * into strings. */
-enum error_code zone_record_say(struct zone_record *record, const char *text, struct error *error);
+enum error_code zone_record_update_values(struct zone_record *record, const char *text,
+                                          struct error *error);
 /* Returns the value after `value`, or the first value if `value` is NULL. Returns NULL after the
  * last value. */
 const char *zone_record_value(const struct zone_record *record, const char *value);
@@ -81,14 +82,14 @@ enum error_code zone_record_read(const struct xml_document *document, const stru
 bool zone_record_write(const struct zone_record *record, struct buffer *buffer);
 
 /* Returns true if the record has this name, type and set identifier. key_name must be canonical. */
-bool zone_record_is(const struct zone_record *record, const char *key_name, const char *type,
-                    const char *set_identifier);
+bool zone_record_has_key(const struct zone_record *record, const char *key_name, const char *type,
+                         const char *set_identifier);
 
 /* Appends a description such as "nocturnal.com A [us-east-1] weight 100 alias
  * dualstack.web-1...". The next two functions append only its first part (name, type and set
  * identifier), and only its last part (the value). */
 void zone_record_describe(const struct zone_record *record, struct buffer *buffer);
-void zone_record_describe_place(const struct zone_record *record, struct buffer *buffer);
+void zone_record_describe_key(const struct zone_record *record, struct buffer *buffer);
 void zone_record_describe_value(const struct zone_record *record, struct buffer *buffer);
 
 struct zone_records *zone_records_create(void);
@@ -105,7 +106,7 @@ enum error_code zone_fence_make(const char *fence_name, const char *fence,
 
 /* Returns true if a set of this type at the fence's name would keep a new fence from being
  * created. */
-bool zone_is_in_place_of_fence(const char *type);
+bool zone_type_blocks_fence(const char *type);
 /* Reads the fence from `sets`, which are all sets at the fence's name that would keep a new
  * fence from being created. There must be at least one set; the list is sorted as a side effect.
  * If the sets contain exactly one fence, in any spelling, ret_fence is that fence. Otherwise

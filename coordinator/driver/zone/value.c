@@ -20,7 +20,7 @@ unsigned char zone_next_byte(const char **at) {
                  : (unsigned char)text[0];
 }
 
-bool zone_next_of_text(const char **at, bool *quoted, unsigned char *ret_byte) {
+bool zone_next_txt_byte(const char **at, bool *quoted, unsigned char *ret_byte) {
     while (**at == '"' || (**at == ' ' && !*quoted)) {
         *quoted = *quoted != (**at == '"');
         (*at)++;
@@ -65,7 +65,7 @@ static void append_normalized_txt(const char *value, struct buffer *to) {
     bool quoted = false;
     unsigned char byte;
     size_t length = 0;
-    while (zone_next_of_text(&value, &quoted, &byte)) {
+    while (zone_next_txt_byte(&value, &quoted, &byte)) {
         append_quoted(to, length++, byte);
     }
     buffer_append_text(to, length == 0 ? "\"\"" : "\"");
@@ -137,7 +137,8 @@ static enum error_code read_wanted(const char *text, struct zone_record *wanted,
     return code;
 }
 
-enum error_code zone_record_say(struct zone_record *record, const char *text, struct error *error) {
+enum error_code zone_record_update_values(struct zone_record *record, const char *text,
+                                          struct error *error) {
     struct zone_record wanted = {.value_count = 0}, normalized = {.value_count = 0},
                        current = {.value_count = 0};
     (void)TEXT_COPY(wanted.name, record->name);

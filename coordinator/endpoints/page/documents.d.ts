@@ -1,4 +1,4 @@
-// The documents that explain/documents/page.c makes. Times (`*_at`) are ISO 8601 in UTC.
+// The documents that explain/documents/web_page.c makes. Times (`*_at`) are ISO 8601 in UTC.
 
 type Level = "now" | "soon" | "know";
 

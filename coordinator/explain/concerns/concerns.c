@@ -323,7 +323,7 @@ void concern_end_sentence(struct concern *concern, const char *words, const char
                 concern->command);
 }
 
-void concern_take_line(struct concern *concern, const char *line) {
+void concern_set_from_line(struct concern *concern, const char *line) {
     const char *command = strstr(line, "noctuactl ");
     size_t length = command == NULL ? strlen(line) : (size_t)(command - line);
     while (length > 0 && strchr(" :;", line[length - 1]) != NULL) {

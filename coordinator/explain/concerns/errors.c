@@ -33,7 +33,7 @@ static bool errors_may_move_service(const struct state *state, uint32_t service)
  * otherwise the first such standby. Returns NONE_INDEX if no standby is better. */
 static uint32_t find_better_standby(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
-    uint32_t chosen = preview_choose_target(facts, service);
+    uint32_t chosen = preview_choose_destination(facts, service);
     uint32_t better = NONE_INDEX;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         if (is_standby(state, service, r) && errors_region_is_better(state, service, r) &&

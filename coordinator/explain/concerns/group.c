@@ -92,7 +92,7 @@ bool concern_clock_wrong(const struct facts *facts, uint32_t group, struct conce
  * certificate. */
 bool concern_certificate(const struct facts *facts, uint32_t node, struct concern *concern) {
     const char *name = facts->state->nodes[node].name;
-    const struct report *report = document_report(facts, node);
+    const struct report *report = document_node_report(facts, node);
     if (report == NULL || report->certificate_days >= CERTIFICATE_DAYS) {
         return false;
     }

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "rows.h"
 #include "core/pending.h"
-#include "cure.h"
+#include "target_advice.h"
 #include "dns.h"
 #include "recent.h"
 #include "explain/course.h"
@@ -73,7 +73,7 @@ static bool describe_if_stopped(const struct facts *facts, uint32_t service,
     }
     if (step != NULL && step_kinds[step->kind].stage == STAGE_TRAFFIC && !open &&
         execution->to == s->active) {
-        cure_step(facts, service, step, concern);
+        concern_advise_on_failed_step(facts, service, step, concern);
     } else {
         concern_advise(concern, ADVICE(status, s->name));
     }
@@ -103,7 +103,7 @@ static bool moved_by_latch(const struct service *s, const struct step *waiting) 
                 (step_is_latch(step) && (step->phase == STEP_ACCEPTED || step->phase == STEP_DONE));
     }
     return moved && service_latch_moves_users(s) && waiting->kind == STEP_DNS &&
-           waiting->zone != PLACE_OF_LATCH;
+           waiting->zone != TARGET_NUMBER_OF_LATCH;
 }
 
 static void say_why_step_waits(const struct facts *facts, const struct service *s,
@@ -143,7 +143,7 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
     const struct step *step = &s->execution.steps[waiting->step];
     const char *trouble = facts->trouble == NULL
                               ? ""
-                              : facts->trouble(facts->trouble_context, s->name, waiting->step);
+                              : facts->trouble(facts->readings_context, s->name, waiting->step);
     /* A zone has taken the request, and the change only has to reach the name servers. */
     bool awaits_sync = (step->phase == STEP_ACCEPTED || step->phase == STEP_CLOSING) &&
                        step_zone(facts->state, service, waiting->step) != NULL &&
@@ -216,6 +216,6 @@ bool concern_capacity(const struct facts *facts, uint32_t service, struct concer
     if (facts->copies == NULL || !document_short_of_capacity(facts, service, line, sizeof line)) {
         return false;
     }
-    concern_take_line(concern, line);
+    concern_set_from_line(concern, line);
     return true;
 }

@@ -61,7 +61,7 @@ static bool say_lost_majority(const struct facts *facts, const struct outage *ou
         return false;
     }
     concern_say(concern->text, ", and ");
-    concern_take_line(concern, line);
+    concern_set_from_line(concern, line);
     concern_say(concern->sentence,
                 ". %s does not move by itself: its replica set has no majority. The choices: %s",
                 outage_service_name(facts, outage),
@@ -100,7 +100,7 @@ static void say_approval(const struct facts *facts, const struct outage *outage,
                          struct concern *concern) {
     const char *name = outage_service_name(facts, outage);
     const char *to =
-        document_region_name(facts->state, preview_choose_target(facts, outage->service));
+        document_region_name(facts->state, preview_choose_destination(facts, outage->service));
     concern_advise(concern, ADVICE(approve, name, to));
     concern_say(concern->text, ", move%s%s", to[0] == '\0' ? "" : " to ", to);
     concern_say(concern->sentence, ". %s moves when you approve: %s", name, concern->command);
@@ -138,7 +138,7 @@ static void say_what_comes_next(const struct facts *facts, const struct outage *
     const struct service *s = &facts->state->services[outage->service];
     const struct spec_service *spec = &facts->state->spec.services[outage->service];
     const char *to =
-        document_region_name(facts->state, preview_choose_target(facts, outage->service));
+        document_region_name(facts->state, preview_choose_destination(facts, outage->service));
     bool asks = spec->mode == MODE_ADVISE && !(s->suspect.open && s->suspect.approved);
     uint64_t held_ms = s->suspect.open ? document_confirming_ms(facts, outage->service) : 0;
     uint64_t confirm_ms = steady_confirm_ms(facts->state, outage->service);

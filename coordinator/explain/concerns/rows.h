@@ -51,7 +51,7 @@ void concern_advise(struct concern *concern, const char *command);
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
 /* Splits a line that ends with a command, such as "epoch 8 stopped; noctuactl ...". Appends the
  * first part to the concern's text, and makes the rest the concern's command. */
-void concern_take_line(struct concern *concern, const char *line);
+void concern_set_from_line(struct concern *concern, const char *line);
 
 /* Writes the text, sentence and command for an outage. All rows about outages use these words, and
  * so does `noctuactl explain`. */

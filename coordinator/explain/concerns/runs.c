@@ -79,7 +79,7 @@ bool concern_run_waits(const struct facts *facts, uint32_t index, struct concern
     concern_say(concern->text, "%.*s",
                 is_question ? (int)sizeof question : document_shown_length(facts, current),
                 is_question ? question : current->detail);
-    if (is_question && run_needs_another(run, current, run->actor)) {
+    if (is_question && run_needs_other_approver(run, current, run->actor)) {
         concern_say(concern->text, " (somebody other than %s must approve)", run->actor);
     }
     (void)number_text(run->number, number);

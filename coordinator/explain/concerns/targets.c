@@ -1,13 +1,13 @@
 /* The concerns about a service at rest: what the leader has read at the service's targets (zones,
- * replica set and latch), and whether the next outage would be noticed and handled. cure.c chooses
- * the commands that put a target right. rows.h describes how these functions are called. */
+ * replica set and latch), and whether the next outage would be noticed and handled. target_advice.c
+ * chooses the commands that put a target right. rows.h describes how these functions are called. */
 #include <assert.h>
 
 #include "base/advice.h"
 #include "base/text.h"
 #include "core/repair.h"
 #include "rows.h"
-#include "cure.h"
+#include "target_advice.h"
 #include "dns.h"
 #include "documents/checks.h"
 #include "explain/document_parts.h"
@@ -35,7 +35,7 @@ static const char *read_target_at(const struct facts *facts, uint32_t service, u
     const char *zone = index < spec->zone_count                      ? spec->zones[index].id
                        : index < count_zones_and_set(facts, service) ? NULL
                                                                      : LATCH_NAME;
-    facts->target(facts->trouble_context, spec->name, zone, ret);
+    facts->target(facts->readings_context, spec->name, zone, ret);
     return zone;
 }
 
@@ -78,10 +78,10 @@ static void say_why_not_repaired(const struct state *state, uint32_t service,
 bool concern_records_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     struct target_facts target;
-    if (!cure_find_elsewhere(facts, service, &target)) {
+    if (!concern_find_zone_pointing_elsewhere(facts, service, &target)) {
         return false;
     }
-    cure_target(facts, service, &target, concern);
+    concern_advise_on_target(facts, service, &target, concern);
     say_why_not_repaired(facts->state, service, &target, concern);
     return true;
 }
@@ -119,7 +119,7 @@ bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
     const struct dns_answers answers = dns_find_facts(facts, service).answers;
     struct target_facts target;
     if (answers.result != ANSWERS_ELSEWHERE || execution_is_moving(&s->execution) ||
-        cure_find_elsewhere(facts, service, &target)) {
+        concern_find_zone_pointing_elsewhere(facts, service, &target)) {
         return false;
     }
     const struct set_check *check = dns_find_failing_check(facts, service, s->active);
@@ -139,7 +139,7 @@ static void describe_target(const struct facts *facts, uint32_t service, const c
     bool is_zone = zone != NULL && !text_equal(zone, LATCH_NAME);
     concern_say(concern->text, "%s%s: ", is_zone ? "zone " : "",
                 zone == NULL ? "replica set" : zone);
-    cure_target(facts, service, target, concern);
+    concern_advise_on_target(facts, service, target, concern);
 }
 
 bool concern_foreign_change(const struct facts *facts, uint32_t service, struct concern *concern) {
@@ -185,7 +185,7 @@ bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
         execution_is_open(&s->execution) || facts->policy == NULL) {
         return false;
     }
-    policy_view_set(state, facts->policy, service, &view);
+    policy_merge_set_view(state, facts->policy, service, &view);
     if (view.primary == NONE_INDEX) {
         return false;
     }

@@ -61,7 +61,7 @@ static bool move_would_pass(const struct facts *facts, uint32_t service, enum ex
 static void advise_failover(const struct facts *facts, uint32_t service, uint32_t primary_region,
                             struct concern *concern) {
     const char *name = facts->state->services[service].name;
-    uint32_t to = preview_choose_target(facts, service);
+    uint32_t to = preview_choose_destination(facts, service);
     if (to == NONE_INDEX || to == primary_region ||
         !spec_promotes(&facts->state->spec.services[service].mongo)) {
         return;

@@ -21,7 +21,7 @@ struct copies_facts document_read_copies(const struct facts *facts, uint32_t ser
                                          uint32_t capacity, uint32_t region) {
     struct copies_facts copies = {.words = "only the leader reads it"};
     if (facts->copies != NULL && region < facts->state->spec.region_count) {
-        (void)facts->copies(facts->trouble_context, service, capacity, region, &copies);
+        (void)facts->copies(facts->readings_context, service, capacity, region, &copies);
     }
     return copies;
 }
@@ -173,7 +173,7 @@ static bool raise_is_unmet(const struct facts *facts, uint32_t service, uint32_t
     }
     if (is_open && facts->trouble != NULL) {
         (void)text_copy(why, REASON_SIZE,
-                        facts->trouble(facts->trouble_context, s->name, step_index));
+                        facts->trouble(facts->readings_context, s->name, step_index));
     } else {
         (void)text_copy(why, REASON_SIZE, step != NULL ? step->detail : copies.words);
     }

@@ -48,7 +48,7 @@ static const struct reason *find_reason_by_code(const char *code) {
  * the current spec. */
 static const struct report_opinion *reported_opinion(const struct facts *facts, uint32_t node,
                                                      uint32_t service, uint32_t region) {
-    const struct report *report = document_report(facts, node);
+    const struct report *report = document_node_report(facts, node);
     bool usable = report != NULL && report->spec_index == facts->state->spec_index;
     return usable ? &report->opinions[service][region] : NULL;
 }
@@ -105,7 +105,7 @@ bool document_node_is_probing(const struct facts *facts, uint32_t node, uint32_t
     /* An unknown opinion will soon be known if the check's last probe gave a real result, whether
      * success or failure, and the node isn't cut off from its `control` hosts. */
     bool counts = opinion->failing_ms > 0 || text_equal(opinion->worst_code, "ok");
-    const struct report *report = document_report(facts, node);
+    const struct report *report = document_node_report(facts, node);
     bool is_cut_off = report->control_total > 0 && report->control_reachable == 0;
     return opinion->value != OPINION_UNKNOWN || (counts && !is_cut_off);
 }
@@ -160,8 +160,8 @@ static void append_unmade_sentences(const struct facts *facts, uint32_t service,
     }
 }
 
-void document_append_unmade(const struct facts *facts, uint32_t service, bool with_set,
-                            json_t *sentences) {
+void document_append_unmade_checks(const struct facts *facts, uint32_t service, bool with_set,
+                                   json_t *sentences) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     for (uint32_t c = 0; c < spec->check_count; c++) {
         append_unmade_sentences(facts, service, &spec->checks[c], sentences);

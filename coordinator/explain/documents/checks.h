@@ -13,8 +13,8 @@ json_t *document_worst_check(const struct facts *facts, uint32_t service, uint32
 /* Appends a sentence for each check that some node can't make, because of a file, a login or an
  * answer that the node can't read. The sentence says which nodes are affected, why, and what to do.
  * If `with_set` is true, the replica set's own check is included. */
-void document_append_unmade(const struct facts *facts, uint32_t service, bool with_set,
-                            json_t *sentences);
+void document_append_unmade_checks(const struct facts *facts, uint32_t service, bool with_set,
+                                   json_t *sentences);
 
 /* Returns the opinion from which document_worst_check is made, or NULL if there is no such
  * check. */

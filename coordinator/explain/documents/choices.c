@@ -98,8 +98,9 @@ static void read_region_gates(const struct stuck *stuck, uint32_t region, struct
     const struct gate_reading *election = &gates[GATE_MONGO_ELECTION];
     view.dead = majority_is_lost(stuck) && may_be_declared(stuck) ? stuck->silent : 0;
     mongo_judge(&stuck->spec->mongo, &view, region, &ret->verdict);
-    ret->failing = policy_read_gates(stuck->facts->state, document_policy(stuck->facts, &nothing),
-                                     stuck->service, region, false, 0, &view, gates);
+    ret->failing =
+        policy_read_gates(stuck->facts->state, document_policy_input(stuck->facts, &nothing),
+                          stuck->service, region, false, 0, &view, gates);
     ret->early_ms = election->result == GATE_FAIL ? election->limit - election->value : 0;
     ret->failing &= ~GATE_BIT(GATE_MONGO_ELECTION);
 }
@@ -263,8 +264,8 @@ static bool set_blocks_move(const struct facts *facts, const struct move_preview
     if (move->to != NONE_INDEX) {
         return (move->failing & of_member) != 0;
     }
-    (void)policy_choose_target(facts->state, document_policy(facts, &nothing), move->service,
-                               why_not);
+    (void)policy_choose_destination(facts->state, document_policy_input(facts, &nothing),
+                                    move->service, why_not);
     bool holds = false;
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         holds = holds || why_not[r] == GATE_MONGO_MEMBER || why_not[r] == GATE_REPLICATION_LAG;
@@ -272,14 +273,14 @@ static bool set_blocks_move(const struct facts *facts, const struct move_preview
     return holds;
 }
 
-bool document_choose_of_set(const struct facts *facts, const struct move_preview *move,
-                            bool is_calm, json_t *choices) {
+bool document_append_set_choices(const struct facts *facts, const struct move_preview *move,
+                                 bool is_calm, json_t *choices) {
     struct stuck stuck;
     if (!facts->state->spec.services[move->service].mongo.used) {
         return false;
     }
     init_stuck(&stuck, facts, move->service, choices);
-    if (document_choose_of_old_side(facts, move->service, &stuck.view, choices)) {
+    if (document_append_old_side_choices(facts, move->service, &stuck.view, choices)) {
         return true;
     }
     bool lost = majority_is_lost(&stuck);
@@ -304,7 +305,8 @@ bool document_choose_of_set(const struct facts *facts, const struct move_preview
     return true;
 }
 
-bool document_choose_after_force(const struct facts *facts, uint32_t service, json_t *choices) {
+bool document_append_choices_after_force(const struct facts *facts, uint32_t service,
+                                         json_t *choices) {
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
     struct mongo_verdict verdict;

@@ -18,7 +18,7 @@ static const struct report_opinion *find_median(const struct facts *facts, uint3
     const struct report_opinion *sorted[NODE_MAX];
     uint32_t count = 0;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report *report = document_report(facts, n);
+        const struct report *report = document_node_report(facts, n);
         if (report == NULL || report->spec_index != facts->state->spec_index ||
             facts->state->nodes[n].expired) {
             continue;

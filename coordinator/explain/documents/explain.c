@@ -79,7 +79,7 @@ static uint32_t failing_gates(const struct gate_reading gates[GATE_COUNT]) {
 /* Previews the automatic move. If there is no destination only because a region lags too much,
  * previews the move to that region, because a person wants to know of the lag. */
 static void preview_automatic_move(struct story *story) {
-    uint32_t laggard = preview_laggard(story->facts, story->service);
+    uint32_t laggard = preview_lagging_standby(story->facts, story->service);
     story->lags = laggard != NONE_INDEX;
     if (story->lags) {
         preview_automatic_to(story->facts, story->service, laggard, &story->automatic);
@@ -444,11 +444,11 @@ static json_t *choices_of(const struct story *story) {
     bool refused = story->asked != NULL && story->asked->failing != 0;
     bool wants_move = s->suspect.open || story->is_down || refused;
     if (story->asked == NULL &&
-        document_choose_after_force(story->facts, story->service, choices)) {
+        document_append_choices_after_force(story->facts, story->service, choices)) {
         return choices;
     }
     if (ending_left_half_moved(state, story->service) && story->asked == NULL) {
-        if (!document_choose_of_set(story->facts, move, true, choices)) {
+        if (!document_append_set_choices(story->facts, move, true, choices)) {
             choices_of_half_moved(story, choices);
         }
         return choices;
@@ -463,7 +463,7 @@ static json_t *choices_of(const struct story *story) {
     }
     bool has_set_choices = (wants_move || story->asked == NULL) &&
                            execution_kind_moves(move->kind) &&
-                           document_choose_of_set(story->facts, move, !wants_move, choices);
+                           document_append_set_choices(story->facts, move, !wants_move, choices);
     if (wants_move && !has_set_choices) {
         offer_failovers(story, choices);
     }
@@ -572,7 +572,7 @@ json_t *document_explain(const struct facts *facts, uint32_t service,
                                      : story.automatic.to;
     json_t *object = json_object();
     json_t *unmade = json_array();
-    document_append_unmade(facts, service, true, unmade);
+    document_append_unmade_checks(facts, service, true, unmade);
     document_set(object, "service", document_text(state->services[service].name));
     document_set(object, "state", document_text(document_service_state(facts, service)));
     document_set(object, "headline", headline(&story));

@@ -183,8 +183,8 @@ json_t *document_forced(const struct facts *facts, const struct move_preview *pr
     return object;
 }
 
-bool document_choose_of_old_side(const struct facts *facts, uint32_t service,
-                                 const struct mongo_view *view, json_t *choices) {
+bool document_append_old_side_choices(const struct facts *facts, uint32_t service,
+                                      const struct mongo_view *view, json_t *choices) {
     const struct service *s = &facts->state->services[service];
     if (!mongo_is_old_side(s, view)) {
         return false;

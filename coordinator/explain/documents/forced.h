@@ -25,17 +25,18 @@ uint32_t document_members_by_region(const struct state *state, const struct mong
  * a command to paste, and the writes that may be lost. Unless `is_calm` is true, does the same if
  * the destination of `move` has no member that is current enough to be promoted. Returns false, and
  * appends nothing, if the set is no obstacle. */
-bool document_choose_of_set(const struct facts *facts, const struct move_preview *move,
-                            bool is_calm, json_t *choices);
+bool document_append_set_choices(const struct facts *facts, const struct move_preview *move,
+                                 bool is_calm, json_t *choices);
 
 /* Appends what a person can do when the nodes see only the members that a forced config left out
  * (the "old side"). Returns false, and appends nothing, if `view` doesn't show the old side. */
-bool document_choose_of_old_side(const struct facts *facts, uint32_t service,
-                                 const struct mongo_view *view, json_t *choices);
+bool document_append_old_side_choices(const struct facts *facts, uint32_t service,
+                                      const struct mongo_view *view, json_t *choices);
 
 /* After a forced reconfiguration with an unknown result, appends where a person must look, and how
  * to continue in either case. Returns false, and appends nothing, if the service's last operation
  * is still open or had no such step. */
-bool document_choose_after_force(const struct facts *facts, uint32_t service, json_t *choices);
+bool document_append_choices_after_force(const struct facts *facts, uint32_t service,
+                                         json_t *choices);
 
 #endif

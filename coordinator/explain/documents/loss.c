@@ -74,7 +74,7 @@ static json_t *loss_text(enum mongo_case kind, const struct mongo_loss *loss, bo
 static json_t *loss_of_adoption(const struct facts *facts, uint32_t service) {
     struct target_facts set = {.result = TARGET_NOT_READ};
     if (facts->target != NULL) {
-        facts->target(facts->trouble_context, facts->state->spec.services[service].name, NULL,
+        facts->target(facts->readings_context, facts->state->spec.services[service].name, NULL,
                       &set);
     }
     if (!set.of_old_side) {

@@ -11,7 +11,7 @@
 
 void document_view_set(const struct facts *facts, uint32_t service, struct mongo_view *ret) {
     struct policy_input own;
-    policy_view_set(facts->state, document_policy(facts, &own), service, ret);
+    policy_merge_set_view(facts->state, document_policy_input(facts, &own), service, ret);
 }
 
 uint64_t document_set_lag_ms(const struct facts *facts, uint32_t service, uint32_t to) {
@@ -49,7 +49,7 @@ static bool is_login_trouble(const char *trouble) {
 
 const char *document_set_login_trouble(const struct facts *facts, uint32_t service) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report *report = document_report(facts, n);
+        const struct report *report = document_node_report(facts, n);
         if (report == NULL || report->spec_index != facts->state->spec_index) {
             continue;
         }
@@ -135,7 +135,7 @@ static json_t *member_row(const struct state *state, const struct mongo_view *vi
 static void fill_view_with_seeds(const struct facts *facts, uint32_t service,
                                  struct mongo_view *view) {
     for (uint32_t n = 0; n < facts->state->node_count && view->facts.member_count == 0; n++) {
-        const struct report *report = document_report(facts, n);
+        const struct report *report = document_node_report(facts, n);
         if (report != NULL && report->spec_index == facts->state->spec_index &&
             report->mongo[service].member_total == 0) {
             view->facts = report->mongo[service];
@@ -143,7 +143,8 @@ static void fill_view_with_seeds(const struct facts *facts, uint32_t service,
     }
 }
 
-bool document_set_is_none(const struct facts *facts, uint32_t service, char *text, size_t size) {
+bool document_uri_names_no_member(const struct facts *facts, uint32_t service, char *text,
+                                  size_t size) {
     struct mongo_view view;
     document_view_set(facts, service, &view);
     if (!facts->state->spec.services[service].mongo.used || view.facts.member_total > 0) {
@@ -151,7 +152,7 @@ bool document_set_is_none(const struct facts *facts, uint32_t service, char *tex
     }
     fill_view_with_seeds(facts, service, &view);
     for (uint32_t i = 0; i < view.facts.member_count; i++) {
-        const char *what = mongo_stranger_text(view.facts.members[i].trouble);
+        const char *what = mongo_non_member_text(view.facts.members[i].trouble);
         if (what == NULL) {
             return false;
         }
@@ -168,7 +169,7 @@ struct failing_writes document_failing_writes(const struct facts *facts, uint32_
         return failing;
     }
     for (uint32_t n = 0; n < state->node_count; n++) {
-        const struct report *report = document_report(facts, n);
+        const struct report *report = document_node_report(facts, n);
         if (report == NULL || report->spec_index != state->spec_index) {
             continue;
         }
@@ -189,7 +190,7 @@ struct failing_writes document_failing_writes(const struct facts *facts, uint32_
                : (struct failing_writes){0, ""};
 }
 
-json_t *document_set_of(const struct facts *facts, uint32_t service) {
+json_t *document_replica_set(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     struct mongo_view view;
     if (!state->spec.services[service].mongo.used) {

@@ -35,7 +35,7 @@ static json_t *behind_ms(const struct facts *facts, uint32_t node, const struct 
 
 static json_t *node_row(const struct facts *facts, uint32_t node) {
     const struct state *state = facts->state;
-    const struct report *report = document_report(facts, node);
+    const struct report *report = document_node_report(facts, node);
     const struct policy_input *policy = facts->policy;
     /* For a silent node, the leader still shows some values of its last report. */
     const struct report *last = report == NULL && policy != NULL ? policy->reports[node] : report;

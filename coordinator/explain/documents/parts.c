@@ -126,8 +126,8 @@ char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]) {
     return two_units(seconds / 86400, "d", 0, "", text);
 }
 
-const struct policy_input *document_policy(const struct facts *facts,
-                                           struct policy_input *own_input) {
+const struct policy_input *document_policy_input(const struct facts *facts,
+                                                 struct policy_input *own_input) {
     if (facts->policy != NULL) {
         return facts->policy;
     }
@@ -144,7 +144,7 @@ const struct policy_input *document_policy(const struct facts *facts,
     return own_input;
 }
 
-const struct report *document_report(const struct facts *facts, uint32_t node) {
+const struct report *document_node_report(const struct facts *facts, uint32_t node) {
     assert(node < NODE_MAX);
     const struct policy_input *policy = facts->policy;
     const struct report *report = NULL;
@@ -162,7 +162,8 @@ bool document_node_is_seen(const struct facts *facts, uint32_t node) {
     if (text_equal(facts->state->nodes[node].name, facts->node)) {
         return true;
     }
-    return facts->policy != NULL ? document_report(facts, node) != NULL : facts->links[node].up;
+    return facts->policy != NULL ? document_node_report(facts, node) != NULL
+                                 : facts->links[node].up;
 }
 
 struct quorum document_quorum(const struct facts *facts, uint32_t without) {
@@ -455,7 +456,7 @@ json_t *document_step_target(const struct state *state, uint32_t service, enum s
                              uint32_t zone, uint32_t debt, const struct mongo_view *view,
                              uint32_t to) {
     const struct spec_service *spec = &state->spec.services[service];
-    if (zone == PLACE_OF_LATCH) {
+    if (zone == TARGET_NUMBER_OF_LATCH) {
         return document_format("latch %s", spec->latch.bucket.id);
     }
     switch (step_kinds[kind].target) {
@@ -471,12 +472,12 @@ json_t *document_step_target(const struct state *state, uint32_t service, enum s
     case TARGET_SET:
         return replica_set_target(spec, kind, view, to);
     case TARGET_EACH:
-        if (zone == PLACE_OF_SET) {
+        if (zone == TARGET_NUMBER_OF_SET) {
             return replica_set_target(spec, kind, view, to);
         }
         return zone < spec->zone_count ? document_text(spec->zones[zone].fence_name) : json_null();
     case TARGET_COPIES:
-        return document_text(spec->capacity[zone - PLACE_OF_CAPACITY].name);
+        return document_text(spec->capacity[zone - TARGET_NUMBER_OF_CAPACITY].name);
     case TARGET_ZONE:
         break;
     }

@@ -22,7 +22,7 @@ static json_t *text_before_step(const struct facts *facts, const struct move_pre
     const char *from = document_region_name(state, preview->from);
     const struct service *s = &state->services[preview->service];
     uint32_t debt = preview->plan.steps[i].debt;
-    uint32_t capacity = preview->plan.steps[i].zone - PLACE_OF_CAPACITY;
+    uint32_t capacity = preview->plan.steps[i].zone - TARGET_NUMBER_OF_CAPACITY;
     switch (preview->plan.steps[i].kind) {
     case STEP_SETTLE:
         return debt < s->debt_count ? document_format("%s may land", s->debts[debt].eid) : NULL;
@@ -50,7 +50,7 @@ static json_t *text_after_step(const struct facts *facts, const struct move_prev
     }
     if (step_kinds[kind].target == TARGET_COPIES) {
         return document_copies_then(facts, preview->service, kind,
-                                    preview->plan.steps[i].zone - PLACE_OF_CAPACITY);
+                                    preview->plan.steps[i].zone - TARGET_NUMBER_OF_CAPACITY);
     }
     if (kind == STEP_ADOPT) {
         eid_format(fence, state->services[preview->service].name, state->incarnation,

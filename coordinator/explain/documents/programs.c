@@ -32,7 +32,7 @@ static json_t *program_warning(const struct facts *facts, const struct run *run,
         }
         allowed_count++;
         living_count += !state->nodes[n].expired;
-        if (run_program_is_lacking(state, document_report(facts, n), run, step)) {
+        if (run_program_is_lacking(state, document_node_report(facts, n), run, step)) {
             size_t used = strlen(lacking);
             (void)snprintf(lacking + used, sizeof lacking - used, "%s%s", used == 0 ? "" : ", ",
                            state->nodes[n].name);

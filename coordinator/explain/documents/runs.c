@@ -77,7 +77,7 @@ static json_t *run_step_row(const struct facts *facts, const struct run *run, ui
     document_set(row, "detail", document_text(step->detail));
     document_set(row, "trouble",
                  is_current && facts->run_trouble != NULL
-                     ? document_text(facts->run_trouble(facts->trouble_context, run->number))
+                     ? document_text(facts->run_trouble(facts->readings_context, run->number))
                      : NULL);
     document_set(row, "took_ms",
                  document_known(took_ms(facts, step->started_wall_ms, step->ended_wall_ms)));
@@ -86,7 +86,7 @@ static json_t *run_step_row(const struct facts *facts, const struct run *run, ui
     document_set(row, "on", document_text(step->what.on));
     document_set(row, "node", node == NULL ? NULL : document_text(node->name));
     document_set(row, "retries", document_number(step->retries));
-    document_set(row, "by_another", document_bool(run_needs_another(run, step, run->actor)));
+    document_set(row, "by_another", document_bool(run_needs_other_approver(run, step, run->actor)));
     return row;
 }
 

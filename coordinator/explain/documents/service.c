@@ -296,7 +296,7 @@ static const char *step_trouble(const struct facts *facts, uint32_t service, uin
         step_is_ended(s->execution.steps[i].phase)) {
         return "";
     }
-    return facts->trouble(facts->trouble_context, s->name, i);
+    return facts->trouble(facts->readings_context, s->name, i);
 }
 
 static json_t *step_row(const struct facts *facts, uint32_t service, uint32_t i) {
@@ -394,8 +394,8 @@ static json_t *urgent_choices(const struct facts *facts, const struct move_previ
     const struct service *s = &facts->state->services[preview->service];
     json_t *choices = json_array();
     if (service_is_managed(s) && !document_is_moving(s) &&
-        !document_choose_after_force(facts, preview->service, choices)) {
-        (void)document_choose_of_set(facts, preview, true, choices);
+        !document_append_choices_after_force(facts, preview->service, choices)) {
+        (void)document_append_set_choices(facts, preview, true, choices);
     }
     if (json_array_size(choices) > 0) {
         return choices;
@@ -430,7 +430,7 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "nodes", node_names(state));
     document_set(object, "regions", regions_of(facts, service));
     document_set(object, "errors", document_errors(facts, service));
-    document_set(object, "mongo", document_set_of(facts, service));
+    document_set(object, "mongo", document_replica_set(facts, service));
     document_set(object, "capacity", document_capacities(facts, service));
     document_set(object, "dns_answers", dns_document_answers(facts, service));
     document_set(object, "backups", document_append_backups(facts, service, json_array()));
@@ -441,7 +441,7 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "choices", urgent_choices(facts, &preview));
     document_set(object, "sentence", service_sentence(facts, service, &preview));
     json_t *concerns = document_summarize_service(facts, service, object);
-    document_append_unmade(facts, service, true, concerns);
+    document_append_unmade_checks(facts, service, true, concerns);
     document_set(object, "concerns", concerns);
     return object;
 }

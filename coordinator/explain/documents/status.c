@@ -9,7 +9,7 @@
 #include "core/errors.h"
 #include "core/pace.h"
 #include "core/steady.h"
-#include "concerns/cure.h"
+#include "concerns/target_advice.h"
 #include "errors.h"
 #include "explain/course.h"
 #include "explain/document_mongo.h"
@@ -58,7 +58,7 @@ const char *document_service_state(const struct facts *facts, uint32_t service) 
         return "half-moved";
     }
     struct target_facts elsewhere;
-    if (cure_find_elsewhere(facts, service, &elsewhere)) {
+    if (concern_find_zone_pointing_elsewhere(facts, service, &elsewhere)) {
         return "records-elsewhere";
     }
     if (find_override(facts, OVERRIDE_VETO, service, NONE_INDEX) != NULL ||
@@ -154,7 +154,7 @@ static json_t *if_active_died(const struct facts *facts, uint32_t service, uint3
 
 static uint32_t likely_destination(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
-    return is_moving(s) ? s->execution.to : preview_choose_target(facts, service);
+    return is_moving(s) ? s->execution.to : preview_choose_destination(facts, service);
 }
 
 /* Returns the name of the step that the execution is working on. Capacity is raised beside the

@@ -28,7 +28,7 @@ static const struct {
  * reported under the current spec. */
 static const struct report_checks *reported_checks(const struct ready *ready, uint32_t node,
                                                    uint32_t region) {
-    const struct report *report = document_report(ready->facts, node);
+    const struct report *report = document_node_report(ready->facts, node);
     bool is_current = report != NULL && report->spec_index == ready->facts->state->spec_index;
     return is_current ? &report->opinions[ready->service][region].checks : NULL;
 }

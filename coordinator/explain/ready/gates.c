@@ -40,7 +40,7 @@ static void append_dissent(const struct ready *ready, uint32_t region, bool must
         buffer_append_format(line,
                              value == OPINION_DOWN ? "; %s sees %s down" : "; %s can't judge %s",
                              state->nodes[n].name, document_region_name(state, region));
-        const struct report *report = document_report(ready->facts, n);
+        const struct report *report = document_node_report(ready->facts, n);
         if (report != NULL && report->spec_index == state->spec_index) {
             const struct report_opinion *opinion = &report->opinions[ready->service][region];
             if (opinion->worst_check[0] != '\0') {

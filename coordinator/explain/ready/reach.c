@@ -56,13 +56,13 @@ static void add_cut_links(struct ready *ready) {
 /* Returns the nodes, as bits, that fail to reach the same system for the same cause, if the move
  * would use that system. */
 static uint32_t find_nodes_failing_alike(const struct ready *ready,
-                                         const struct report_route *route) {
+                                         const struct reach_entry *route) {
     uint32_t nodes = 0;
     for (uint32_t n = 0; n < ready->facts->state->node_count; n++) {
         const struct report *report = reach_report(ready->facts, n);
-        const struct report_route *same =
-            report == NULL ? NULL : reach_find_route(report, route->kind, route->id);
-        if (same != NULL && reach_route_hinders(same, ready->service, ready->rehearsal->to) &&
+        const struct reach_entry *same =
+            report == NULL ? NULL : reach_find_entry(report, route->kind, route->id);
+        if (same != NULL && reach_entry_hinders(same, ready->service, ready->rehearsal->to) &&
             text_equal(same->name, route->name) && text_equal(same->cause, route->cause)) {
             nodes |= 1U << n;
         }
@@ -73,17 +73,17 @@ static uint32_t find_nodes_failing_alike(const struct ready *ready,
 /* Adds a row for each target or receiver that the node can't reach. Nodes with the same failure
  * share one row, which is added for the first of them. */
 static void add_unreachable_systems(struct ready *ready, uint32_t node) {
-    static const char *const rows[ROUTE_KIND_COUNT] = {
+    static const char *const rows[REACH_KIND_COUNT] = {
         [ROUTE_ZONE] = "reach",  [ROUTE_LATCH] = "reach",       [ROUTE_CAPACITY] = "reach",
         [ROUTE_PAGES] = "pages", [ROUTE_MESSAGES] = "messages",
     };
     const struct report *report = reach_report(ready->facts, node);
     for (uint32_t i = 0; report != NULL && i < report->route_count; i++) {
-        const struct report_route *route = &report->routes[i];
+        const struct reach_entry *route = &report->routes[i];
         uint32_t nodes = find_nodes_failing_alike(ready, route);
         bool is_first = (nodes >> node & 1) != 0 && (nodes & ((1U << node) - 1)) == 0;
         if (is_first && !route->works) {
-            bool is_needed = reach_route_is_needed(ready->facts->state, route, ready->service,
+            bool is_needed = reach_entry_is_needed(ready->facts->state, route, ready->service,
                                                    ready->rehearsal->to);
             add_reach_failure(ready, rows[route->kind], nodes, "use", route->name, route->cause,
                               is_needed ? result_if_needed(ready, nodes) : READY_WARNING);
@@ -143,7 +143,8 @@ void ready_add_reach(struct ready *ready) {
     uint32_t reporting = 0;
     struct policy_input nothing;
     struct mongo_view view;
-    policy_view_set(facts->state, document_policy(facts, &nothing), ready->service, &view);
+    policy_merge_set_view(facts->state, document_policy_input(facts, &nothing), ready->service,
+                          &view);
     add_cut_links(ready);
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         reporting |= reach_report(facts, n) != NULL ? 1U << n : 0;

@@ -35,7 +35,7 @@ void ready_add(struct ready *ready, const char *what, json_t *value, const char 
 /* Warns of checks that some node can't make. */
 static void add_unmade_checks(struct ready *ready) {
     json_t *sentences = json_array();
-    document_append_unmade(ready->facts, ready->service, false, sentences);
+    document_append_unmade_checks(ready->facts, ready->service, false, sentences);
     for (size_t i = 0; i < json_array_size(sentences); i++) {
         ready_add(ready, "checks", json_incref(json_array_get(sentences, i)), "every node",
                   READY_WARNING);
@@ -51,7 +51,7 @@ static void add_certificates(struct ready *ready) {
     uint32_t least = UINT32_MAX;
     const char *node_name = "";
     for (uint32_t n = 0; n < state->node_count; n++) {
-        const struct report *report = document_report(facts, n);
+        const struct report *report = document_node_report(facts, n);
         if (report != NULL && report->certificate_days < least) {
             least = report->certificate_days;
             node_name = state->nodes[n].name;
@@ -68,7 +68,7 @@ static void add_certificates(struct ready *ready) {
 static void add_secrets(struct ready *ready) {
     const struct facts *facts = ready->facts;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report *report = document_report(facts, n);
+        const struct report *report = document_node_report(facts, n);
         if (report != NULL && report->unread_secret[0] != '\0') {
             ready_add(ready, "secrets",
                       document_format(
@@ -103,7 +103,7 @@ static void add_survivor(struct ready *ready, uint32_t node, const struct report
 
 static void add_survivors(struct ready *ready) {
     for (uint32_t n = 0; n < ready->facts->state->node_count; n++) {
-        const struct report *report = document_report(ready->facts, n);
+        const struct report *report = document_node_report(ready->facts, n);
         if ((ready->rehearsal->survivors >> n & 1) != 0 && report != NULL) {
             add_survivor(ready, n, report);
         }
@@ -167,7 +167,7 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
     if (to == NONE_INDEX && service_is_managed(s)) {
         struct rehearsal rehearsal;
         rehearse(facts, service, NONE_INDEX, &rehearsal);
-        to = rehearsal.to != NONE_INDEX ? rehearsal.to : preview_choose_target(facts, service);
+        to = rehearsal.to != NONE_INDEX ? rehearsal.to : preview_choose_destination(facts, service);
     }
     /* If no region is fit, take the first standby, so that the rows say what is wrong with it. */
     if (to == NONE_INDEX) {

@@ -120,7 +120,7 @@ static void add_write_concern(struct ready *ready, const struct mongo_facts *set
     struct target_facts target = {.write_concern = MONGO_CONCERN_UNNEEDED};
     char command[128];
     if (facts->target != NULL) {
-        facts->target(facts->trouble_context, s->name, NULL, &target);
+        facts->target(facts->readings_context, s->name, NULL, &target);
     }
     write_set_concern_command(set, command, sizeof command);
     bool would_force =
@@ -238,7 +238,7 @@ static void add_set_config(struct ready *ready, const struct mongo_facts *set) {
     char why[REASON_SIZE];
     json_t *value = set->member_total > 0 ? document_format("%s, %" PRIu32 " members",
                                                             set->set_name, set->member_total)
-                    : document_set_is_none(ready->facts, ready->service, why, sizeof why)
+                    : document_uri_names_no_member(ready->facts, ready->service, why, sizeof why)
                         ? document_text(why)
                         : document_text("never read");
     ready_add(ready, "mongo config", value, "read", ready_pass_if(set->member_total > 0));

@@ -25,7 +25,7 @@ static void add_target(struct ready *ready, const char *zone, const char *limit)
         (void)snprintf(what, sizeof what, "zone %s", zone);
     }
     if (facts->target != NULL) {
-        facts->target(facts->trouble_context, service, zone, &target);
+        facts->target(facts->readings_context, service, zone, &target);
     }
     bool right = target.result == TARGET_RIGHT;
     document_target_line(facts, ready->service, &target, wrong, sizeof wrong);
@@ -66,13 +66,13 @@ static void add_latch_rights(struct ready *ready, const struct latch_facts *latc
     const struct state *state = ready->facts->state;
     uint32_t n = 0;
     for (; n < state->node_count; n++) {
-        const struct report *report = document_report(ready->facts, n);
+        const struct report *report = document_node_report(ready->facts, n);
         if (report != NULL && report->spec_index == state->spec_index &&
             (report->unwritable_latches >> ready->service & 1) != 0) {
             break;
         }
     }
-    if (latch->write_ms != 0 && latch->write[0] == '\0' && n < state->node_count) {
+    if (latch->write_ms != 0 && latch->write_error[0] == '\0' && n < state->node_count) {
         ready_add(ready, "latch rights",
                   document_format("%s couldn't write it: give every node the rights",
                                   state->nodes[n].name),
@@ -80,11 +80,11 @@ static void add_latch_rights(struct ready *ready, const struct latch_facts *latc
         return;
     }
     ready_add(ready, "latch rights",
-              document_text(latch->write_ms == 0      ? "not tried yet"
-                            : latch->write[0] == '\0' ? "every node may write it"
-                                                      : latch->write),
+              document_text(latch->write_ms == 0            ? "not tried yet"
+                            : latch->write_error[0] == '\0' ? "every node may write it"
+                                                            : latch->write_error),
               "to write it",
-              latch->write_ms == 0 ? READY_WARNING : ready_pass_if(latch->write[0] == '\0'));
+              latch->write_ms == 0 ? READY_WARNING : ready_pass_if(latch->write_error[0] == '\0'));
 }
 
 /* No failure in these rows prevents a move. Without a working latch, the move merely depends on
@@ -96,19 +96,21 @@ void ready_add_latch(struct ready *ready) {
     if (!spec_has_latch(&facts->state->spec.services[ready->service]) || facts->latch == NULL) {
         return;
     }
-    facts->latch(facts->trouble_context, ready->service, &latch);
+    facts->latch(facts->readings_context, ready->service, &latch);
     add_target(ready, LATCH_NAME, "its word, fence");
     add_latch_rights(ready, &latch);
     if (latch.checks_ms == 0) {
-        ready_add(ready, "latch checkers",
-                  document_text(latch.silence[0] == '\0' ? "not asked yet" : latch.silence),
-                  "can read it", READY_WARNING);
+        ready_add(
+            ready, "latch checkers",
+            document_text(latch.checks_error[0] == '\0' ? "not asked yet" : latch.checks_error),
+            "can read it", READY_WARNING);
     } else {
         ready_add(ready, "latch checkers",
                   document_format("%s, asked %s ago",
-                                  latch.checks[0] == '\0' ? "they can read it" : latch.checks,
+                                  latch.checks_problem[0] == '\0' ? "they can read it"
+                                                                  : latch.checks_problem,
                                   document_duration(facts->now_ms - latch.checks_ms, age)),
-                  "can read it", ready_pass_if(latch.checks[0] == '\0'));
+                  "can read it", ready_pass_if(latch.checks_problem[0] == '\0'));
     }
     add_latch_records(ready, &latch);
 }
@@ -119,7 +121,7 @@ static void add_record_sets(struct ready *ready) {
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
     for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
         struct target_facts target;
-        facts->target(facts->trouble_context, spec->name, spec->zones[z].id, &target);
+        facts->target(facts->readings_context, spec->name, spec->zones[z].id, &target);
         if (target.sets != NULL && target.sets[0] != '\0') {
             ready_add(ready, "record sets", document_text(target.sets), "the spec's",
                       READY_WARNING);
@@ -135,7 +137,7 @@ static bool add_ttl_of_zones(struct ready *ready) {
     bool any = false;
     for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
         struct target_facts target;
-        facts->target(facts->trouble_context, spec->name, spec->zones[z].id, &target);
+        facts->target(facts->readings_context, spec->name, spec->zones[z].id, &target);
         if (target.ttl != NULL && target.ttl[0] != '\0') {
             ready_add(ready, "ttl", document_text(target.ttl), "60s", READY_WARNING);
             any = true;

@@ -177,7 +177,7 @@ static enum core_error lose_majority(void) {
     lose();
     scene_facts(&lost_group, 1, &lost_facts);
     lost_group.input.now_ms = lost_group.now_ms;
-    policy_view_set(lost_group.state, &lost_group.input, 0, &seen);
+    policy_merge_set_view(lost_group.state, &lost_group.input, 0, &seen);
     seen.dead = LOST;
     return preview_move_of_set(&lost_facts, 0, EXECUTION_FAILOVER, WEST, 0, &seen, &forced);
 }

@@ -10,7 +10,7 @@
 #include "failing.h"
 #include "records.h"
 #include "reader.h"
-#include "api_xml.h"
+#include "xml_bodies.h"
 
 #define A_AFTER SET(NAME_TYPE("nocturnal.com.", "A") "<TTL>60</TTL>" VALUES(VALUE("192.0.2.2")))
 #define FENCE(text) SET_FENCE("60", VALUE("&quot;" text "&quot;"))
@@ -56,16 +56,16 @@ static bool desired(void) {
 static bool listings(void) {
     static const char body[] = PAGE(FENCE("t/s/1.1/1") SET_A);
     struct route53_reader *reader = NULL;
-    struct route53_page page;
+    struct route53_listing_part page;
     struct error error;
     bool done = is_memory(route53_reader_create(&target, &reader, &error), &error);
     for (bool end = false; done && !end;) {
         struct route53_query query;
         route53_reader_next(reader, &query);
-        done = is_memory(route53_read_page(body, sizeof body - 1, &page, &error), &error);
+        done = is_memory(route53_read_listing_part(body, sizeof body - 1, &page, &error), &error);
         if (done) {
             done = is_memory(route53_reader_take(reader, &query, &page, &end, &error), &error);
-            route53_page_finish(&page);
+            route53_listing_part_finish(&page);
         }
     }
     if (done) {

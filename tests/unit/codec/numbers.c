@@ -209,7 +209,7 @@ static const struct {
     {&noctua__run_approver__descriptor, RUN_APPROVER_COUNT},
     {&noctua__run_outage__descriptor, RUN_OUTAGE_COUNT},
     {&noctua__run_step_phase__descriptor, RUN_STEP_PHASE_COUNT},
-    {&noctua__route_kind__descriptor, ROUTE_KIND_COUNT},
+    {&noctua__route_kind__descriptor, REACH_KIND_COUNT},
     {&noctua__run_phase__descriptor, RUN_PHASE_COUNT},
     {&noctua__run_choice__descriptor, RUN_CHOICE_COUNT},
     {&noctua__schedule_kind__descriptor, SCHEDULE_KIND_COUNT},

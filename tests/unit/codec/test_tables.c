@@ -270,7 +270,7 @@ TEST(every_byte_of_core_is_bound) {
     ASSERT_COVERS(struct report_program, &report_program_table);
     ASSERT_COVERS(struct lost_link, &lost_link_table);
     ASSERT_COVERS(struct report_checks, &report_checks_table);
-    ASSERT_COVERS(struct report_route, &report_route_table);
+    ASSERT_COVERS(struct reach_entry, &report_route_table);
     ASSERT_COVERS(struct report_opinion, &report_opinion_table);
     ASSERT_COVERS(struct report_window, &report_window_table);
     ASSERT_COVERS(struct mongo_optime, &mongo_optime_table);

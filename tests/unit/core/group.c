@@ -188,7 +188,7 @@ struct command *group_new_move(struct group *group, const char *to, enum executi
     move->skipped_gates = skip;
     uint32_t region = spec_find_region(&group->state->spec, to);
     group->input.now_ms = group->now_ms;
-    policy_view_set(group->state, &group->input, 0, &move->mongo);
+    policy_merge_set_view(group->state, &group->input, 0, &move->mongo);
     move->mongo.dead = group->dead;
     (void)TEXT_COPY(move->mongo.readmit, group->readmit == NULL ? "" : group->readmit);
     (void)policy_plan(group->state, 0, kind, region, 0, &move->mongo, &move->plan);
@@ -590,7 +590,7 @@ struct command *group_next_step(const struct group *group, uint32_t service) {
             char old[EID_SIZE];
             /* What is older than a forced config is the old side's. */
             uint64_t forced =
-                step->zone == PLACE_OF_SET ? state->services[service].forced_epoch : 0;
+                step->zone == TARGET_NUMBER_OF_SET ? state->services[service].forced_epoch : 0;
             eid_format(old, state->services[service].name, state->incarnation,
                        forced == 0 ? 1 : forced, 0);
             fence_format(fields->fence, state->cluster, old);

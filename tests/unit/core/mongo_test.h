@@ -26,7 +26,7 @@ static inline struct scene scene_of(void **state) {
 static inline void look(struct scene *scene) {
     struct group *group = scene->group;
     group_tell(group, &scene->facts);
-    policy_view_set(group->state, &group->input, 0, &scene->view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene->view);
     mongo_judge(&group->state->spec.services[0].mongo, &scene->view, WEST, &scene->verdict);
 }
 

@@ -21,7 +21,7 @@ TEST(test_limits) {
         LIMIT(REGION_MAX, 16),
         LIMIT(CHECK_MAX, 32),
         LIMIT(ZONE_MAX, 4),
-        LIMIT(PLACE_OF_SET, 4),
+        LIMIT(TARGET_NUMBER_OF_SET, 4),
         LIMIT(RECORD_MAX, 16),
         LIMIT(ZONE_SET_MAX, 32),
         LIMIT(STATUS_RANGE_MAX, 4),

@@ -86,7 +86,7 @@ TEST(test_years_of_slots) {
         for (size_t i = 0; i < ARRAY_LENGTH(schedules); i++) {
             struct spec_schedule schedule = schedules[i];
             schedule.zone = zones[z].zone;
-            assert_true(schedule_is_right(&schedule));
+            assert_true(schedule_is_valid(&schedule));
             walk_years(&schedule, "2026-12-01 12:00");
             walk_years(&schedule, "2098-12-01 12:00"); /* 2100 is no leap year */
         }
@@ -111,7 +111,7 @@ TEST(test_what_is_no_schedule) {
     do {                                                                                           \
         struct spec_schedule at = good;                                                            \
         change;                                                                                    \
-        assert_false(schedule_is_right(&at));                                                      \
+        assert_false(schedule_is_valid(&at));                                                      \
     } while (0)
     BREAKS(at.day = 32);
     BREAKS(at.week = 1);

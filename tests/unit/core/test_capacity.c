@@ -420,7 +420,7 @@ static void scale_twice(struct plan *plan) {
     plan->steps[1].zone = plan->steps[0].zone;
 }
 static void scale_nothing(struct plan *plan) {
-    plan->steps[1].zone = PLACE_OF_CAPACITY + 2;
+    plan->steps[1].zone = TARGET_NUMBER_OF_CAPACITY + 2;
 }
 static void held_by_scale(struct plan *plan) {
     plan->steps[0].continue_on_failure = false;
@@ -507,7 +507,7 @@ TEST(test_preparing_takes_no_room, SCALED) {
     group_adopt_all(group);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_true(execution_is_preparing(group_execution(group)));
-    assert_true(target_has_room(group->state, other, WEST));
+    assert_true(destination_has_room(group->state, other, WEST));
 }
 
 TEST(test_only_several_copies_are_kept_from_an_outage) {

@@ -143,8 +143,8 @@ TEST(test_one_whose_nodes_are_silent_comes_last) {
     uint32_t north = spec_add_region(spec, "ca-central-1");
     (void)TEXT_COPY(spec->services[0].checks[0].url[north], "http://north/health");
     open_cold(&group, spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    assert_int_equal(policy_choose_target(group.state, &group.input, 0, why_not), WEST);
+    assert_int_equal(policy_choose_destination(group.state, &group.input, 0, why_not), WEST);
     group.state->nodes[1].expired = true;
-    assert_int_equal(policy_choose_target(group.state, &group.input, 0, why_not), north);
+    assert_int_equal(policy_choose_destination(group.state, &group.input, 0, why_not), north);
     group_close(&group);
 }

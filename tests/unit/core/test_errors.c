@@ -48,7 +48,7 @@ TEST(test_regions_that_fail_alike_stay_until_one_dies, ADOPTED) {
     assert_int_equal(group_tick(group), CORE_OK);
     struct command *suspect = group_new(COMMAND_SUSPECT);
     assert_int_equal(group_do(group, suspect), CORE_VOTES);
-    assert_true(steady_region_is(group->state, 0, WEST));
+    assert_true(region_is_steady(group->state, 0, WEST));
     assert_false(group_run(group, WITHOUT_EAST, east_down, CONFIRM_S - 1, 1000, has_decided));
     assert_true(group_run(group, WITHOUT_EAST, east_down, 8, 1000, has_decided));
     group_carry_out(group);

@@ -25,7 +25,7 @@ static struct mongo_verdict judge(struct scene *scene, uint32_t dead) {
     struct mongo_view view;
     struct mongo_verdict verdict;
     const struct state *s = scene->group->state;
-    policy_view_set(s, &scene->group->input, 0, &view);
+    policy_merge_set_view(s, &scene->group->input, 0, &view);
     view.dead = dead;
     mongo_judge(&s->spec.services[0].mongo, &view, WEST, &verdict);
     return verdict;
@@ -396,7 +396,7 @@ static const char *refusal(struct scene *scene, const char *host) {
     struct mongo_view view;
     const struct state *s = scene->group->state;
     look(scene);
-    policy_view_set(s, &scene->group->input, 0, &view);
+    policy_merge_set_view(s, &scene->group->input, 0, &view);
     (void)TEXT_COPY(view.readmit, host);
     const char *words = mongo_readmit_refusal(s, 0, &view);
     return words == NULL ? "none" : words;
@@ -478,7 +478,7 @@ TEST(test_a_readmission_has_one_step, ADOPTED) {
     const struct state *s = scene->group->state;
     struct mongo_view view;
     struct plan plan;
-    policy_view_set(s, &scene->group->input, 0, &view);
+    policy_merge_set_view(s, &scene->group->input, 0, &view);
     (void)TEXT_COPY(view.readmit, "w1:27017");
     assert_int_equal(policy_plan(s, 0, EXECUTION_READMIT, EAST, 0, &view, &plan), CORE_OK);
     assert_int_equal(plan.count, 1);

@@ -73,8 +73,8 @@ TEST(test_sent_records_and_a_sent_latch_both_become_debts, PLAY) {
     assert_int_equal(group_service(group)->debt_count, 2);
     assert_string_equal(play_step(group, STEP_SETTLE)->debt_eid,
                         group_service(group)->debts[0].eid);
-    assert_int_equal(debts_place(group_service(group), 0), DEBT_AT_ZONE);
-    assert_int_equal(debts_place(group_service(group), 1), DEBT_AT_LATCH);
+    assert_int_equal(debts_target_of(group_service(group), 0), DEBT_AT_ZONE);
+    assert_int_equal(debts_target_of(group_service(group), 1), DEBT_AT_LATCH);
 }
 
 /* The move itself stays open all the time, since Route 53 never reports its change in sync. */

@@ -48,7 +48,7 @@ TEST(test_a_move_writes_both, LATCHED) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     const struct step *latch = find_step(group, "dns-latch");
     assert_int_equal(latch->needs, find_step(group, "dns")->needs);
-    assert_int_equal(latch->zone, PLACE_OF_LATCH);
+    assert_int_equal(latch->zone, TARGET_NUMBER_OF_LATCH);
     assert_int_equal(step_target_kind(group->state, 0, place_of(group, "dns-latch")), KIND_LATCH);
     assert_string_equal(step_zone(group->state, 0, place_of(group, "dns-latch"))->id, "latch");
     group_carry_out(group);
@@ -118,7 +118,7 @@ TEST(test_it_is_armed_until_records_are_written, LATCHED) {
     assert_int_equal(find_step(group, "dns")->needs, 1u << place_of(group, "adopt-latch"));
     assert_int_equal(group_service(group)->active, EAST);
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_REPAIR, 0), CORE_OK);
-    assert_int_equal(find_step(group, "dns-latch")->zone, PLACE_OF_LATCH);
+    assert_int_equal(find_step(group, "dns-latch")->zone, TARGET_NUMBER_OF_LATCH);
     group_carry_out(group);
     assert_false(group_service(group)->armed);
 }
@@ -202,7 +202,7 @@ TEST(test_plans_of_preparing, LATCHED) {
     plan.steps[0].continue_on_failure = true;
     assert_false(plan_is_sound(s, 0, EXECUTION_PREPARE, EAST, 0, NULL, &plan));
     plan.steps[0].continue_on_failure = false;
-    plan.steps[1].zone = PLACE_OF_LATCH;
+    plan.steps[1].zone = TARGET_NUMBER_OF_LATCH;
     assert_false(plan_is_sound(s, 0, EXECUTION_PREPARE, EAST, 0, NULL, &plan));
     plan.count = 1; /* the object alone */
     assert_true(plan_is_sound(s, 0, EXECUTION_PREPARE, EAST, 0, NULL, &plan));

@@ -190,8 +190,8 @@ TEST(test_a_delayed_member_gets_its_vote_when_others_carry_the_writes, ADOPTED) 
 }
 
 TEST(test_strangers) {
-    assert_non_null(strstr(mongo_stranger_text(MONGO_TROUBLE_STANDALONE), "--replSet"));
-    assert_non_null(strstr(mongo_stranger_text(MONGO_TROUBLE_MONGOS), "mongos"));
-    assert_non_null(strstr(mongo_stranger_text(MONGO_TROUBLE_OTHER_SET), "replicaSet"));
-    assert_null(mongo_stranger_text("timeout"));
+    assert_non_null(strstr(mongo_non_member_text(MONGO_TROUBLE_STANDALONE), "--replSet"));
+    assert_non_null(strstr(mongo_non_member_text(MONGO_TROUBLE_MONGOS), "mongos"));
+    assert_non_null(strstr(mongo_non_member_text(MONGO_TROUBLE_OTHER_SET), "replicaSet"));
+    assert_null(mongo_non_member_text("timeout"));
 }

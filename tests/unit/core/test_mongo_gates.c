@@ -114,14 +114,16 @@ TEST(test_choice_of_the_target, ADOPTED) {
     struct group *group = scene.group;
     enum gate why_not[REGION_MAX];
     look(&scene);
-    assert_int_equal(policy_choose_target(group->state, &group->input, 0, why_not), WEST);
+    assert_int_equal(policy_choose_destination(group->state, &group->input, 0, why_not), WEST);
     lag(&scene);
     look(&scene);
-    assert_int_equal(policy_choose_target(group->state, &group->input, 0, why_not), NONE_INDEX);
+    assert_int_equal(policy_choose_destination(group->state, &group->input, 0, why_not),
+                     NONE_INDEX);
     assert_int_equal(why_not[WEST], GATE_REPLICATION_LAG);
     nobody(&scene);
     look(&scene);
-    assert_int_equal(policy_choose_target(group->state, &group->input, 0, why_not), NONE_INDEX);
+    assert_int_equal(policy_choose_destination(group->state, &group->input, 0, why_not),
+                     NONE_INDEX);
     assert_int_equal(why_not[WEST], GATE_MONGO_MEMBER);
 }
 

@@ -71,11 +71,11 @@ TEST(test_cancel_of_a_promotion, ADOPTED) {
         assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
     }
     const char *why = "";
-    assert_int_equal(step_after_look(group->state, 0, 0, false, &why), ACTION_ATTEMPT);
-    assert_int_equal(step_after_look(group->state, 0, 0, true, &why), ACTION_DONE);
+    assert_int_equal(step_after_unfenced_read(group->state, 0, 0, false, &why), ACTION_ATTEMPT);
+    assert_int_equal(step_after_unfenced_read(group->state, 0, 0, true, &why), ACTION_DONE);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
-    assert_int_equal(step_after_look(group->state, 0, 0, true, &why), ACTION_DONE);
-    assert_int_equal(step_after_look(group->state, 0, 0, false, &why), ACTION_UNKNOWN);
+    assert_int_equal(step_after_unfenced_read(group->state, 0, 0, true, &why), ACTION_DONE);
+    assert_int_equal(step_after_unfenced_read(group->state, 0, 0, false, &why), ACTION_UNKNOWN);
     struct command_step unknown = {.outcome = STEP_UNKNOWN};
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &unknown), CORE_OK);
     assert_int_equal(group_execution(group)->result, RESULT_HALF_MOVED);

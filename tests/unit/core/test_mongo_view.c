@@ -31,22 +31,22 @@ TEST(test_many_views, ADOPTED) {
     east->members[W1].age_ms = 400000;
     eu->members[W1].optime.count = 9;
     eu->members[W1].age_ms = 100;
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_int_equal(scene.view.facts.members[W1].optime.count, 9);
     assert_int_equal(scene.view.facts.members[W1].age_ms, 100);
     /* An age goes on while a report lies here. */
     group->input.now_ms = group->now_ms + 3000;
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_int_equal(scene.view.facts.members[W1].age_ms, 3100);
     assert_true(scene.view.facts.members[W1].answers);
     /* One whose report is too old, or about another spec, says nothing. */
     group->input.received_ms[EU] = group->now_ms - 3000;
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_int_equal(scene.view.facts.members[W1].optime.count, 5);
     for (uint32_t n = 0; n < 3; n++) {
         group->reports[n]->spec_index++;
     }
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_int_equal(scene.view.facts.member_total, 0);
     mongo_judge(&group->state->spec.services[0].mongo, &scene.view, WEST, &scene.verdict);
     assert_int_equal(scene.verdict.kind, MONGO_CASE_NOBODY);
@@ -64,11 +64,11 @@ TEST(test_overdue, ADOPTED) {
         primary->age_ms = 2500;
     }
     group->input.received_ms[EAST] = group->now_ms - 1500;
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_true(scene.view.facts.members[E1].answers);
     assert_int_equal(scene.view.primary, E1);
     group->input.received_ms[EAST]--;
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_false(scene.view.facts.members[E1].answers);
     assert_int_equal(scene.view.primary, NONE_INDEX);
     mongo_judge(&group->state->spec.services[0].mongo, &scene.view, WEST, &scene.verdict);
@@ -77,7 +77,7 @@ TEST(test_overdue, ADOPTED) {
     assert_true(scene.view.facts.members[E2].answers);
     group->reports[EU]->mongo[0].members[E1].answers = true;
     group->reports[EU]->mongo[0].members[E1].age_ms = 100;
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_true(scene.view.facts.members[E1].answers);
 }
 
@@ -95,7 +95,7 @@ TEST(test_configs, ADOPTED) {
         eu->config_version = rows[i].version;
         eu->config_term = rows[i].term;
         eu->members[W1].priority_milli = 77000;
-        policy_view_set(scene.group->state, &scene.group->input, 0, &scene.view);
+        policy_merge_set_view(scene.group->state, &scene.group->input, 0, &scene.view);
         assert_int_equal(scene.view.facts.members[W1].priority_milli,
                          rows[i].is_newer ? 77000 : 1000);
     }
@@ -124,7 +124,7 @@ TEST(test_write_rates, ADOPTED) {
         eu->primary = rows[i].primary;
         eu->primary_term = rows[i].term;
         eu->write_rate_milli = rows[i].rate;
-        policy_view_set(scene.group->state, &scene.group->input, 0, &scene.view);
+        policy_merge_set_view(scene.group->state, &scene.group->input, 0, &scene.view);
         assert_int_equal(scene.view.facts.write_rate_milli, rows[i].result);
         assert_int_equal(scene.view.facts.primary, rows[i].age_ms == 400 ? rows[i].primary : E1);
     }
@@ -135,12 +135,12 @@ TEST(test_write_rates, ADOPTED) {
     /* One that saw it earlier, or as late, and counted. */
     scene.group->reports[EU]->mongo[0].write_rate_milli = 5000;
     scene.group->reports[EU]->mongo[0].primary_age_ms = 900;
-    policy_view_set(scene.group->state, &scene.group->input, 0, &scene.view);
+    policy_merge_set_view(scene.group->state, &scene.group->input, 0, &scene.view);
     assert_int_equal(scene.view.facts.write_rate_milli, 5000);
     for (uint32_t n = 0; n < 3; n++) {
         scene.group->reports[n]->mongo[0].member_total = 0; /* nobody knows anything */
     }
-    policy_view_set(scene.group->state, &scene.group->input, 0, &scene.view);
+    policy_merge_set_view(scene.group->state, &scene.group->input, 0, &scene.view);
     assert_int_equal(scene.view.facts.write_rate_milli, MONGO_RATE_UNKNOWN);
 }
 
@@ -156,18 +156,18 @@ TEST(test_rollbacks, ADOPTED) {
     eu->rollback_age_ms = 4000;
     eu->age_ms = 90000; /* the others have asked it later */
     eu->answers = false;
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_int_equal(scene.view.facts.members[E2].rollback_age_ms, 4000);
     assert_int_equal(scene.view.facts.members[E2].age_ms, 500);
     assert_false(mongo_member_fell_silent_in_rollback(&scene.view.facts.members[E2]));
     group->input.now_ms = group->now_ms + 3000;
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_int_equal(scene.view.facts.members[E2].rollback_age_ms, 7000);
     group->input.now_ms = group->now_ms;
     /* This one has asked it last, and wasn't there. */
     eu->rollback_age_ms = MONGO_AGE_NEVER;
     eu->age_ms = 100;
-    policy_view_set(group->state, &group->input, 0, &scene.view);
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
     assert_int_equal(scene.view.facts.members[E2].age_ms, 100);
     assert_int_equal(scene.view.facts.members[E2].rollback_age_ms, 60000);
 

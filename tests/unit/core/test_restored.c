@@ -23,14 +23,15 @@ TEST(test_no_target_is_ready, ADOPTED) {
     enum gate why_not[REGION_MAX];
     uint32_t bit = GATE_BIT(GATE_TARGET_READY);
     lose_history(group);
-    assert_int_equal(policy_choose_target(group->state, &group->input, 0, why_not), NONE_INDEX);
+    assert_int_equal(policy_choose_destination(group->state, &group->input, 0, why_not),
+                     NONE_INDEX);
     assert_int_equal(why_not[WEST], GATE_TARGET_READY);
     assert_int_equal(read_gates(group, true, 0) & bit, bit);
     assert_true(gates[GATE_TARGET_READY].value == GATE_TARGET_IS_NEWER);
     /* A person who skips it would end half-moved. */
     assert_int_equal(read_gates(group, false, bit), bit);
     group->input.fence_epochs[0] = 1;
-    assert_int_equal(policy_choose_target(group->state, &group->input, 0, why_not), WEST);
+    assert_int_equal(policy_choose_destination(group->state, &group->input, 0, why_not), WEST);
 }
 
 static enum core_error adopt_as(struct group *group, enum execution_kind kind, uint64_t epoch) {

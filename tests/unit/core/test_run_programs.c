@@ -374,7 +374,7 @@ TEST(test_another_person_approves, RESTORE_TEST) {
     assert_int_equal(give(group, run, 0, 0), CORE_OK);
     assert_int_equal(choose(group, run, CHOICE_APPROVE, 0), CORE_ROLE);
     run->scheduled = true;
-    assert_false(run_needs_another(run, &run->steps[0], "alice"));
+    assert_false(run_needs_other_approver(run, &run->steps[0], "alice"));
     run->scheduled = false;
     (void)TEXT_COPY(run->actor, "bob");
     assert_int_equal(choose(group, run, CHOICE_APPROVE, 0), CORE_OK);

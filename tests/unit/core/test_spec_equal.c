@@ -135,12 +135,12 @@ TEST(test_a_spec_is_taken_whole) {
     service->capacity_count = CAPACITY_MAX;
     service->runbook_count = RUNBOOK_MAX;
     spec->service_count = 1;
-    state_take_spec(taken, spec);
+    state_install_spec(taken, spec);
     assert_memory_equal(&taken->spec, spec, sizeof *spec);
     memset(service, 0, sizeof *service);
     (void)TEXT_COPY(service->name, "nocturnal");
     service->check_count = 1;
-    state_take_spec(taken, spec);
+    state_install_spec(taken, spec);
     assert_memory_equal(&taken->spec, spec, sizeof *spec);
     free(spec);
     free(taken);

@@ -269,15 +269,16 @@ TEST(test_places_of_targets) {
     const struct spec_service *service = &spec->services[0];
     assert_int_equal(spec_target_kind(service, 0), KIND_ROUTE53);
     assert_int_equal(spec_target_kind(service, 1), TARGET_KIND_COUNT);
-    assert_int_equal(spec_target_kind(service, PLACE_OF_SET), TARGET_KIND_COUNT);
-    assert_int_equal(spec_target_kind(service, PLACE_OF_CAPACITY), TARGET_KIND_COUNT);
+    assert_int_equal(spec_target_kind(service, TARGET_NUMBER_OF_SET), TARGET_KIND_COUNT);
+    assert_int_equal(spec_target_kind(service, TARGET_NUMBER_OF_CAPACITY), TARGET_KIND_COUNT);
     (void)spec_add_capacity(spec, "app");
     spec->services[0].mongo.used = true;
-    assert_int_equal(spec_target_kind(service, PLACE_OF_SET), KIND_MONGO);
-    assert_int_equal(spec_target_kind(service, PLACE_OF_CAPACITY), service->capacity[0].kind);
-    assert_int_equal(spec_target_kind(service, PLACE_OF_LATCH), TARGET_KIND_COUNT);
+    assert_int_equal(spec_target_kind(service, TARGET_NUMBER_OF_SET), KIND_MONGO);
+    assert_int_equal(spec_target_kind(service, TARGET_NUMBER_OF_CAPACITY),
+                     service->capacity[0].kind);
+    assert_int_equal(spec_target_kind(service, TARGET_NUMBER_OF_LATCH), TARGET_KIND_COUNT);
     spec_add_latch(spec);
-    assert_int_equal(spec_target_kind(service, PLACE_OF_LATCH), KIND_LATCH);
+    assert_int_equal(spec_target_kind(service, TARGET_NUMBER_OF_LATCH), KIND_LATCH);
     free(spec);
 }
 

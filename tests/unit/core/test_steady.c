@@ -78,7 +78,7 @@ TEST(test_clocks_that_were_ahead_keep_no_region_waiting, ADOPTED) {
     run_s(group, EVERYBODY, all_up, 3);
     group->wall_ms -= 3600000;
     run_s(group, EVERYBODY, all_up, CONFIRM_S + 15);
-    assert_true(steady_region_is(group->state, 0, WEST));
+    assert_true(region_is_steady(group->state, 0, WEST));
 }
 
 TEST(test_apply_refuses_a_target_that_was_down, ADOPTED) {
@@ -93,7 +93,7 @@ TEST(test_a_person_may_move_to_a_region_that_was_down, ADOPTED) {
     struct group *group = *state;
     run_s(group, EVERYBODY, only_home, 5);
     run_s(group, EVERYBODY, all_up, 2);
-    assert_false(steady_region_is(group->state, 0, WEST));
+    assert_false(region_is_steady(group->state, 0, WEST));
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     group_carry_out(group);
     assert_int_equal(group_service(group)->active, WEST);
@@ -132,7 +132,7 @@ TEST(test_a_move_that_has_promoted_is_not_withdrawn, SCALED) {
     execution->steps[execution->step_count++] = (struct step){.kind = STEP_PROMOTE,
                                                               .phase = STEP_DONE,
                                                               .attempts = 1,
-                                                              .zone = PLACE_OF_SET,
+                                                              .zone = TARGET_NUMBER_OF_SET,
                                                               .state_before = NONE_INDEX,
                                                               .state_after = NONE_INDEX};
     assert_false(group_run(group, EVERYBODY, only_home, 3 * CONFIRM_S, 1000, has_ended));
@@ -150,7 +150,7 @@ TEST(test_a_cold_standby_that_has_died_gets_no_users_of_a_living_region, SCALED)
     for (uint32_t i = 0; i < spec->check_count; i++) {
         spec->checks[i].standby = STANDBY_SKIP;
     }
-    assert_true(steady_region_is(group->state, 0, WEST));
+    assert_true(region_is_steady(group->state, 0, WEST));
     assert_switch_waits(group);
     run_s(group, EVERYBODY, none_up, 3);
     assert_int_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_NONE);

@@ -175,7 +175,7 @@ static void try_cell_of_latch(const struct bench *bench, bool *reached) {
     struct service at_start = *bench->at_start;
     struct bench latched = {bench->group, bench->service, &at_start};
     uint32_t at = place_step(&at_start, STEP_DNS, STEP_ATTEMPTED);
-    at_start.execution.steps[at].zone = PLACE_OF_LATCH;
+    at_start.execution.steps[at].zone = TARGET_NUMBER_OF_LATCH;
     at_start.debts[0].of_latch = true;
     try_cell(&latched, STEP_DNS, STEP_ATTEMPTED, ON_INTENT, reached);
 }

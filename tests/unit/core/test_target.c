@@ -23,7 +23,7 @@ static void set_region(struct group *group, uint32_t region, enum opinion_value 
 }
 
 static uint32_t choose(struct group *group, enum gate why_not[REGION_MAX]) {
-    return policy_choose_target(group->state, &group->input, 0, why_not);
+    return policy_choose_destination(group->state, &group->input, 0, why_not);
 }
 
 TEST(test_order_and_health) {

@@ -4,7 +4,7 @@
 
 static void assert_gate_holds(struct group *group, uint32_t to, enum gate gate) {
     assert_int_equal(move_turn_gate(group->state, 0, to), gate);
-    assert_int_equal(move_turn_target(group->state, 0), to);
+    assert_int_equal(move_turn_destination(group->state, 0), to);
     assert_int_equal(play_turn(group, to), CORE_GATE);
     play_assert_waits(group);
 }

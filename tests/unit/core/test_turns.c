@@ -339,9 +339,9 @@ TEST(test_a_redirection_needs_a_dead_origin, PLAY) {
 TEST(test_a_redirection_prefers_a_well_region_to_a_sick_one, PLAY) {
     struct group *group = play_open_due_redirection(0);
     play_errors(group, NORTH, ERRORS_MANY, false);
-    assert_int_equal(move_turn_target(group->state, 0), SOUTH);
+    assert_int_equal(move_turn_destination(group->state, 0), SOUTH);
     play_vote(group, SOUTH, OPINION_UNKNOWN);
-    assert_int_equal(move_turn_target(group->state, 0), NORTH);
+    assert_int_equal(move_turn_destination(group->state, 0), NORTH);
     play_vote(group, SOUTH, OPINION_DOWN);
     play_vote(group, SOUTH, OPINION_UP); /* it has only just returned */
     play_assert_turns(group, TURN_REDIRECT, NORTH);
@@ -351,7 +351,7 @@ TEST(test_a_redirection_prefers_a_well_region_to_a_sick_one, PLAY) {
 TEST(test_a_redirection_passes_over_a_region_that_a_gate_holds, PLAY) {
     struct group *group = play_open_due_redirection(0);
     assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "north", DAY_MS), CORE_OK);
-    assert_int_equal(move_turn_target(group->state, 0), SOUTH);
+    assert_int_equal(move_turn_destination(group->state, 0), SOUTH);
     play_assert_turns(group, TURN_REDIRECT, SOUTH);
 }
 

@@ -117,7 +117,7 @@ TEST(test_witness_region, ADOPTED) {
     struct group *group = *state;
     enum gate why_not[REGION_MAX];
     group->state->services[0].opinions[EU][WEST].value = OPINION_UP;
-    assert_int_equal(policy_choose_target(group->state, &group->input, 0, why_not), WEST);
+    assert_int_equal(policy_choose_destination(group->state, &group->input, 0, why_not), WEST);
     assert_int_equal(why_not[EU], GATE_COUNT);
     assert_int_equal(group_move(group, "eu-west-1", EXECUTION_FAILOVER, UINT32_MAX),
                      CORE_NO_REGION);

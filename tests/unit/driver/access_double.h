@@ -9,7 +9,7 @@ extern struct access_double {
     struct error error; /* OK: there is a way */
     bool is_silent;     /* answers when it is closed, and not before */
     unsigned asked, refused;
-    struct kubernetes_place place; /* of the last question */
+    struct kubernetes_location place; /* of the last question */
 } access_double;
 
 #endif

@@ -156,13 +156,13 @@ static void expect_part(const char *text, const char *part) {
 
 static void expect_answers(uint32_t active, enum answers_result result, const char *words) {
     bool can_ask;
-    while (!(can_ask = zone_can_ask(test.driver, &test.zone, &test.answers)) &&
+    while (!(can_ask = zone_can_query(test.driver, &test.zone, &test.answers)) &&
            test.answers.result == ANSWERS_NOT_YET) {
         (void)uv_run(&test.loop, UV_RUN_ONCE); /* the request has its own time limit */
     }
     if (can_ask) {
         test.done = false;
-        (void)zone_ask(test.driver, &spec, 0, 0, active, on_answered, NULL);
+        (void)zone_query_record(test.driver, &spec, 0, 0, active, on_answered, NULL);
         run_until(&test.loop, &test.done);
     }
     expect_part(test.answers.words, words);
@@ -173,7 +173,7 @@ static void expect_answers(uint32_t active, enum answers_result result, const ch
 
 TEST(test_another_endpoint_means_no_name_server, IN_FORCE) {
     create("zone");
-    assert_false(zone_asks_names(test.driver));
+    assert_false(zone_queries_name_servers(test.driver));
     assert_null(zone_servers_learn(test.driver, &test.zone));
     expect_answers(EAST, ANSWERS_OFF, "");
     struct zone_lookup servers;
@@ -218,7 +218,7 @@ TEST(test_no_answer_is_not_verified, IN_FORCE) {
     test.is_silent = true;
     expect_answers(EAST, ANSWERS_UNVERIFIED, "gets no answer");
     test.done = false;
-    zone_ask_cancel(zone_ask(test.driver, &spec, 0, 0, EAST, on_answered, NULL));
+    zone_query_cancel(zone_query_record(test.driver, &spec, 0, 0, EAST, on_answered, NULL));
     (void)uv_run(&test.loop, UV_RUN_NOWAIT);
     assert_false(test.done);
 }

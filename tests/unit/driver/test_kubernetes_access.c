@@ -169,7 +169,7 @@ static void on_connection(void *context, const struct error *error,
 }
 
 static void begin(const char *cluster, const char *region, bool refused) {
-    struct kubernetes_place place = {.context = ""};
+    struct kubernetes_location place = {.context = ""};
     COPY(place.cluster, cluster);
     COPY(place.kubeconfig, cluster[0] == '\0' ? "file:kube" : "");
     COPY(place.region, region);

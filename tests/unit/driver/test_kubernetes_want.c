@@ -161,7 +161,7 @@ TEST(each_aim_has_its_patch) {
                                              RUN_OUTAGE_REFUSE};
         struct capacity_seen seen;
         struct error error;
-        assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_OK);
+        assert_int_equal(kubernetes_interpret_reading(&reading, &want, &seen, &error), ERROR_OK);
         bool is_done = true;
         for (unsigned part = 0; part < KUBERNETES_PART_COUNT; part++) {
             struct buffer patch;
@@ -289,7 +289,7 @@ TEST(copies_are_counted) {
         const __typeof__(rows[i].copies) *wanted = &rows[i].copies;
         struct capacity_seen seen;
         struct error error;
-        assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_OK);
+        assert_int_equal(kubernetes_interpret_reading(&reading, &want, &seen, &error), ERROR_OK);
         print_message("%s\n", seen.words);
         assert_true(seen.holds);
         assert_int_equal(seen.copies.asked, wanted->asked);
@@ -352,7 +352,7 @@ TEST(a_restart_is_done_when_all_are_new) {
         struct error error;
         struct buffer patch;
         buffer_init(&patch, 0);
-        assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_OK);
+        assert_int_equal(kubernetes_interpret_reading(&reading, &want, &seen, &error), ERROR_OK);
         kubernetes_write_patch(&reading, &want, KUBERNETES_AUTOSCALER, &patch);
         assert_int_equal(patch.size_bytes, 0);
         kubernetes_write_patch(&reading, &want, KUBERNETES_OBJECT, &patch);
@@ -446,7 +446,8 @@ TEST(a_stuck_rollout_is_foreseen) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         char words[256];
-        kubernetes_foresee(&(struct kubernetes_reading){object, NULL}, words, sizeof words);
+        kubernetes_warn_of_shortfall(&(struct kubernetes_reading){object, NULL}, words,
+                                     sizeof words);
         assert_string_equal(words, rows[i].words);
         json_decref(object);
     }
@@ -461,7 +462,7 @@ TEST(a_deployment_that_backed_off_is_woken) {
     const struct kubernetes_want want = {CAPACITY_RAISED, 3, "s/1.7/scale", RUN_OUTAGE_REFUSE};
     struct capacity_seen seen;
     struct buffer patch;
-    assert_int_equal(kubernetes_see(&reading, &want, &seen, NULL), ERROR_OK);
+    assert_int_equal(kubernetes_interpret_reading(&reading, &want, &seen, NULL), ERROR_OK);
     assert_true(seen.holds && seen.needs_waking);
     buffer_init(&patch, 0);
     kubernetes_write_patch(&reading, &want, KUBERNETES_OBJECT, &patch);
@@ -536,7 +537,8 @@ TEST(other_answers_are_refused) {
         const struct kubernetes_want want = {CAPACITY_RAISED, 0, "", RUN_OUTAGE_REFUSE};
         struct capacity_seen seen;
         struct error error;
-        assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_PROTOCOL);
+        assert_int_equal(kubernetes_interpret_reading(&reading, &want, &seen, &error),
+                         ERROR_PROTOCOL);
         json_decref(object);
         json_decref(scaler);
     }

@@ -361,7 +361,8 @@ static void read_list(const char *checks, struct latch_checks *ret, char next[LA
     (void)snprintf(body, sizeof body,
                    "<L><HealthChecks>%s</HealthChecks><NextMarker>n</NextMarker></L>", checks);
     memset(ret, 0, sizeof *ret);
-    assert_int_equal(latch_take_list(body, strlen(body), &wanted, ret, next, NULL), ERROR_OK);
+    assert_int_equal(latch_parse_check_list(body, strlen(body), &wanted, ret, next, NULL),
+                     ERROR_OK);
 }
 
 TEST(test_health_checks, SERVED) {
@@ -384,10 +385,11 @@ TEST(test_health_checks, SERVED) {
                          "<O><StatusReport><Status>Success: OK</Status></StatusReport></O>"
                          "<O><StatusReport><Status>Failure: no</Status></StatusReport></O>"
                          "<O/></HealthCheckObservations></R>";
-    assert_int_equal(latch_take_status(status, strlen(status), &checks.proof, NULL), ERROR_OK);
+    assert_int_equal(latch_parse_check_status(status, strlen(status), &checks.proof, NULL),
+                     ERROR_OK);
     assert_int_equal(checks.proof.reports, 2);
     assert_int_equal(checks.proof.successes, 1);
-    assert_int_equal(latch_take_status("<R/>", 4, &checks.proof, NULL), ERROR_PROTOCOL);
+    assert_int_equal(latch_parse_check_status("<R/>", 4, &checks.proof, NULL), ERROR_PROTOCOL);
     latch_reference("prod", &test.target, true, reference);
     assert_int_equal(strlen(reference), strlen("noctua-") + 32 + strlen("-proof"));
 }

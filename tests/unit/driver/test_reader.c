@@ -72,7 +72,7 @@ static unsigned find_start(const struct route53_query *query) {
     return zone.missing_start;
 }
 
-static void answer(const struct route53_query *query, struct route53_page *page) {
+static void answer(const struct route53_query *query, struct route53_listing_part *page) {
     struct buffer body;
     buffer_init(&body, 0);
     buffer_append_text(&body, "<ListResourceRecordSetsResponse><ResourceRecordSets>");
@@ -89,7 +89,7 @@ static void answer(const struct route53_query *query, struct route53_page *page)
                              zone.sets[to].name, zone.sets[to].type, zone.sets[to].identifier);
     }
     buffer_append_text(&body, "</ListResourceRecordSetsResponse>");
-    assert_int_equal(route53_read_page(body.data, body.size_bytes, page, &error), ERROR_OK);
+    assert_int_equal(route53_read_listing_part(body.data, body.size_bytes, page, &error), ERROR_OK);
     buffer_finish(&body);
 }
 
@@ -100,13 +100,13 @@ static enum error_code read_all(void) {
     zone.queries = 0;
     while (code == ERROR_OK && !done) {
         struct route53_query query;
-        struct route53_page page;
+        struct route53_listing_part page;
         assert_true(zone.queries < 1000);
         route53_reader_next(reader, &query);
         answer(&query, &page);
         zone.queries++;
         code = route53_reader_take(reader, &query, &page, &done, &error);
-        route53_page_finish(&page);
+        route53_listing_part_finish(&page);
         if (zone.on_query != NULL) {
             zone.on_query(zone.queries);
         }
@@ -339,7 +339,7 @@ static void read_together(const struct zone_target targets[SHARERS],
     }
     for (unsigned oldest = 0; oldest < SHARERS; zone.queries++) {
         struct route53_query query = {.name = ""};
-        struct route53_page page;
+        struct route53_listing_part page;
         assert_true(zone.queries < 1000);
         if (zone.queries > 0) {
             route53_reader_next(readers[oldest], &query);
@@ -351,7 +351,7 @@ static void read_together(const struct zone_target targets[SHARERS],
                                  ERROR_OK);
             }
         }
-        route53_page_finish(&page);
+        route53_listing_part_finish(&page);
         if (zone.on_query != NULL) {
             zone.on_query(zone.queries + 1);
         }
@@ -421,7 +421,7 @@ TEST(test_a_change_between_shared_pages) {
 static bool give(struct route53_reader *reader, const char *name, const char *identifier,
                  unsigned size) {
     struct route53_query query = {.type = ""};
-    struct route53_page page;
+    struct route53_listing_part page;
     bool done = false;
     (void)TEXT_COPY(query.name, name);
     (void)TEXT_COPY(query.type, identifier[0] == '\0' ? "" : "A");
@@ -429,7 +429,7 @@ static bool give(struct route53_reader *reader, const char *name, const char *id
     zone.page_size = size;
     answer(&query, &page);
     assert_int_equal(route53_reader_take(reader, &query, &page, &done, &error), ERROR_OK);
-    route53_page_finish(&page);
+    route53_listing_part_finish(&page);
     return done;
 }
 

@@ -6,7 +6,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "records.h"
-#include "api_xml.h"
+#include "xml_bodies.h"
 
 static struct zone_target target;
 static struct driver_blob before, after;
@@ -217,16 +217,16 @@ TEST(test_pages) {
         PAGE(SET_A, "<IsTruncated>true</IsTruncated><NextRecordName>*.X.com</NextRecordName>"
                     "<NextRecordType>A</NextRecordType>"
                     "<NextRecordIdentifier>i</NextRecordIdentifier>");
-    struct route53_page page;
-    assert_int_equal(route53_read_page(last, sizeof last - 1, &page, &error), ERROR_OK);
+    struct route53_listing_part page;
+    assert_int_equal(route53_read_listing_part(last, sizeof last - 1, &page, &error), ERROR_OK);
     assert_false(page.truncated);
-    route53_page_finish(&page);
-    assert_int_equal(route53_read_page(first, sizeof first - 1, &page, &error), ERROR_OK);
+    route53_listing_part_finish(&page);
+    assert_int_equal(route53_read_listing_part(first, sizeof first - 1, &page, &error), ERROR_OK);
     assert_true(page.truncated);
     assert_string_equal(page.next_name, "\\052.x.com.");
     assert_string_equal(page.next_type, "A");
     assert_string_equal(page.next_identifier, "i");
-    route53_page_finish(&page);
+    route53_listing_part_finish(&page);
     static const char *const wrong[] = {
         PAGE(SET_A, ""),
         PAGE(SET_A, "<IsTruncated>yes</IsTruncated>"),
@@ -240,10 +240,10 @@ TEST(test_pages) {
         "",
     };
     for (size_t i = 0; i < ARRAY_LENGTH(wrong); i++) {
-        assert_int_equal(route53_read_page(wrong[i], strlen(wrong[i]), &page, &error),
+        assert_int_equal(route53_read_listing_part(wrong[i], strlen(wrong[i]), &page, &error),
                          ERROR_PROTOCOL);
     }
     for (size_t length = 0; length < sizeof first - 1; length++) {
-        assert_int_equal(route53_read_page(first, length, &page, &error), ERROR_PROTOCOL);
+        assert_int_equal(route53_read_listing_part(first, length, &page, &error), ERROR_PROTOCOL);
     }
 }

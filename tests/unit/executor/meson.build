@@ -19,7 +19,7 @@ foreach name : [
   'move',
   'proof',
   'redirect',
-  'route_watch',
+  'reach_watch',
   'run_programs',
   'runs',
   'send',

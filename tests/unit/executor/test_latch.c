@@ -241,7 +241,7 @@ TEST(test_stages) {
     assert_stage(LATCH_NEEDS_ADMIN, "no bucket");
     found.follow[0] = false;
     assert_stage(LATCH_WAITS, "the first record needs the health check m");
-    (void)TEXT_COPY(found.write, "AccessDenied");
+    (void)TEXT_COPY(found.write_error, "AccessDenied");
     assert_stage(LATCH_WAITS, "AccessDenied");
     found.object.fence_present = false;
     assert_stage(LATCH_NEEDS_OBJECT, "");

@@ -140,13 +140,13 @@ TEST(test_foreign_change, SHOWN) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.target = target;
-    facts.trouble_context = "repair";
+    facts.readings_context = "repair";
     keep(document_status(&facts));
     EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: is and should be: A 1, A 2",
                      "noctuactl repair nocturnal"},
                     {"not ready", "nocturnal", "a move would not go through now (zone Z1)",
                      "noctuactl ready nocturnal"});
-    facts.trouble_context = "adopt";
+    facts.readings_context = "adopt";
     keep(document_status(&facts));
     expect_text("concerns.0.command", "noctuactl adopt nocturnal");
 }
@@ -171,11 +171,11 @@ TEST(test_a_record_that_only_a_person_can_correct, SHOWN) {
                 "Correct that first, in Route 53 or in the spec, then go on");
     expect_text("concerns.0.command", "noctuactl repair nocturnal");
     facts.target = target;
-    facts.trouble_context = "edit";
+    facts.readings_context = "edit";
     keep(document_status(&facts));
     expect_text("concerns.1.word", "FOREIGN CHANGE");
     expect_null("concerns.1.command");
-    facts.trouble_context = "repair"; /* the person has done so */
+    facts.readings_context = "repair"; /* the person has done so */
     keep(document_status(&facts));
     assert_null(strstr(json_string_value(at("concerns.0.text")), "Correct"));
 }
@@ -284,7 +284,7 @@ TEST(test_a_step_that_waits, SHOWN) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.trouble = trouble;
-    facts.trouble_context = "AccessDenied";
+    facts.readings_context = "AccessDenied";
     facts.waiting[0] = (struct waiting_facts){.step = 1, .for_ms = 29999};
     keep(document_status(&facts));
     EXPECT_CONCERNS(MOVING);
@@ -322,7 +322,7 @@ TEST(test_too_little_capacity, SHOWN) {
     group_service(&group)->execution.steps[0].phase = STEP_UNKNOWN;
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.copies = tell_copies;
-    facts.trouble_context = &copies;
+    facts.readings_context = &copies;
     assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
     spec->capacity[0].replicas = 5; /* fewer will do */
     assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
@@ -349,7 +349,7 @@ TEST(test_a_number_that_is_set_back, SHOWN) {
     group_carry_out(&group);
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.copies = tell_copies;
-    facts.trouble_context = &copies;
+    facts.readings_context = &copies;
     copies.epoch = epoch - 1; /* the standby's number, before the move */
     assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
     copies.epoch = epoch;
@@ -380,7 +380,7 @@ TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
     group_carry_out(&group);
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.copies = tell_copies;
-    facts.trouble_context = &copies;
+    facts.readings_context = &copies;
     assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
     struct command *command = group_new(COMMAND_FEATURE);
     command->feature.level = 3;

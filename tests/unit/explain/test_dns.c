@@ -38,7 +38,7 @@ static void begin(void) {
     checks = (struct set_checks){.read_ms = facts.now_ms};
     answers = (struct dns_answers){.result = ANSWERS_RIGHT, .words = "what"};
     zone = object = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
-    latch = (struct latch_facts){.write = "", .checks = "", .silence = ""};
+    latch = (struct latch_facts){.write_error = "", .checks_problem = "", .checks_error = ""};
 }
 
 static void expect_part(const json_t *text, const char *part) {

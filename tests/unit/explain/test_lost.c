@@ -39,7 +39,7 @@ static const char *status_choices(void) {
 
 static void view(struct mongo_view *ret) {
     group.input.now_ms = group.now_ms;
-    policy_view_set(group.state, &group.input, 0, ret);
+    policy_merge_set_view(group.state, &group.input, 0, ret);
 }
 
 /* A move to the west without those. */

@@ -40,23 +40,23 @@ static void begin(void) {
 }
 
 /* Has failed for 10 s, last just now. region: of capacity. */
-static struct report_route *lose_route(uint32_t node, enum route_kind kind, uint32_t region) {
+static struct reach_entry *lose_route(uint32_t node, enum reach_kind kind, uint32_t region) {
     static const char *const names[] = {"zone Z1", "the latch's bucket b", "kubernetes in a region",
                                         "alarm.url", "receiver ops"};
     struct report *report = group.reports[node];
-    struct report_route *route = &report->routes[report->route_count++];
-    *route = (struct report_route){.id = 1 + kind + (uint64_t)region * ROUTE_KIND_COUNT,
-                                   .kind = kind,
-                                   .services = 1,
-                                   .region = region,
-                                   .since_ms = 10000,
-                                   .cause = "no route"};
+    struct reach_entry *route = &report->routes[report->route_count++];
+    *route = (struct reach_entry){.id = 1 + kind + (uint64_t)region * REACH_KIND_COUNT,
+                                  .kind = kind,
+                                  .services = 1,
+                                  .region = region,
+                                  .since_ms = 10000,
+                                  .cause = "no route"};
     (void)TEXT_COPY(route->name, names[kind]);
     return route;
 }
 
-static struct report_route *prove_route(uint32_t node, enum route_kind kind, uint32_t region) {
-    struct report_route *route = lose_route(node, kind, region);
+static struct reach_entry *prove_route(uint32_t node, enum reach_kind kind, uint32_t region) {
+    struct reach_entry *route = lose_route(node, kind, region);
     route->works = true;
     route->since_ms = 2000;
     return route;
@@ -106,7 +106,7 @@ TEST(test_ready_fails_when_no_survivor_has_the_zone, SHOWN) {
     expect_doubts("");
     lose_route(EU, ROUTE_ZONE, NONE_INDEX);
     expect_doubts("warning reach: n3 can't use zone Z1: no route\n");
-    struct report_route *route = lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
+    struct reach_entry *route = lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
     expect_doubts("FAIL reach: n2, n3 can't use zone Z1: no route\n");
     (void)TEXT_COPY(route->cause, "AccessDenied");
     lose_route(EAST, ROUTE_ZONE, NONE_INDEX)->services = 2; /* another service's */
@@ -208,9 +208,9 @@ TEST(test_a_leader_that_lacks_a_voter, SHOWN) {
 
 TEST(test_a_route_needs_proof_between_two_failures, SHOWN) {
     begin();
-    struct report_route *failure = lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
+    struct reach_entry *failure = lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
     assert_int_equal(seconds_until(EU), NEVER);
-    struct report_route *proof = prove_route(EU, ROUTE_ZONE, NONE_INDEX);
+    struct reach_entry *proof = prove_route(EU, ROUTE_ZONE, NONE_INDEX);
     assert_int_equal(seconds_until(EU), 0);
     assert_string_equal(reason, "n3 reaches zone Z1, and n2 doesn't");
     proof->since_ms = failure->since_ms + 1; /* Route 53 may have died for all since */
@@ -219,7 +219,7 @@ TEST(test_a_route_needs_proof_between_two_failures, SHOWN) {
     failure->last_ms = 2001; /* ... or be back for all */
     assert_int_equal(seconds_until(EU), NEVER);
     failure->last_ms = 0;
-    failure->since_ms = HEIR_ROUTE_STEADY_MS - 1;
+    failure->since_ms = HEIR_TARGET_STEADY_MS - 1;
     assert_int_not_equal(seconds_until(EU), 0);
 }
 
@@ -280,7 +280,7 @@ TEST(test_not_in_the_middle_of_a_step, SHOWN) {
     struct execution *execution = &group.state->services[0].execution;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     begin();
-    struct report_route *failure = lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
+    struct reach_entry *failure = lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
     prove_route(EU, ROUTE_ZONE, NONE_INDEX);
     assert_int_equal(seconds_until(EU), BEGIN_WITHIN_MS / 1000);
     execution->phase = EXECUTION_RUNNING;
@@ -298,7 +298,7 @@ TEST(test_leadership_does_not_circle, SHOWN) {
     uint32_t tries = 0;
     begin();
     lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
-    struct report_route *proof = prove_route(EU, ROUTE_ZONE, NONE_INDEX);
+    struct reach_entry *proof = prove_route(EU, ROUTE_ZONE, NONE_INDEX);
     for (uint32_t second = 0; second < 3600; second++) {
         proof->works = second % 4 < 2;
         tries += ask_after(1000) != NONE_INDEX;

@@ -278,7 +278,7 @@ static void lose_zone(uint32_t node) {
     struct report *report = group.reports[node];
     report->tells_reach = true;
     report->routes[report->route_count++] =
-        (struct report_route){.id = 1, .kind = ROUTE_ZONE, .services = 1, .region = NONE_INDEX};
+        (struct reach_entry){.id = 1, .kind = ROUTE_ZONE, .services = 1, .region = NONE_INDEX};
 }
 
 TEST(test_one_survivor_must_reach_the_zone, WELL) {

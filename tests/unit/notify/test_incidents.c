@@ -280,7 +280,7 @@ TEST(a_service_that_stays_behind_gets_its_own, set_up, tear_down) {
     add_many(ALARM_APPROVAL_WANTED, 1, 8);
     pass(60000);
     scene.cause_count = 1;
-    pass(INCIDENTS_BEHIND_MS);
+    pass(INCIDENTS_SPLIT_OFF_MS);
     assert_got("+approval_wanted/region:" EAST " ");
     pass(LOOK_MS);
     assert_non_null(strstr(scene.got, "+approval_wanted/s1 "));

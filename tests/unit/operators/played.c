@@ -70,8 +70,8 @@ static enum error_code node_pass(void *context, uint64_t node_id, bool answer, c
     return ERROR_OK;
 }
 
-static void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callback,
-                               void *callback_context) {
+static void node_read_latch(void *context, uint32_t service, operator_latch_cb callback,
+                            void *callback_context) {
     (void)context;
     (void)service;
     assert_true(node.call_count < CALL_MAX);
@@ -208,7 +208,7 @@ int set_up(void **state) {
                                               .calls = {.facts = node_facts,
                                                         .propose = node_propose,
                                                         .barrier = node_barrier,
-                                                        .look_at_latch = node_look_at_latch,
+                                                        .look_at_latch = node_read_latch,
                                                         .pass = node_pass}};
     if (operator_server_create(&options, &node.server, &error) != ERROR_OK) {
         fail_msg("%s", error.message);

@@ -10,7 +10,7 @@ TEST(each_form_has_one_text) {
     static const struct {
         const char *capacity, *settings;
         enum target_kind kind;
-        struct aws_place place;
+        struct aws_location place;
     } rows[] = {
         {"{ecs: {service: $service-api, cluster: production}, minimum: 6}",
          "cluster production\nservice nocturnal-api\n",
@@ -31,7 +31,7 @@ TEST(each_form_has_one_text) {
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char line[512];
-        struct aws_place place;
+        struct aws_location place;
         (void)snprintf(line, sizeof line, "    capacity: {api: %s}\n", rows[i].capacity);
         const struct row row = {.from = owner, .to = line};
         char *text = change(&row);
@@ -71,7 +71,7 @@ TEST(other_settings_are_refused) {
     static const char *const texts[] = {"", "cluster a\n", "cluster a\nservice b\nshape c\n",
                                         "cluster a\nservice \"b\n"};
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
-        struct aws_place place = {.region = "untouched"};
+        struct aws_location place = {.region = "untouched"};
         assert_int_equal(aws_settings_read(texts[i], "b", &place, NULL), ERROR_INVALID);
         assert_string_equal(place.region, "untouched");
     }

@@ -131,7 +131,7 @@ TEST(eks_needs_regions_of_aws) {
 }
 
 TEST(settings_are_read_for_a_region) {
-    struct kubernetes_place place;
+    struct kubernetes_location place;
     struct error error;
     assert_int_equal(parse_section("{kubeconfig: file:kube-$region, context: $region of $service, "
                                    "namespace: x-$region, statefulset: app.$region}"),
@@ -159,7 +159,7 @@ TEST(other_settings_are_refused) {
         "cluster eks/a\nnamespace a\ndeployment a\nrollout\n",
     };
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
-        struct kubernetes_place place = {.region = "untouched"};
+        struct kubernetes_location place = {.region = "untouched"};
         struct error error = {ERROR_OK, ""};
         assert_int_equal(kubernetes_settings_read(texts[i], "b", &place, &error), ERROR_INVALID);
         assert_string_not_equal(error.message, "");

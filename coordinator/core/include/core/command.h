@@ -339,7 +339,7 @@ enum role command_least_role(enum command_kind kind);
 enum core_error state_apply(struct state *state, uint64_t index, const struct command *command);
 
 /* Returns what state_apply would answer now if an admin sent this spec. Changes nothing. */
-enum core_error state_judge_spec(const struct state *state, const struct command_spec *spec);
+enum core_error state_check_spec(const struct state *state, const struct command_spec *spec);
 
 /* Returns the record with the answer to a client's last command, or NULL if the client isn't
  * remembered. Use it after state_apply has returned CORE_DUPLICATE. */

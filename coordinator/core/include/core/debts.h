@@ -9,12 +9,12 @@
 
 #include "core/state.h"
 
-enum debt_place { DEBT_AT_ZONE, DEBT_AT_SET, DEBT_AT_LATCH };
+enum debt_target { DEBT_AT_ZONE, DEBT_AT_SET, DEBT_AT_LATCH };
 
 /* Returns the length of the list, which is at most DEBT_MAX. */
 uint32_t debts_count(const struct service *service);
 /* Returns the kind of target at which the debt with this index in the list was left. */
-enum debt_place debts_place(const struct service *service, uint32_t debt);
+enum debt_target debts_target_of(const struct service *service, uint32_t debt);
 
 /* Whether the step becomes a debt when its execution gives way. */
 bool step_leaves_debt(const struct execution *execution, const struct step *step);

@@ -132,9 +132,9 @@ struct step {
     char name[NAME_SIZE];
     enum step_kind kind;
     uint64_t needs; /* bitmask of the earlier steps that this step waits for */
-    /* The number of the service's target that the step works on: the index of a zone, PLACE_OF_SET,
-     * PLACE_OF_CAPACITY plus the index of a capacity, or PLACE_OF_LATCH. NONE_INDEX if the step has
-     * no such target. */
+    /* The number of the service's target that the step works on: the index of a zone,
+     * TARGET_NUMBER_OF_SET, TARGET_NUMBER_OF_CAPACITY plus the index of a capacity, or
+     * TARGET_NUMBER_OF_LATCH. NONE_INDEX if the step has no such target. */
     uint32_t zone;
     uint32_t debt;           /* settle: the debt's index at the time when the plan was made */
     char debt_eid[EID_SIZE]; /* settle: the eid of the step that left the debt */
@@ -326,7 +326,7 @@ static inline bool step_is_ended(enum step_phase phase) {
 
 /* Whether the step tells the service's latch where to send users. */
 static inline bool step_is_latch(const struct step *step) {
-    return step->zone == PLACE_OF_LATCH && step->kind == STEP_DNS;
+    return step->zone == TARGET_NUMBER_OF_LATCH && step->kind == STEP_DNS;
 }
 
 /* Returns the first step of this kind, or NULL if the plan has no such step. */

@@ -32,18 +32,20 @@
 #define REGION_MAX 16
 /* The verdict "down" needs nodes in this many regions: two regions can't outvote each other. */
 #define VERDICT_REGIONS_MIN 3
-#define CHECK_MAX 32          /* per service */
-#define ZONE_MAX 4            /* per service; the zones are its targets number 0 and up */
-#define PLACE_OF_SET ZONE_MAX /* the target number of a service's replica set */
-#define PLACE_OF_CAPACITY (PLACE_OF_SET + 1) /* the target number of its first capacity */
-#define PLACE_OF_LATCH (PLACE_OF_CAPACITY + CAPACITY_MAX) /* the target number of its latch */
-#define RECORD_MAX 16                                     /* per service, in all its zones */
-#define RECEIVER_MAX 16                                   /* receivers of messages */
-#define CAPACITY_MAX 16                                   /* things that are scaled, per service */
-#define RUNBOOK_MAX 16                                    /* per service */
-#define BACKUP_MAX 8                                      /* watched backups per service */
-#define RUN_STEP_MAX 16                                   /* per runbook */
-#define RUN_INPUT_MAX 8                                   /* per runbook */
+#define CHECK_MAX 32                  /* per service */
+#define ZONE_MAX 4                    /* per service; the zones are its targets number 0 and up */
+#define TARGET_NUMBER_OF_SET ZONE_MAX /* the target number of a service's replica set */
+#define TARGET_NUMBER_OF_CAPACITY                                                                  \
+    (TARGET_NUMBER_OF_SET + 1) /* the target number of its first capacity */
+#define TARGET_NUMBER_OF_LATCH                                                                     \
+    (TARGET_NUMBER_OF_CAPACITY + CAPACITY_MAX) /* the target number of its latch */
+#define RECORD_MAX 16                          /* per service, in all its zones */
+#define RECEIVER_MAX 16                        /* receivers of messages */
+#define CAPACITY_MAX 16                        /* things that are scaled, per service */
+#define RUNBOOK_MAX 16                         /* per service */
+#define BACKUP_MAX 8                           /* watched backups per service */
+#define RUN_STEP_MAX 16                        /* per runbook */
+#define RUN_INPUT_MAX 8                        /* per runbook */
 #define ZONE_SET_MAX 32 /* record sets per service and zone; they must fit in one batch */
 #define STATUS_RANGE_MAX 4
 #define STEP_MAX 64         /* per plan */

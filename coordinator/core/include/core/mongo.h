@@ -206,7 +206,7 @@ const char *mongo_state_text(enum mongo_state state); /* "SECONDARY", as the ser
 
 /* Describes such a server, in words that continue a sentence which begins with its host. Returns
  * NULL for any other value of `trouble`. */
-const char *mongo_stranger_text(const char *trouble);
+const char *mongo_non_member_text(const char *trouble);
 
 /* Whether the member has stopped answering since it was seen in ROLLBACK. It may have exited, as a
  * server does when it can't roll back its writes. */

@@ -54,7 +54,7 @@ bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t regi
 uint32_t move_list_turns(const struct state *state, uint32_t service, uint32_t regions[REGION_MAX]);
 /* Returns the first listed region to which a TURN needs at most an approval, or else the first
  * listed region. Returns NONE_INDEX if the list is empty. */
-uint32_t move_turn_target(const struct state *state, uint32_t service);
+uint32_t move_turn_destination(const struct state *state, uint32_t service);
 /* Returns the first gate that forbids a TURN to the region, or GATE_COUNT if all gates pass.
  * GATE_MODE is tested last, so it means that only an approval is missing. The gates of a replica
  * set need a view of the set, and aren't tested here. */

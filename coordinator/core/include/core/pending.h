@@ -73,8 +73,8 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
 /* Like step_after_read, for a step without a fence (CLASS_REPEATABLE). `holds` says whether the
  * target is already as the step wants it, according to a read that began after the step's
  * INTENT. */
-enum step_action step_after_look(const struct state *state, uint32_t service, uint32_t step,
-                                 bool holds, const char **why);
+enum step_action step_after_unfenced_read(const struct state *state, uint32_t service,
+                                          uint32_t step, bool holds, const char **why);
 
 /* Whether a fence that was read belongs to a later epoch than the step's eid. For a step that
  * settles a debt, this proves that the old request can't take effect any more. For other steps it
@@ -89,8 +89,8 @@ bool step_is_overtaken(const struct state *state, uint32_t service, uint32_t ste
  * Such a fence must not be burnt. A burn would prove that no request takes effect from then on, but
  * not whether the step has already changed the records. And the burn of a debt might write an old
  * epoch's fence where the overwritten fence was of a newer epoch. */
-bool step_is_obscured(const struct state *state, uint32_t service, uint32_t step,
-                      const char *fence);
+bool step_fence_is_overwritten(const struct state *state, uint32_t service, uint32_t step,
+                               const char *fence);
 
 /* Whether a fence that was read at the latch shows that a debt's request has arrived before the
  * step's own. A move doesn't settle the latch's request of the move that gives way to it, so the

@@ -109,7 +109,7 @@ struct report {
     bool pages;        /* the node's configuration names a receiver for alarms */
     struct lost_link lost_links[NODE_MAX]; /* to nodes of the group */
     uint32_t lost_link_count;
-    struct report_route routes[REPORT_ROUTE_MAX];
+    struct reach_entry routes[REPORT_REACH_MAX];
     uint32_t route_count;
     /* A bitmask of the regions that hold so many of the node's control hosts that the node would
      * abstain if the region died. From feature level 3 on. */
@@ -196,15 +196,15 @@ bool votes_say_alive(const struct state *state, uint32_t service, uint32_t regio
  * why_not[] gets the first gate that fails, or GATE_COUNT. A region that a person has approved is
  * tried first, and the others in the spec's order. A doubtful region, such as one that has errors
  * or is in the risk group of the failed region, is chosen only if there is no other. */
-uint32_t policy_choose_target(const struct state *state, const struct policy_input *input,
-                              uint32_t service, enum gate why_not[REGION_MAX]);
+uint32_t policy_choose_destination(const struct state *state, const struct policy_input *input,
+                                   uint32_t service, enum gate why_not[REGION_MAX]);
 
 /* Evaluates all gates for a move of the service to the region `to`, which is NONE_INDEX if no
  * destination was found. Returns a bitmask of the gates that fail.
  *
  * `automatic` is false for an operator's move. A failing gate that is in `skip` reads GATE_SKIPPED.
  * `view` is the view of the service's replica set, including what a person has declared; with NULL,
- * the view of policy_view_set is used. */
+ * the view of policy_merge_set_view is used. */
 uint32_t policy_read_gates(const struct state *state, const struct policy_input *input,
                            uint32_t service, uint32_t to, bool automatic, uint32_t skip,
                            const struct mongo_view *view, struct gate_reading gates[GATE_COUNT]);
@@ -230,8 +230,8 @@ uint64_t policy_flapping_end_ms(const struct state *state, uint32_t service);
 
 /* Merges what all reports say about the service's replica set. The view is all zero if the service
  * has no set. */
-void policy_view_set(const struct state *state, const struct policy_input *input, uint32_t service,
-                     struct mongo_view *ret);
+void policy_merge_set_view(const struct state *state, const struct policy_input *input,
+                           uint32_t service, struct mongo_view *ret);
 
 /* Makes a view from the facts of a single node. A member whose last answer is older than fresh_ms
  * counts as not answering. */

@@ -15,38 +15,38 @@ struct lost_link {
     uint64_t for_ms; /* how long, by the reporting node's stopwatch; at most its uptime */
 };
 
-enum route_kind {
+enum reach_kind {
     ROUTE_ZONE,
     ROUTE_LATCH,
     ROUTE_CAPACITY,
     ROUTE_PAGES,
     ROUTE_MESSAGES,
-    ROUTE_KIND_COUNT
+    REACH_KIND_COUNT
 };
 
-static inline bool route_is_of_target(enum route_kind kind) {
+static inline bool reach_kind_is_of_target(enum reach_kind kind) {
     return kind <= ROUTE_CAPACITY;
 }
 
-#define ROUTES_OF_KIND_MAX 8 /* in one report */
-#define REPORT_ROUTE_MAX (ROUTE_KIND_COUNT * ROUTES_OF_KIND_MAX)
-#define ROUTE_OTHERS 0 /* this id stands for all failing entries of a kind beyond that limit */
-#define ROUTE_NAME_SIZE 128
+#define REACH_OF_KIND_MAX 8 /* in one report */
+#define REPORT_REACH_MAX (REACH_KIND_COUNT * REACH_OF_KIND_MAX)
+#define REACH_ID_OTHERS 0 /* this id stands for all failing entries of a kind beyond that limit */
+#define REACH_NAME_SIZE 128
 
 /* Whether a node can reach one outside system, such as a zone with its role, a bucket, a namespace
  * of a cluster, or a receiver. Services that use the same address and credentials share one test.
  *
  * A report lists the systems that its node fails to reach. It lists a system that the node can
  * reach only in answer to a leader that fails to reach that system. */
-struct report_route {
+struct reach_entry {
     uint64_t id; /* the same on every node */
-    enum route_kind kind;
+    enum reach_kind kind;
     uint64_t services; /* bitmask of the services that use the system */
     uint32_t region;   /* for a capacity, the index of its region; else NONE_INDEX */
     bool works;
     uint64_t since_ms;          /* age of the first failure in a row, or of the successful answer */
     uint64_t last_ms;           /* age of the last failure; 0 if `works` */
-    char name[ROUTE_NAME_SIZE]; /* "zone Z0123456789" */
+    char name[REACH_NAME_SIZE]; /* "zone Z0123456789" */
     char cause[REASON_SIZE];    /* of the last failure */
 };
 

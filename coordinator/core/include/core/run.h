@@ -151,6 +151,7 @@ bool run_step_text(const struct run *run, uint32_t step, char text[RUN_TEXT_SIZE
 
 /* Whether this person may neither approve nor skip the step, because the step needs the approval of
  * someone other than the person who started the run. */
-bool run_needs_another(const struct run *run, const struct run_step *step, const char *actor);
+bool run_needs_other_approver(const struct run *run, const struct run_step *step,
+                              const char *actor);
 
 #endif

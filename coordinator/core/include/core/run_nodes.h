@@ -7,7 +7,7 @@
 
 /* Whether the step's program runs on a chosen node, and not simply on the leader. That is so for a
  * step with `on`, and for the steps of a move's `before_switch`. */
-static inline bool run_step_is_placed(const struct run *run, uint32_t step) {
+static inline bool run_step_chooses_node(const struct run *run, uint32_t step) {
     return run->steps[step].what.on[0] != '\0' || run_is_before_switch(run);
 }
 

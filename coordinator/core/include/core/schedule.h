@@ -22,8 +22,8 @@ uint64_t schedule_last_ms(const struct spec_schedule *schedule, uint64_t time_ms
 uint64_t schedule_next_ms(const struct spec_schedule *schedule, uint64_t time_ms);
 
 /* These two functions check that all fields are in range and fit together. */
-bool schedule_is_right(const struct spec_schedule *schedule);
-bool time_zone_is_right(const struct spec_time_zone *zone);
+bool schedule_is_valid(const struct spec_schedule *schedule);
+bool time_zone_is_valid(const struct spec_time_zone *zone);
 
 /* Whether the schedule is already counting slots, given that slot_ms is the last slot by the
  * clocks. It isn't if the schedule is new, or if clocks that were ahead have already handled later

@@ -24,6 +24,6 @@ bool steady_is_voted_down(const struct state *state, uint32_t service, uint32_t 
 
 /* Whether the region is steady. A cold standby always counts as steady, because it is expected to
  * be down while it starts, and separate rules cover it. */
-bool steady_region_is(const struct state *state, uint32_t service, uint32_t region);
+bool region_is_steady(const struct state *state, uint32_t service, uint32_t region);
 
 #endif

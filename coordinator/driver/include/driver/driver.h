@@ -191,6 +191,6 @@ bool driver_fence_is_valid(const char *fence);
 /* Returns a copy of the error with the same message and a retryable code. Drivers use this for
  * an error that comes from this node or the network (a certificate, a file, a proxy's error
  * response) and not from the target. ERROR_OK and ERROR_CANCELLED keep their codes. */
-struct error driver_error_on_the_way(const struct error *error);
+struct error driver_error_as_retryable(const struct error *error);
 
 #endif

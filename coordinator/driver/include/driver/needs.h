@@ -51,7 +51,7 @@ struct needs {
 };
 
 /* Calls back for every need of a valid spec and of its receivers of messages. */
-void needs_tell(const struct needs *needs, const struct notify *notify);
+void needs_list(const struct needs *needs, const struct notify *notify);
 
 /* --- for the kinds of target --- */
 

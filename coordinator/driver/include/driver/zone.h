@@ -70,25 +70,25 @@ struct zone_servers *zone_servers_learn(struct driver *driver, const struct zone
 /* --- for the executor; `driver` is the driver of a zone --- */
 
 /* Returns true if this node is configured to query name servers. */
-bool zone_asks_names(struct driver *driver);
+bool zone_queries_name_servers(struct driver *driver);
 
 /* Returns false if the zone's name servers can't be queried now, and puts the reason in
  * *ret_why. */
-bool zone_can_ask(struct driver *driver, const struct zone_target *zone,
-                  struct dns_answers *ret_why);
+bool zone_can_query(struct driver *driver, const struct zone_target *zone,
+                    struct dns_answers *ret_why);
 
 /* `answers` is valid only during the call. */
 typedef void (*zone_answered_cb)(void *context, const struct dns_answers *answers);
 
-struct zone_asking;
+struct zone_answer_query;
 
-/* Finds out to which region an A, AAAA or CNAME record of the service leads. zone_can_ask must
+/* Finds out to which region an A, AAAA or CNAME record of the service leads. zone_can_query must
  * have returned true. The arguments are copied. The callback fires once, and never from inside
  * this call. */
-struct zone_asking *zone_ask(struct driver *driver, const struct spec *spec, uint32_t service,
-                             uint32_t record, uint32_t active, zone_answered_cb on_answered,
-                             void *context);
+struct zone_answer_query *zone_query_record(struct driver *driver, const struct spec *spec,
+                                            uint32_t service, uint32_t record, uint32_t active,
+                                            zone_answered_cb on_answered, void *context);
 /* Cancels the query without calling its callback. The driver may already be closed. */
-void zone_ask_cancel(struct zone_asking *asking);
+void zone_query_cancel(struct zone_answer_query *asking);
 
 #endif

@@ -13,7 +13,7 @@
 /* --- publisher.c --- */
 
 /* The JSON document that the web page shows for the group, or for one service. */
-struct page_document {
+struct web_document {
     struct view_page page;
     uint64_t renewed_ms;       /* when it was made, or when the leader was asked for it */
     uint32_t unanswered_count; /* consecutive requests that the leader hasn't answered */
@@ -27,13 +27,14 @@ struct publisher {
     struct restart *restart;
     const struct state *state;   /* the applied state */
     uint64_t documents_every_ms; /* least time between two renderings of /status and /metrics */
-    /* Asks the leader for a document. The answer, if any, goes to publisher_hear_page. */
+    /* Asks the leader for a document. The answer, if any, goes to publisher_store_leader_document.
+     */
     void (*ask_for_page)(void *context, uint64_t leader_id, const char *service);
     void *context;
 
     struct view *view;     /* the last view; the next view may reuse its documents */
     uint64_t documents_ms; /* when /status and /metrics were rendered */
-    struct page_document documents[VIEW_PAGE_MAX];
+    struct web_document documents[VIEW_PAGE_MAX];
     uint64_t spec_index; /* the spec by which `documents` is indexed */
 };
 
@@ -42,8 +43,8 @@ struct publisher {
 bool publisher_publish(struct publisher *publisher, const struct facts *facts);
 /* Stores the document that the leader has sent in answer to a request made at asked_ms. Returns
  * false if the answer is outdated, or is about an unknown service. */
-bool publisher_hear_page(struct publisher *publisher, const char *service, uint64_t asked_ms,
-                         uint64_t now_ms, const char *text);
+bool publisher_store_leader_document(struct publisher *publisher, const char *service,
+                                     uint64_t asked_ms, uint64_t now_ms, const char *text);
 void publisher_finish(struct publisher *publisher);
 
 /* --- lease_asks.c --- */

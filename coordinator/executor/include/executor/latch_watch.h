@@ -17,25 +17,26 @@
 
 /* The last findings about one service's latch. */
 struct latch_reading {
-    uint64_t write_ms;        /* CLOCK_BOOTTIME when the last write test ended; 0 if none has */
-    char write[REASON_SIZE];  /* why this node can't write the object; "" if it can */
-    uint64_t checks_ms;       /* CLOCK_BOOTTIME when the health checks were last read; 0 if never */
-    char checks[REASON_SIZE]; /* what is wrong with the health checks; "" if nothing is */
+    uint64_t write_ms; /* CLOCK_BOOTTIME when the last write test ended; 0 if none has */
+    char write_error[REASON_SIZE]; /* why this node can't write the object; "" if it can */
+    uint64_t checks_ms; /* CLOCK_BOOTTIME when the health checks were last read; 0 if never */
+    char checks_problem[REASON_SIZE];  /* what is wrong with the health checks; "" if nothing is */
     char move_id[LATCH_CHECK_ID_SIZE]; /* the health check that moves traffic; "" if missing */
-    char silence[REASON_SIZE]; /* why the last read of the health checks failed; "" if it didn't */
+    char checks_error[REASON_SIZE];    /* why the last read of the health checks failed; "" if it
+                                          didn't */
 };
 
 /* The next thing to do in the preparation of a latch. */
 enum latch_stage {
-    LATCH_NEEDS_ADMIN,  /* an administrator must run the script in `latch_look` */
+    LATCH_NEEDS_ADMIN,  /* an administrator must run the script in `latch_survey_result` */
     LATCH_NEEDS_OBJECT, /* Noctua must write the object */
     LATCH_WAITS,        /* waits for Route 53's checkers, or for what `words` says */
     LATCH_MAY_BE_ARMED,
     LATCH_PREPARED
 };
 
-/* The result of latch_watch_look. */
-struct latch_look {
+/* The result of latch_watch_survey. */
+struct latch_survey_result {
     enum latch_stage stage;
     char words[REASON_SIZE]; /* what is missing, or what the preparation waits for */
     struct buffer script;    /* only with LATCH_NEEDS_ADMIN */
@@ -52,25 +53,25 @@ uint64_t latch_watch_unwritable(const struct latch_watch *watch);
 /* Returns NULL if the service's latch wasn't tested yet. */
 const struct latch_reading *latch_watch_find(const struct latch_watch *watch, const char *service);
 
-/* Called once, and never from inside latch_watch_look. If something couldn't be read, `error` says
- * what, and `look` is NULL. Both are valid only during the callback. */
-typedef void (*latch_looked_cb)(void *context, const struct error *error,
-                                const struct latch_look *look);
+/* Called once, and never from inside latch_watch_survey. If something couldn't be read, `error`
+ * says what, and `look` is NULL. Both are valid only during the callback. */
+typedef void (*latch_surveyed_cb)(void *context, const struct error *error,
+                                  const struct latch_survey_result *look);
 /* Reads the service's zones, latch object and health checks afresh, and finds the stage of the
  * preparation. The service must have a latch, and be active in its home region. */
-void latch_watch_look(struct latch_watch *watch, uint32_t service, latch_looked_cb on_looked,
-                      void *context);
+void latch_watch_survey(struct latch_watch *watch, uint32_t service, latch_surveyed_cb on_looked,
+                        void *context);
 
 /* --- pure functions, in latch_judge.c --- */
 
 /* Describes what is wrong with a latch's health checks. Writes "" if nothing is wrong. */
 void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZE]);
 
-/* Everything that latch_watch_look has read about a latch. */
+/* Everything that latch_watch_survey has read about a latch. */
 struct latch_findings {
     struct driver_reading object;
-    char no_bucket[REASON_SIZE]; /* the error if the bucket is missing; else "" */
-    char write[REASON_SIZE];     /* as in latch_reading */
+    char no_bucket[REASON_SIZE];   /* the error if the bucket is missing; else "" */
+    char write_error[REASON_SIZE]; /* as in latch_reading */
     struct latch_checks checks;
     uint32_t zone_count;
     bool are_pairs[ZONE_MAX], are_armed[ZONE_MAX];

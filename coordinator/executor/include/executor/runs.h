@@ -17,7 +17,7 @@
 #include "driver/driver.h"
 
 /* Receives a description of how the delivery of a message went. */
-typedef void (*runs_told_cb)(void *context, const char *words);
+typedef void (*runs_message_sent_cb)(void *context, const char *words);
 
 struct runs_options {
     uv_loop_t *loop;
@@ -35,7 +35,8 @@ struct runs_options {
     /* Sends the message of the run's current step to the receivers, and calls on_told once with the
      * result, possibly before returning. If there is no receiver, returns false and doesn't call
      * on_told. */
-    bool (*tell)(void *context, const struct run *run, runs_told_cb on_told, void *told_context);
+    bool (*tell)(void *context, const struct run *run, runs_message_sent_cb on_told,
+                 void *told_context);
     /* Returns where the name servers send the users of the service with this index in the spec. */
     enum answers_result (*dns_answers)(void *context, uint32_t service);
     void *context;

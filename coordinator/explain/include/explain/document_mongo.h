@@ -17,11 +17,12 @@ void document_view_set(const struct facts *facts, uint32_t service, struct mongo
 uint64_t document_set_lag_ms(const struct facts *facts, uint32_t service, uint32_t to);
 
 /* Describes the replica set and its members. Returns JSON null if the service has no set. */
-json_t *document_set_of(const struct facts *facts, uint32_t service);
+json_t *document_replica_set(const struct facts *facts, uint32_t service);
 
 /* Returns true if none of the servers that `uri` names is a member of the replica set. `text` then
  * says what one of these servers is instead. */
-bool document_set_is_none(const struct facts *facts, uint32_t service, char *text, size_t size);
+bool document_uri_names_no_member(const struct facts *facts, uint32_t service, char *text,
+                                  size_t size);
 
 /* Returns whether the old config of a member that was left out may have a newer term than the set's
  * next configs. The old config would then win when the member comes back, and restore the old set.

@@ -42,7 +42,8 @@ char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
 
 /* Returns the input for reading gates. On the leader that is facts->policy, with the reports of all
  * nodes. Another node fills in and returns `nothing`, which has only its own report. */
-const struct policy_input *document_policy(const struct facts *facts, struct policy_input *nothing);
+const struct policy_input *document_policy_input(const struct facts *facts,
+                                                 struct policy_input *nothing);
 
 /* Returns whether this node hears from `node`. The leader goes by a recent report, and other nodes
  * go by their link. */
@@ -58,7 +59,7 @@ struct quorum document_quorum(const struct facts *facts, uint32_t without);
  * shows is then out of date, or soon will be. */
 bool document_lacks_quorum(const struct facts *facts);
 /* Returns the last report of `node`, or NULL if this node has none or it has expired. */
-const struct report *document_report(const struct facts *facts, uint32_t node);
+const struct report *document_node_report(const struct facts *facts, uint32_t node);
 
 /* Returns the silent node that may still be running the program of the run's current step. Returns
  * NULL if there is no such node, or if the step's timeout has ended the program. */

@@ -121,11 +121,11 @@ struct latch_facts {
     /* By the last reading of the zones: whether the records are the pairs that a latch needs, and
      * whether the latch decides where their traffic goes. */
     bool are_pairs, is_armed;
-    uint64_t write_ms;   /* CLOCK_BOOTTIME of the last test of the right to write; 0 if none */
-    const char *write;   /* why this node can't write the object; "" if it can */
-    uint64_t checks_ms;  /* CLOCK_BOOTTIME of the last reading of the health checks; 0 if none */
-    const char *checks;  /* what is wrong with the health checks; "" if nothing is */
-    const char *silence; /* why the last attempt to read them failed; "" if it succeeded */
+    uint64_t write_ms;       /* CLOCK_BOOTTIME of the last test of the right to write; 0 if none */
+    const char *write_error; /* why this node can't write the object; "" if it can */
+    uint64_t checks_ms; /* CLOCK_BOOTTIME of the last reading of the health checks; 0 if none */
+    const char *checks_problem; /* what is wrong with the health checks; "" if nothing is */
+    const char *checks_error;   /* why the last attempt to read them failed; "" if it succeeded */
 };
 
 /* What the leader's last complete listing of the bucket showed for one of a service's `backups`. */
@@ -201,7 +201,7 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     void (*dns)(const void *context, uint32_t service, struct dns_facts *ret);
     void (*backup)(const void *context, uint32_t service, uint32_t backup,
                    struct backup_facts *ret);
-    const void *trouble_context; /* the `context` of these seven callbacks */
+    const void *readings_context; /* the `context` of these seven callbacks */
     /* The alarms that are open on this node, as bits: those of the group, and those of each
      * service. They are filled in only for the endpoints' views (notify/alarms.c). */
     uint64_t group_alarms, service_alarms[SERVICE_MAX];

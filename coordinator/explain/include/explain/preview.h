@@ -39,7 +39,7 @@ uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_
 
 /* Returns the destination that the policy would choose, for a move that names none. Returns
  * NONE_INDEX if no region is fit. */
-uint32_t preview_choose_target(const struct facts *facts, uint32_t service);
+uint32_t preview_choose_destination(const struct facts *facts, uint32_t service);
 
 /* Previews an operator's move or adoption of `service` to region `to`. Returns CORE_NO_SERVICE,
  * CORE_NOT_ADOPTED, or CORE_NO_REGION if the service may not run in that region or is there
@@ -48,7 +48,7 @@ enum core_error preview_move(const struct facts *facts, uint32_t service, enum e
                              uint32_t to, uint32_t skipped_gates, struct move_preview *ret);
 
 /* Like preview_move, but with a person's statement about members of the replica set. `view` comes
- * from policy_view_set, with `dead` or `readmit` filled in. */
+ * from policy_merge_set_view, with `dead` or `readmit` filled in. */
 enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
                                     enum execution_kind kind, uint32_t to, uint32_t skipped_gates,
                                     const struct mongo_view *view, struct move_preview *ret);
@@ -64,7 +64,7 @@ bool preview_run_move(const struct facts *facts, const struct run *run, struct c
 
 /* If the policy finds no destination, returns a standby that it refuses because of replication lag:
  * a person may want to move there all the same. Otherwise returns NONE_INDEX. */
-uint32_t preview_laggard(const struct facts *facts, uint32_t service);
+uint32_t preview_lagging_standby(const struct facts *facts, uint32_t service);
 
 /* Previews an automatic failover to region `to`, whether or not the policy would choose it. */
 void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t to,

@@ -19,8 +19,8 @@ const struct report *reach_report(const struct facts *facts, uint32_t node);
 
 /* These two functions return the report's entry for a link or an outside system, or NULL. */
 const struct lost_link *reach_find_lost_link(const struct report *report, uint64_t node_id);
-const struct report_route *reach_find_route(const struct report *report, enum route_kind kind,
-                                            uint64_t id);
+const struct reach_entry *reach_find_entry(const struct report *report, enum reach_kind kind,
+                                           uint64_t id);
 
 /* Returns true if both nodes report to the leader, and each has lacked its link to the other for
  * REACH_CUT_MS. */
@@ -28,17 +28,17 @@ bool reach_link_is_cut(const struct facts *facts, uint32_t a, uint32_t b);
 
 /* Returns true if this entry of a report is a failure to reach something that a move of the service
  * to region `to` would use. */
-bool reach_route_hinders(const struct report_route *route, uint32_t service, uint32_t to);
+bool reach_entry_hinders(const struct reach_entry *route, uint32_t service, uint32_t to);
 
 /* Returns why the node gets no answer from a member that answers other nodes, such as "timeout".
  * Returns NULL if the member answers this node too, or answers no node. `member` must come from
- * policy_view_set. */
+ * policy_merge_set_view. */
 const char *reach_member_trouble(const struct facts *facts, uint32_t node, uint32_t service,
                                  const struct mongo_member *member);
 
 /* Returns true if the node couldn't promote a member in region `to`, because it misses members that
  * other nodes reach. Members in region `lost`, which may be NONE_INDEX, don't count. `view` must
- * come from policy_view_set. */
+ * come from policy_merge_set_view. */
 bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service, uint32_t lost,
                      uint32_t to, const struct mongo_view *view);
 
@@ -48,7 +48,7 @@ uint32_t reach_unable_nodes(const struct facts *facts, uint32_t service, uint32_
 
 /* Returns whether users can't be served in region `to` unless the leader reaches this entry's
  * target. That is so for a zone, and for the capacity of a cold standby. */
-bool reach_route_is_needed(const struct state *state, const struct report_route *route,
+bool reach_entry_is_needed(const struct state *state, const struct reach_entry *route,
                            uint32_t service, uint32_t to);
 
 #endif

@@ -13,7 +13,7 @@
 #define HEIR_BEHIND_MAX 1000 /* log entries */
 
 /* Returns how many of the leader's log entries the node lacks. */
-uint64_t heir_behind(const struct facts *facts, uint32_t node);
+uint64_t heir_entries_behind(const struct facts *facts, uint32_t node);
 /* Returns whether the leader knows that the node's clock is far from a majority's clocks. */
 bool heir_has_wrong_clock(const struct facts *facts, uint32_t node);
 
@@ -50,7 +50,7 @@ uint32_t heir_by_clock(const struct facts *facts, struct heir_memory *memory);
 #define HEIR_LINKS_STEADY_MS 7000
 /* How long the leader must have failed to reach a target. A brief failure isn't worth a change of
  * leader. */
-#define HEIR_ROUTE_STEADY_MS 8000
+#define HEIR_TARGET_STEADY_MS 8000
 
 /* Like heir_by_clock, but returns a node that has a right clock and reaches strictly more than this
  * leader, and writes the reason. The wait between attempts starts afresh after HEIR_LONGEST_WAIT_MS

@@ -53,8 +53,8 @@ void alarms_finish(struct alarms *alarms);
 /* --- incident_memory.c --- */
 
 /* Stores the list of open incidents that the leader `from` has sent. */
-void incident_memory_hear(struct alarms *alarms, uint64_t from, const uint8_t *bytes,
-                          size_t size_bytes);
+void incident_memory_store_leader_list(struct alarms *alarms, uint64_t from, const uint8_t *bytes,
+                                       size_t size_bytes);
 /* Inherits the incidents that the previous process left open. Returns false if that process was of
  * a version that kept no list. */
 bool incident_memory_recall(struct alarms *alarms);
@@ -66,7 +66,7 @@ enum leaders_word { LEADER_IS_SILENT, LEADER_SAYS_OPEN, LEADER_SAYS_OVER };
 enum leaders_word incident_memory_leaders_word(const struct incident_memory *memory,
                                                const struct incident_key *key, uint64_t now_ms);
 /* Saves the open incidents. A leader also sends them to the other nodes. */
-void incident_memory_keep(struct alarms *alarms, const struct facts *facts);
+void incident_memory_save_and_share(struct alarms *alarms, const struct facts *facts);
 
 /* --- incident_file.c --- */
 
@@ -104,9 +104,9 @@ void last_word_prepare(const struct node_config *config);
 void last_word_spawn(const struct node_config *config, const char *config_path, const char *why);
 /* The main function of the spawned process: pages that the node has stopped. Returns the exit
  * status. */
-int last_word_say(const struct node_config *config, const char *why);
+int last_word_page_stopped(const struct node_config *config, const char *why);
 /* Returns whether `stopped` was paged since the last call, even by an earlier process, and clears
  * the record of that page. */
-bool last_word_take(const struct node_config *config);
+bool last_word_clear_mark(const struct node_config *config);
 
 #endif

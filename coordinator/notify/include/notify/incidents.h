@@ -22,7 +22,7 @@
  * of its own. */
 #define INCIDENTS_JOIN_MS 30000
 /* The last few services of a region's incident get their own incidents after this time. */
-#define INCIDENTS_BEHIND_MS 20000
+#define INCIDENTS_SPLIT_OFF_MS 20000
 
 /* A concern that pages. */
 struct incident_cause {

@@ -46,15 +46,15 @@ typedef void (*messages_told_cb)(void *context, const char *words);
 bool messages_send_for_run(struct messages *messages, const struct run *run,
                            messages_told_cb on_told, void *context);
 
-/* --- receiver_routes.c: whether this node can reach the receivers of pages and messages --- */
+/* --- receiver_reach.c: whether this node can reach the receivers of pages and messages --- */
 
-struct receiver_routes;
+struct receiver_reach;
 
-enum error_code receiver_routes_create(const struct poller_options *options,
-                                       struct messages *messages, struct receiver_routes **ret,
-                                       struct error *error);
+enum error_code receiver_reach_create(const struct poller_options *options,
+                                      struct messages *messages, struct receiver_reach **ret,
+                                      struct error *error);
 /* Adds the receivers that this node can't reach to the report. */
-void receiver_routes_report(struct receiver_routes *routes, struct report *report);
+void receiver_reach_add_to_report(struct receiver_reach *routes, struct report *report);
 
 /* --- for the other files of this module --- */
 

@@ -281,7 +281,7 @@ static json_t *explanation_of(const struct facts *facts, uint32_t service) {
     }
     struct move_preview next;
     uint32_t passing, total;
-    uint32_t laggard = preview_laggard(facts, service);
+    uint32_t laggard = preview_lagging_standby(facts, service);
     if (laggard == NONE_INDEX) {
         preview_automatic(facts, service, &next);
     } else {

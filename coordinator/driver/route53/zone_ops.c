@@ -24,7 +24,7 @@
 
 /* Stores the servers of the listing's first NS record. A listing begins with the zone's own
  * name, so that record is the zone's own and not the delegation of a subdomain. */
-static void store_name_servers(const struct route53_page *page, struct zone_servers *zone) {
+static void store_name_servers(const struct route53_listing_part *page, struct zone_servers *zone) {
     const struct xml_document *document = &page->document;
     const struct xml_node *set = xml_first_child(document, page->sets);
     for (; set != NULL; set = xml_next(document, set)) {
@@ -47,13 +47,14 @@ static void store_name_servers(const struct route53_page *page, struct zone_serv
 static void on_listed(void *context, const struct error *error, const struct buffer *body) {
     struct zone_servers *zone = context;
     struct error problem = {ERROR_PROTOCOL, "the zone has no NS record"};
-    struct route53_page page;
+    struct route53_listing_part page;
     zone->is_being_read = false;
     if (error != NULL) {
         problem = *error;
-    } else if (route53_read_page(body->data, body->size_bytes, &page, &problem) == ERROR_OK) {
+    } else if (route53_read_listing_part(body->data, body->size_bytes, &page, &problem) ==
+               ERROR_OK) {
         store_name_servers(&page, zone);
-        route53_page_finish(&page);
+        route53_listing_part_finish(&page);
     }
     (void)TEXT_COPY(zone->trouble, zone->count == 0 ? problem.message : "");
 }
@@ -117,7 +118,7 @@ static void on_status(void *context, const struct error *error, const struct buf
     struct error problem;
     char why[64];
     if (error != NULL ||
-        latch_take_status(body->data, body->size_bytes, &seen, &problem) != ERROR_OK) {
+        latch_parse_check_status(body->data, body->size_bytes, &seen, &problem) != ERROR_OK) {
         fail_check_read(reading, error != NULL ? error : &problem);
     } else if (seen.reports == 0) {
         finish_check_read(reading, SET_CHECK_UNREAD, "has no report of a checker yet");

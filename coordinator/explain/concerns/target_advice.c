@@ -1,6 +1,6 @@
 /* Chooses the command that puts a service's DNS records or fences right: an adoption, a repair, a
- * new spec, or a correction by hand. See cure.h. */
-#include "cure.h"
+ * new spec, or a correction by hand. See target_advice.h. */
+#include "target_advice.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 
 /* Appends the command for an adoption or a repair, with --skip for the gates that would refuse it.
  * Returns false, and appends nothing, if the command would be refused even with --skip. */
-static bool append_cure_command(const struct facts *facts, uint32_t service,
-                                enum execution_kind kind, char command[CONCERN_TEXT_SIZE]) {
+static bool append_advised_command(const struct facts *facts, uint32_t service,
+                                   enum execution_kind kind, char command[CONCERN_TEXT_SIZE]) {
     const struct service *s = &facts->state->services[service];
     struct move_preview move;
     char skips[CONCERN_TEXT_SIZE];
@@ -38,8 +38,8 @@ static bool append_cure_command(const struct facts *facts, uint32_t service,
  * both in that order. If one of them would be refused, advises `explain` instead. */
 static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, bool adopts,
                                    bool repairs, struct concern *concern) {
-    if ((adopts && !append_cure_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
-        (repairs && !append_cure_command(facts, service, EXECUTION_REPAIR, concern->command))) {
+    if ((adopts && !append_advised_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
+        (repairs && !append_advised_command(facts, service, EXECUTION_REPAIR, concern->command))) {
         concern_advise(concern, ADVICE(explain, facts->state->services[service].name));
     }
 }
@@ -48,8 +48,8 @@ static bool has_remedy(const struct target_facts *target, const char *remedy) {
     return target->remedy != NULL && text_equal(target->remedy, remedy);
 }
 
-void cure_target(const struct facts *facts, uint32_t service, const struct target_facts *target,
-                 struct concern *concern) {
+void concern_advise_on_target(const struct facts *facts, uint32_t service,
+                              const struct target_facts *target, struct concern *concern) {
     concern_say(concern->text, "%s", target->words);
     if (target->is_newer) {
         concern_advise(concern,
@@ -65,13 +65,13 @@ void cure_target(const struct facts *facts, uint32_t service, const struct targe
     }
 }
 
-void cure_step(const struct facts *facts, uint32_t service, const struct step *step,
-               struct concern *concern) {
+void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
+                                   const struct step *step, struct concern *concern) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct execution *execution = &facts->state->services[service].execution;
     struct target_facts target = {.result = TARGET_NOT_READ};
     if (facts->target != NULL && step->zone < spec->zone_count) {
-        facts->target(facts->trouble_context, spec->name, spec->zones[step->zone].id, &target);
+        facts->target(facts->readings_context, spec->name, spec->zones[step->zone].id, &target);
     }
     /* Simply trying again is useless if the step was refused before its INTENT recorded a fence, or
      * if Route 53 has refused a repair. The step's detail says whether the fence or the records
@@ -80,7 +80,7 @@ void cure_step(const struct facts *facts, uint32_t service, const struct step *s
                         (step->fence_before[0] == '\0' || execution->kind == EXECUTION_REPAIR);
     bool adopts =
         step->phase == STEP_UNKNOWN || (was_hopeless && strstr(step->detail, "fence") != NULL);
-    bool by_hand = was_hopeless && !adopts && step->zone != PLACE_OF_LATCH;
+    bool by_hand = was_hopeless && !adopts && step->zone != TARGET_NUMBER_OF_LATCH;
     if (target.result == TARGET_RIGHT || target.result == TARGET_FOREIGN) {
         /* The leader has read the zone since the step failed, so use that reading. */
         adopts = has_remedy(&target, "adopt") || step->phase == STEP_UNKNOWN;
@@ -97,10 +97,11 @@ void cure_step(const struct facts *facts, uint32_t service, const struct step *s
     advise_adopt_or_repair(facts, service, adopts, true, concern);
 }
 
-bool cure_find_elsewhere(const struct facts *facts, uint32_t service, struct target_facts *ret) {
+bool concern_find_zone_pointing_elsewhere(const struct facts *facts, uint32_t service,
+                                          struct target_facts *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
-        facts->target(facts->trouble_context, spec->name, spec->zones[z].id, ret);
+        facts->target(facts->readings_context, spec->name, spec->zones[z].id, ret);
         if (target_points_elsewhere(ret) || ret->is_newer) {
             return true;
         }
@@ -111,7 +112,7 @@ bool cure_find_elsewhere(const struct facts *facts, uint32_t service, struct tar
 void document_target_line(const struct facts *facts, uint32_t service,
                           const struct target_facts *target, char *text, size_t size) {
     struct concern concern = {0};
-    cure_target(facts, service, target, &concern);
+    concern_advise_on_target(facts, service, target, &concern);
     (void)snprintf(text, size, "%s%s%s", concern.text, concern.command[0] == '\0' ? "" : ": ",
                    concern.command);
 }

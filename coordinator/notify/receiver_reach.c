@@ -8,49 +8,49 @@
 #include "notify/alarms.h"
 #include "notify/messages.h"
 #include "notify/receiver_test.h"
-#include "poller/route.h"
+#include "poller/reach_record.h"
 
 /* Positions in the array `slots`. The spec's receivers follow from OF_NOTIFY on. */
 enum { OF_PAGERDUTY, OF_WEBHOOK, OF_NOTIFY, SLOT_COUNT = OF_NOTIFY + RECEIVER_MAX };
 
-struct receiver_route {
-    struct route route; /* its id is 0 if this slot has no receiver */
+struct receiver_slot {
+    struct reach_record route; /* its id is 0 if this slot has no receiver */
     const struct poller *poller;
     uint64_t tested_id; /* the id of the receiver whose test is under way */
     bool is_testing;
 };
 
-struct receiver_routes {
+struct receiver_reach {
     struct poller poller;
     struct messages *messages;
     struct http_client *http;
-    struct receiver_route slots[SLOT_COUNT];
+    struct receiver_slot slots[SLOT_COUNT];
 };
 
 static void on_receiver_tested(void *context, const struct http_response *response) {
-    struct receiver_route *slot = context;
+    struct receiver_slot *slot = context;
     const struct error *error = &response->error;
     slot->is_testing = false;
     if (slot->tested_id == slot->route.id && error->code != ERROR_CANCELLED) {
-        route_end_test(&slot->route, error->code == ERROR_OK ? NULL : error->message,
+        reach_end_test(&slot->route, error->code == ERROR_OK ? NULL : error->message,
                        poller_now_ms(slot->poller), slot->poller->options.every_ms);
     }
 }
 
 /* Puts a receiver into a slot, or empties the slot if `address` is NULL. If the slot held another
  * receiver, the results of its tests are forgotten. */
-static void assign_slot(struct receiver_route *slot, enum route_kind kind, const char *name,
+static void assign_slot(struct receiver_slot *slot, enum reach_kind kind, const char *name,
                         const char *address, uint64_t services) {
-    uint64_t id = address == NULL ? 0 : route_id_add(route_id_add(ROUTE_ID_START, name), address);
+    uint64_t id = address == NULL ? 0 : reach_id_add(reach_id_add(REACH_ID_START, name), address);
     if (slot->route.id != id) {
-        slot->route = (struct route){.id = id, .kind = kind, .region = NONE_INDEX};
+        slot->route = (struct reach_record){.id = id, .kind = kind, .region = NONE_INDEX};
         (void)TEXT_COPY(slot->route.name, name);
     }
     slot->route.services = services;
 }
 
 /* Returns the services whose failovers the receiver is told of, as bits. */
-static uint64_t services_of_receiver(const struct receiver_routes *routes,
+static uint64_t services_of_receiver(const struct receiver_reach *routes,
                                      const struct notify_receiver *receiver) {
     const struct state *state = poller_state(&routes->poller);
     uint64_t services = 0;
@@ -64,7 +64,7 @@ static uint64_t services_of_receiver(const struct receiver_routes *routes,
     return services;
 }
 
-static void assign_slots(struct receiver_routes *routes) {
+static void assign_slots(struct receiver_reach *routes) {
     const struct node_config *config = routes->messages->config;
     uint64_t spec_index = poller_state(&routes->poller)->spec_index;
     assign_slot(&routes->slots[OF_PAGERDUTY], ROUTE_PAGES, "alarm.pagerduty",
@@ -78,9 +78,9 @@ static void assign_slots(struct receiver_routes *routes) {
     routes->poller.spec_index = spec_index;
     for (uint32_t i = 0; i < RECEIVER_MAX; i++) {
         const struct notify_receiver *receiver = &routes->messages->notify->receivers[i];
-        struct receiver_route *slot = &routes->slots[OF_NOTIFY + i];
+        struct receiver_slot *slot = &routes->slots[OF_NOTIFY + i];
         bool exists = i < routes->messages->notify->receiver_count;
-        char name[ROUTE_NAME_SIZE];
+        char name[REACH_NAME_SIZE];
         (void)snprintf(name, sizeof name, "receiver %s", receiver->name);
         assign_slot(slot, ROUTE_MESSAGES, name, exists ? receiver_kind_text(receiver->kind) : NULL,
                     exists ? services_of_receiver(routes, receiver) : 0);
@@ -90,7 +90,7 @@ static void assign_slots(struct receiver_routes *routes) {
 
 /* Tests the reach to PagerDuty or to the webhook. If the secret can't be read, there is no URL and
  * the test counts as passed, because the report already names that secret (unread_secret). */
-static void test_alarm_receiver(struct receiver_routes *routes, struct receiver_route *slot,
+static void test_alarm_receiver(struct receiver_reach *routes, struct receiver_slot *slot,
                                 bool of_pagerduty) {
     static const struct http_response nothing_to_test = {.error.code = ERROR_OK};
     struct pager_receivers receivers;
@@ -108,17 +108,17 @@ static void test_alarm_receiver(struct receiver_routes *routes, struct receiver_
 }
 
 static void test_due_receivers(struct poller *poller) {
-    struct receiver_routes *routes = (struct receiver_routes *)poller;
+    struct receiver_reach *routes = (struct receiver_reach *)poller;
     uint64_t now_ms = poller_now_ms(&routes->poller);
     assign_slots(routes);
     for (uint32_t i = 0; i < SLOT_COUNT; i++) {
-        struct receiver_route *slot = &routes->slots[i];
-        if (slot->route.id == 0 || slot->is_testing || !route_is_due(&slot->route, now_ms)) {
+        struct receiver_slot *slot = &routes->slots[i];
+        if (slot->route.id == 0 || slot->is_testing || !reach_test_is_due(&slot->route, now_ms)) {
             continue;
         }
         slot->is_testing = true;
         slot->tested_id = slot->route.id;
-        route_begin_test(&slot->route, now_ms);
+        reach_begin_test(&slot->route, now_ms);
         if (i < OF_NOTIFY) {
             test_alarm_receiver(routes, slot, i == OF_PAGERDUTY);
         } else {
@@ -128,10 +128,10 @@ static void test_due_receivers(struct poller *poller) {
     }
 }
 
-void receiver_routes_report(struct receiver_routes *routes, struct report *report) {
+void receiver_reach_add_to_report(struct receiver_reach *routes, struct report *report) {
     assign_slots(routes);
     for (uint32_t i = 0; i < SLOT_COUNT; i++) {
-        route_report_failure(&routes->slots[i].route, poller_now_ms(&routes->poller), report);
+        reach_report_failure(&routes->slots[i].route, poller_now_ms(&routes->poller), report);
     }
 }
 
@@ -141,18 +141,18 @@ static void on_client_closed(void *context) {
 }
 
 static void close_client(struct poller *poller) {
-    http_client_close(((struct receiver_routes *)poller)->http, on_client_closed, NULL);
+    http_client_close(((struct receiver_reach *)poller)->http, on_client_closed, NULL);
 }
 
-enum error_code receiver_routes_create(const struct poller_options *options,
-                                       struct messages *messages, struct receiver_routes **ret,
-                                       struct error *error) {
+enum error_code receiver_reach_create(const struct poller_options *options,
+                                      struct messages *messages, struct receiver_reach **ret,
+                                      struct error *error) {
     static const struct poller_ops ops = {.poll = test_due_receivers, .close = close_client};
     struct http_client *http = NULL;
     if (http_client_create(options->loop, options->clock, NULL, &http, error) != ERROR_OK) {
         return error->code;
     }
-    struct receiver_routes *routes = poller_create(sizeof *routes, &ops, options);
+    struct receiver_reach *routes = poller_create(sizeof *routes, &ops, options);
     routes->messages = messages;
     routes->http = http;
     for (uint32_t i = 0; i < SLOT_COUNT; i++) {

@@ -1,6 +1,6 @@
 /* A node's tests of its routes: how many there are, when they come, and what its report says. */
-#include "poller/route.h"
-#include "executor/route_watch.h"
+#include "poller/reach_record.h"
+#include "executor/reach_watch.h"
 
 #include "executor_test.h"
 
@@ -12,7 +12,7 @@ static struct {
     struct group group;
     struct clock clock;
     struct driver driver, latch;
-    struct route_watch *watch;
+    struct reach_watch *watch;
     struct driver *drivers[TARGET_KIND_COUNT], *watched[TARGET_KIND_COUNT];
     struct report report;
 
@@ -89,7 +89,7 @@ static void pass_s(uint32_t seconds) {
         }
     }
     node.report.route_count = 0;
-    route_watch_report(node.watch, &node.report);
+    reach_watch_add_to_report(node.watch, &node.report);
 }
 
 static uint64_t boottime_ms(void *context) {
@@ -116,11 +116,11 @@ static void begin(struct spec *spec) {
     node.latch.ops = &played_latch;
     memcpy(node.drivers, SCENE_DRIVER_LIST(&node), sizeof node.drivers);
     node.drivers[KIND_LATCH] = &node.latch;
-    node.watch = route_watch_create(&options, node.drivers);
+    node.watch = reach_watch_create(&options, node.drivers);
     poller_begin(POLLER(node.watch),
                  &(struct poller_schedule){.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT});
     assert_non_null(node.watch);
-    route_watch_drivers(node.watch, node.watched);
+    reach_watch_drivers(node.watch, node.watched);
 }
 
 static int end(void **state) {
@@ -230,7 +230,7 @@ TEST(test_many_zones_keep_to_the_budget, WATCHED) {
     for (uint32_t i = 0; i < node.report.route_count; i++) {
         services |= node.report.routes[i].services;
     }
-    assert_true(node.report.route_count <= ROUTES_OF_KIND_MAX);
+    assert_true(node.report.route_count <= REACH_OF_KIND_MAX);
     assert_int_equal(__builtin_popcountll(services), SERVICE_MAX);
 }
 
@@ -270,7 +270,7 @@ TEST(test_a_hanging_request_starts_a_test, WATCHED) {
     pass_s(10);
     node.hangs = true;
     read_zone("Z1");
-    pass_s((ROUTE_OVERDUE_MS + ROUTE_SILENT_MS) / 1000);
+    pass_s((REACH_OVERDUE_MS + REACH_SILENT_MS) / 1000);
     assert_int_equal(node.report.route_count, 1);
     assert_string_equal(node.report.routes[0].cause, "no answer within 8s");
     pass_s(30);
@@ -307,12 +307,12 @@ TEST(test_a_follower_answers_the_leader, WATCHED) {
     const struct report *leaders = failure_elsewhere(30000);
     begin(spec_example());
     pass_s(10);
-    route_watch_hear(node.watch, leaders, true);
+    reach_watch_compare_report(node.watch, leaders, true);
     pass_s(0);
     assert_int_equal(node.report.route_count, 0); /* the test before proves nothing */
     for (uint32_t second = 0; second < 10; second++) {
         pass_s(1);
-        route_watch_hear(node.watch, leaders, true);
+        reach_watch_compare_report(node.watch, leaders, true);
     }
     assert_int_equal(node.reads, 2);
     assert_int_equal(node.report.route_count, 1);
@@ -325,7 +325,7 @@ TEST(test_a_follower_answers_the_leader, WATCHED) {
 /* Whether the node reports a success after the leader has asked for so long. */
 static bool proves_after_s(const struct report *leaders, uint32_t seconds) {
     for (uint32_t second = 0; second < seconds; second++) {
-        route_watch_hear(node.watch, leaders, true);
+        reach_watch_compare_report(node.watch, leaders, true);
         pass_s(1);
     }
     return node.report.route_count == 1 && node.report.routes[0].works;
@@ -361,7 +361,7 @@ TEST(test_a_leader_tests_again_after_the_answer, WATCHED) {
     followers = node.report;
     followers.routes[0].works = true;
     followers.routes[0].since_ms = 0;
-    route_watch_hear(node.watch, &followers, false);
+    reach_watch_compare_report(node.watch, &followers, false);
     pass_s(1);
     assert_int_equal(node.report.routes[0].last_ms, 0);
 }

@@ -1,63 +1,64 @@
 /* Records the tests of this node's reach to one outside system (core/reach.h): when the next test
- * is due, and what the node's report says about the system. executor/route_watch.c and
- * notify/receiver_routes.c run the tests.
+ * is due, and what the node's report says about the system. executor/reach_watch.c and
+ * notify/receiver_reach.c run the tests.
  *
  * Times are CLOCK_BOOTTIME. The functions do no I/O except for logging. */
-#ifndef POLLER_ROUTE_H
-#define POLLER_ROUTE_H
+#ifndef POLLER_REACH_RECORD_H
+#define POLLER_REACH_RECORD_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "core/policy.h"
 
-#define ROUTE_SILENT_MS 8000 /* a test without an answer for so long counts as failed */
+#define REACH_SILENT_MS 8000 /* a test without an answer for so long counts as failed */
 /* The delay before the next test after a failure. It doubles with each failure, up to the usual
  * interval. */
-#define ROUTE_RETRY_MS 1000
+#define REACH_RETRY_MS 1000
 
-struct route {
+struct reach_record {
     uint64_t id;
-    enum route_kind kind;
+    enum reach_kind kind;
     uint64_t services;
     uint32_t region;
-    char name[ROUTE_NAME_SIZE];
+    char name[REACH_NAME_SIZE];
 
     uint64_t due_ms;   /* when the next test is due; 0 if it is due at once */
     uint64_t began_ms; /* when the last test began */
     bool is_busy;      /* the last test has not ended */
     uint32_t failures; /* consecutive failed tests */
     uint64_t failing_since_ms, failed_ms;
-    /* Whether the report names the failure. That takes two failed tests or ROUTE_SILENT_MS of
+    /* Whether the report names the failure. That takes two failed tests or REACH_SILENT_MS of
      * failing, so that one lost packet warns nobody. */
     bool is_reported;
     char cause[REASON_SIZE];
 };
 
-#define ROUTE_ID_START UINT64_C(0xcbf29ce484222325)
-/* Hashes one more text into an id, and returns the new id. Begin with ROUTE_ID_START, and add all
+#define REACH_ID_START UINT64_C(0xcbf29ce484222325)
+/* Hashes one more text into an id, and returns the new id. Begin with REACH_ID_START, and add all
  * texts that distinguish the outside system from others. */
-uint64_t route_id_add(uint64_t id, const char *text);
+uint64_t reach_id_add(uint64_t id, const char *text);
 
-static inline bool route_is_due(const struct route *route, uint64_t now_ms) {
+static inline bool reach_test_is_due(const struct reach_record *route, uint64_t now_ms) {
     return !route->is_busy && now_ms >= route->due_ms;
 }
 
-void route_begin_test(struct route *route, uint64_t now_ms);
+void reach_begin_test(struct reach_record *route, uint64_t now_ms);
 /* Records the result of a test. `cause` says why the test failed, or is NULL if it passed. every_ms
  * is the interval between tests that pass. */
-void route_end_test(struct route *route, const char *cause, uint64_t now_ms, uint64_t every_ms);
+void reach_end_test(struct reach_record *route, const char *cause, uint64_t now_ms,
+                    uint64_t every_ms);
 /* Records that an ordinary request, rather than a test, has reached the system. */
-void route_note_working(struct route *route, uint64_t now_ms, uint64_t every_ms);
+void reach_note_working(struct reach_record *route, uint64_t now_ms, uint64_t every_ms);
 /* Counts a test that hangs as failed, before the test's own timeout. Call this function every
  * second. */
-void route_note_silence(struct route *route, uint64_t now_ms);
+void reach_note_silence(struct reach_record *route, uint64_t now_ms);
 
 /* Adds an entry to the report if the system can't be reached. If the report has no more room for
  * this kind, the failure is merged into the kind's last entry. */
-void route_report_failure(const struct route *route, uint64_t now_ms, struct report *report);
+void reach_report_failure(const struct reach_record *route, uint64_t now_ms, struct report *report);
 /* Adds an entry which says that the system was reached at worked_ms, if the report has room. */
-void route_report_success(const struct route *route, uint64_t worked_ms, uint64_t now_ms,
+void reach_report_success(const struct reach_record *route, uint64_t worked_ms, uint64_t now_ms,
                           struct report *report);
 
 #endif

@@ -1,6 +1,6 @@
 /* Tests this node's network paths to the spec's targets, and watches how other requests on these
- * paths end (see executor/route_watch.h). */
-#include "executor/route_watch.h"
+ * paths end (see executor/reach_watch.h). */
+#include "executor/reach_watch.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 
 #include "base/allocate.h"
 #include "driver/capacity.h"
-#include "route_list.h"
+#include "path_list.h"
 
 #define OTHER_TESTS_AT_ONCE 4 /* tests of targets other than zones that one poll may start */
 #define MOVING_SLOWER 4       /* multiplies the gap between tests of zones while a service moves */
@@ -18,11 +18,11 @@
 /* A driver that forwards each request to the real driver of its kind. */
 struct watched_driver {
     struct driver driver;
-    struct route_watch *watch;
+    struct reach_watch *watch;
     enum target_kind kind;
 };
 
-struct route_watch {
+struct reach_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
     struct watched_driver watched[TARGET_KIND_COUNT];
@@ -34,7 +34,7 @@ struct route_watch {
 /* A test, or a forwarded request. It names its path by ID, because a new spec may replace the list
  * meanwhile. */
 struct request {
-    struct route_watch *watch;
+    struct reach_watch *watch;
     uint64_t path_id;
     driver_read_cb on_read;
     capacity_look_cb on_look;
@@ -73,7 +73,7 @@ static struct request *begin_request(struct driver *driver, uint64_t path_id,
  * target with a rate limit (Route 53) counts as a passed test. Other answers don't, because the
  * tests of other targets also check the right to write. */
 static void end_request(const struct request *request, bool is_answered) {
-    struct route_watch *watch = request->watch;
+    struct reach_watch *watch = request->watch;
     struct target_path *found = path_list_find(&watch->list, request->path_id);
     uint64_t now_ms = poller_now_ms(&watch->poller);
     if (found == NULL) {
@@ -84,7 +84,7 @@ static void end_request(const struct request *request, bool is_answered) {
     if (is_answered && target_kinds[found->kind].is_rationed) {
         watch->zone_answered_ms = now_ms;
         found->is_doubted = false;
-        route_note_working(&found->route, now_ms, watch->poller.options.every_ms);
+        reach_note_working(&found->route, now_ms, watch->poller.options.every_ms);
     } else if (contradicts_last_test) {
         found->is_doubted = true;
     }
@@ -155,7 +155,7 @@ static const struct capacity_ops forwarding_capacity_ops = {.look = forward_look
 static const struct driver_ops forwarding_ops = {
     .read = forward_read, .send = forward_send, .capacity = &forwarding_capacity_ops};
 
-void route_watch_drivers(struct route_watch *watch, struct driver *ret[TARGET_KIND_COUNT]) {
+void reach_watch_drivers(struct reach_watch *watch, struct driver *ret[TARGET_KIND_COUNT]) {
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
         struct driver *real = watch->drivers[kind];
         watch->watched[kind] = (struct watched_driver){{&forwarding_ops}, watch, kind};
@@ -177,7 +177,7 @@ static bool fails_on_leader(const struct target_path *listed, uint64_t now_ms) {
  * group. So a node on which the path has failed must pass many tests in a row. */
 static void note_proof(struct target_path *tested, bool has_passed, uint64_t now_ms) {
     if (!has_passed || tested->route.failing_since_ms != 0) {
-        tested->owed_passes = ROUTE_PASSES_AFTER_FAILURE;
+        tested->owed_passes = REACH_PASSES_AFTER_FAILURE;
     }
     tested->owed_passes -= has_passed && tested->owed_passes > 0;
     if (tested->owed_passes > 0) {
@@ -189,7 +189,7 @@ static void note_proof(struct target_path *tested, bool has_passed, uint64_t now
 }
 
 static void end_test(const struct request *request, const struct error *error) {
-    struct route_watch *watch = request->watch;
+    struct reach_watch *watch = request->watch;
     struct target_path *found = path_list_find(&watch->list, request->path_id);
     uint64_t now_ms = poller_now_ms(&watch->poller);
     if (found == NULL || (error != NULL && error->code == ERROR_CANCELLED)) {
@@ -201,7 +201,7 @@ static void end_test(const struct request *request, const struct error *error) {
     if (error == NULL && target_kinds[found->kind].is_rationed) {
         watch->zone_answered_ms = now_ms;
     }
-    route_end_test(&found->route, error == NULL ? NULL : error->message, now_ms,
+    reach_end_test(&found->route, error == NULL ? NULL : error->message, now_ms,
                    watch->poller.options.every_ms);
 }
 
@@ -228,7 +228,7 @@ static void on_test_capacity(void *context, const struct error *error,
     on_test_write(context, error, error == NULL && seen->lacks_rights ? seen->warning : NULL);
 }
 
-static void begin_test(struct route_watch *watch, const struct state *state,
+static void begin_test(struct reach_watch *watch, const struct state *state,
                        struct target_path *tested) {
     assert(!tested->route.is_busy && watch->drivers[tested->kind] != NULL);
     struct driver *driver = watch->drivers[tested->kind];
@@ -236,7 +236,7 @@ static void begin_test(struct route_watch *watch, const struct state *state,
     struct driver_target target;
     path_test_target(state, tested, &target);
     tested->is_doubted = false;
-    route_begin_test(&tested->route, poller_now_ms(&watch->poller));
+    reach_begin_test(&tested->route, poller_now_ms(&watch->poller));
     if (target_kinds[tested->kind].is_rationed) {
         watch->zone_tested_ms = tested->route.began_ms;
     }
@@ -266,13 +266,13 @@ static bool is_in_use(const struct state *state, const struct target_path *liste
 
 /* Returns the next path to test, among those with a rate limit or among those without. A doubted
  * path comes first, then the path that has been due for longest. Returns NULL if no test is due. */
-static struct target_path *choose_next_test(const struct route_watch *watch,
+static struct target_path *choose_next_test(const struct reach_watch *watch,
                                             const struct state *state, bool rationed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     struct target_path *chosen = NULL;
     for (uint32_t i = 0; i < watch->list.count; i++) {
         struct target_path *listed = &watch->list.paths[i];
-        const struct route *route = &listed->route;
+        const struct reach_record *route = &listed->route;
         if (target_kinds[listed->kind].is_rationed != rationed || route->is_busy ||
             watch->drivers[listed->kind] == NULL || !is_in_use(state, listed)) {
             continue;
@@ -280,7 +280,7 @@ static struct target_path *choose_next_test(const struct route_watch *watch,
         if (listed->is_doubted && now_ms + TIMER_SLACK_MS >= route->began_ms + DOUBT_AGAIN_MS) {
             return listed;
         }
-        if (route_is_due(route, now_ms + TIMER_SLACK_MS) &&
+        if (reach_test_is_due(route, now_ms + TIMER_SLACK_MS) &&
             (chosen == NULL || route->due_ms < chosen->route.due_ms)) {
             chosen = listed;
         }
@@ -288,9 +288,9 @@ static struct target_path *choose_next_test(const struct route_watch *watch,
     return chosen;
 }
 
-static bool is_turn_of_zone(const struct route_watch *watch, const struct state *state,
+static bool is_turn_of_zone(const struct reach_watch *watch, const struct state *state,
                             const struct target_path *zone) {
-    uint64_t gap_ms = (uint64_t)ROUTE_ZONE_GAP_MS * state->node_count;
+    uint64_t gap_ms = (uint64_t)REACH_ZONE_GAP_MS * state->node_count;
     bool moves = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         moves = moves || execution_is_moving(&state->services[s].execution);
@@ -302,15 +302,15 @@ static bool is_turn_of_zone(const struct route_watch *watch, const struct state 
 
 /* Notices tests and requests that hang. While Route 53 answers other requests, an unanswered
  * request is only waiting in the queue, and doesn't count as hanging. */
-static void note_silence(struct route_watch *watch, struct target_path *listed) {
+static void note_silence(struct reach_watch *watch, struct target_path *listed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     uint64_t quiet_ms =
         now_ms - (target_kinds[listed->kind].is_rationed ? watch->zone_answered_ms : 0);
-    if (quiet_ms >= ROUTE_SILENT_MS) {
-        route_note_silence(&listed->route, now_ms);
+    if (quiet_ms >= REACH_SILENT_MS) {
+        reach_note_silence(&listed->route, now_ms);
     }
-    if (listed->request_ms != 0 && now_ms - listed->request_ms >= ROUTE_OVERDUE_MS &&
-        quiet_ms >= ROUTE_OVERDUE_MS) {
+    if (listed->request_ms != 0 && now_ms - listed->request_ms >= REACH_OVERDUE_MS &&
+        quiet_ms >= REACH_OVERDUE_MS) {
         listed->request_ms = 0;
         listed->is_doubted = true;
     }
@@ -318,7 +318,7 @@ static void note_silence(struct route_watch *watch, struct target_path *listed) 
 
 /* Rebuilds the list if the spec has changed. Returns false if the list still belongs to an older
  * spec, for lack of memory. */
-static bool update_list(struct route_watch *watch, const struct state *state) {
+static bool update_list(struct reach_watch *watch, const struct state *state) {
     if (watch->poller.spec_index != state->spec_index && path_list_update(&watch->list, state)) {
         watch->poller.spec_index = state->spec_index;
     }
@@ -326,7 +326,7 @@ static bool update_list(struct route_watch *watch, const struct state *state) {
 }
 
 static void run_due_tests(struct poller *poller) {
-    struct route_watch *watch = (struct route_watch *)poller;
+    struct reach_watch *watch = (struct reach_watch *)poller;
     const struct state *state = poller_state(&watch->poller);
     if (!update_list(watch, state)) {
         return;
@@ -349,10 +349,11 @@ static void run_due_tests(struct poller *poller) {
 
 /* --- reports --- */
 
-void route_watch_hear(struct route_watch *watch, const struct report *report, bool of_leader) {
+void reach_watch_compare_report(struct reach_watch *watch, const struct report *report,
+                                bool of_leader) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     for (uint32_t i = 0; i < report->route_count; i++) {
-        const struct report_route *heard = &report->routes[i];
+        const struct reach_entry *heard = &report->routes[i];
         struct target_path *own = path_list_find(&watch->list, heard->id);
         if (own == NULL) {
             continue;
@@ -371,22 +372,22 @@ void route_watch_hear(struct route_watch *watch, const struct report *report, bo
     }
 }
 
-void route_watch_report(struct route_watch *watch, struct report *report) {
+void reach_watch_add_to_report(struct reach_watch *watch, struct report *report) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     if (!update_list(watch, poller_state(&watch->poller))) {
         return;
     }
     for (uint32_t i = 0; i < watch->list.count; i++) {
         const struct target_path *listed = &watch->list.paths[i];
-        struct route route = listed->route;
+        struct reach_record route = listed->route;
         route.services = listed->lacks_object ? UINT64_C(1) << listed->service : route.services;
-        route_report_failure(&route, now_ms, report);
+        reach_report_failure(&route, now_ms, report);
     }
     for (uint32_t i = 0; i < watch->list.count; i++) {
         const struct target_path *listed = &watch->list.paths[i];
         if (fails_on_leader(listed, now_ms) && listed->proved_ms != 0 &&
             listed->route.failing_since_ms == 0) {
-            route_report_success(&listed->route, listed->proved_ms, now_ms, report);
+            reach_report_success(&listed->route, listed->proved_ms, now_ms, report);
         }
     }
 }
@@ -394,13 +395,13 @@ void route_watch_report(struct route_watch *watch, struct report *report) {
 /* --- creation --- */
 
 static void free_paths(struct poller *poller) {
-    free(((struct route_watch *)poller)->list.paths);
+    free(((struct reach_watch *)poller)->list.paths);
 }
 
-struct route_watch *route_watch_create(const struct poller_options *options,
+struct reach_watch *reach_watch_create(const struct poller_options *options,
                                        struct driver *const drivers[TARGET_KIND_COUNT]) {
     static const struct poller_ops ops = {.poll = run_due_tests, .finish = free_paths};
-    struct route_watch *watch = poller_create(sizeof *watch, &ops, options);
+    struct reach_watch *watch = poller_create(sizeof *watch, &ops, options);
     memcpy(watch->drivers, drivers, sizeof watch->drivers);
     return watch;
 }

@@ -52,7 +52,7 @@ static enum core_error check_kept_service(const struct state *state, uint32_t ol
     return active != NONE_INDEX && spec_may_serve(spec, new, active) ? CORE_OK : CORE_SPEC_IN_USE;
 }
 
-enum core_error state_judge_spec(const struct state *state, const struct command_spec *c) {
+enum core_error state_check_spec(const struct state *state, const struct command_spec *c) {
     if (c->spec == NULL || c->text_size > SPEC_TEXT_MAX || (c->text == NULL && c->text_size > 0)) {
         return CORE_MALFORMED;
     }
@@ -112,7 +112,7 @@ static void store_spec_revision(struct apply *a) {
 }
 
 enum core_error apply_spec(struct apply *a) {
-    enum core_error error = state_judge_spec(a->state, &a->command->spec);
+    enum core_error error = state_check_spec(a->state, &a->command->spec);
     if (error != CORE_OK) {
         return error;
     }
@@ -125,7 +125,7 @@ enum core_error apply_spec(struct apply *a) {
         }
     }
     runs_note_spec(a, c->spec);
-    state_take_spec(state, c->spec);
+    state_install_spec(state, c->spec);
     for (uint32_t i = 0; i < state->spec.service_count; i++) {
         uint64_t lease_ms = state->spec.services[i].policy.lease_ms;
         struct service *service = &state->services[i];
@@ -315,7 +315,7 @@ enum core_error apply_approve(struct apply *a) {
         return error;
     }
     const struct service *s = &state->services[service];
-    bool turns = move_turn_target(state, service) != NONE_INDEX;
+    bool turns = move_turn_destination(state, service) != NONE_INDEX;
     if (!turns && (!s->suspect.open || move_holds_failover(s, true))) {
         return CORE_NOT_SUSPECTED;
     }
@@ -403,8 +403,8 @@ enum core_error debt_add(struct apply *a, uint32_t service, uint32_t step_index)
     debt->epoch = s->execution.epoch;
     debt->step = step_index;
     eid_format(debt->eid, s->name, a->state->incarnation, s->execution.epoch, step_index);
-    debt->of_set = step->zone == PLACE_OF_SET;
-    debt->of_latch = step->zone == PLACE_OF_LATCH;
+    debt->of_set = step->zone == TARGET_NUMBER_OF_SET;
+    debt->of_latch = step->zone == TARGET_NUMBER_OF_LATCH;
     if (!debt->of_set) {
         debt->zone = *step_zone(a->state, service, step_index);
     }

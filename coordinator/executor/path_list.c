@@ -1,6 +1,6 @@
-/* Derives the list of network paths from the spec (see route_list.h). A path's ID is a hash of the
+/* Derives the list of network paths from the spec (see path_list.h). A path's ID is a hash of the
  * settings that say how a target is reached, so it is the same on every node. */
-#include "route_list.h"
+#include "path_list.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,14 +23,14 @@ static uint64_t hash_settings(uint64_t id, const char *settings) {
         for (size_t i = 0; i < ARRAY_LENGTH(object_keys); i++) {
             names_object = names_object || text_starts_with(line, object_keys[i]);
         }
-        id = names_object ? id : route_id_add(id, line);
+        id = names_object ? id : reach_id_add(id, line);
     }
     return id;
 }
 
 uint64_t path_id_of_capacity(enum target_kind kind, const struct capacity_target *target) {
-    uint64_t id = route_id_add(ROUTE_ID_START, target_kinds[kind].word);
-    return hash_settings(route_id_add(id, target->region), target->settings);
+    uint64_t id = reach_id_add(REACH_ID_START, target_kinds[kind].word);
+    return hash_settings(reach_id_add(id, target->region), target->settings);
 }
 
 uint64_t path_id_of(enum target_kind kind, const struct driver_target *target) {
@@ -39,9 +39,9 @@ uint64_t path_id_of(enum target_kind kind, const struct driver_target *target) {
     }
     const struct spec_zone *zone =
         target->family == FAMILY_ZONE ? &target->zone.spec : &target->latch.bucket;
-    uint64_t id = route_id_add(ROUTE_ID_START, target_kinds[kind].word);
-    id = route_id_add(route_id_add(id, zone->id), zone->role);
-    return route_id_add(id, zone->external_id);
+    uint64_t id = reach_id_add(REACH_ID_START, target_kinds[kind].word);
+    id = reach_id_add(reach_id_add(id, zone->id), zone->role);
+    return reach_id_add(id, zone->external_id);
 }
 
 void path_test_target(const struct state *state, const struct target_path *route,
@@ -69,7 +69,7 @@ struct target_path *path_list_find(const struct path_list *list, uint64_t id) {
     return NULL;
 }
 
-static void set_kind_and_name(struct route *route, enum target_kind kind,
+static void set_kind_and_name(struct reach_record *route, enum target_kind kind,
                               const struct driver_target *target) {
     if (target->family == FAMILY_ZONE) {
         route->kind = ROUTE_ZONE;

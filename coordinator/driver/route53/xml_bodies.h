@@ -2,8 +2,8 @@
  * driver. All functions are pure. Source: Route 53 API reference (2013-04-01),
  * ChangeResourceRecordSets, ListResourceRecordSets, GetChange. The elements of a request follow
  * the order of the API's schema. */
-#ifndef DRIVER_ROUTE53_API_XML_H
-#define DRIVER_ROUTE53_API_XML_H
+#ifndef DRIVER_ROUTE53_XML_BODIES_H
+#define DRIVER_ROUTE53_XML_BODIES_H
 
 #include <stdbool.h>
 
@@ -35,8 +35,8 @@ struct route53_change_info {
 enum error_code route53_read_change_info(const char *body, size_t size_bytes,
                                          struct route53_change_info *ret_info, struct error *error);
 
-/* One part of a zone's listing. Free it with route53_page_finish. */
-struct route53_page {
+/* One part of a zone's listing. Free it with route53_listing_part_finish. */
+struct route53_listing_part {
     struct xml_document document;
     const struct xml_node *sets; /* <ResourceRecordSets> */
     bool truncated;
@@ -45,8 +45,9 @@ struct route53_page {
     char next_identifier[513]; /* "" if the next set has no identifier */
 };
 
-enum error_code route53_read_page(const char *body, size_t size_bytes,
-                                  struct route53_page *ret_page, struct error *error);
-void route53_page_finish(struct route53_page *page);
+enum error_code route53_read_listing_part(const char *body, size_t size_bytes,
+                                          struct route53_listing_part *ret_page,
+                                          struct error *error);
+void route53_listing_part_finish(struct route53_listing_part *page);
 
 #endif

@@ -1,7 +1,7 @@
-/* Writes change batches and parses Route 53's replies (api_xml.h). A change is checked for
+/* Writes change batches and parses Route 53's replies (xml_bodies.h). A change is checked for
  * consistency here before it is sent; zone/record.c writes and parses the record sets
  * themselves. */
-#include "api_xml.h"
+#include "xml_bodies.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -63,8 +63,8 @@ static enum error_code delete_fence(struct buffer *body, const struct zone_targe
                             strcmp(fence, change->fence_before) == 0;
     for (uint32_t i = 0; i < sets->count && is_expected_form; i++) {
         const struct zone_record *set = &sets->items[i];
-        is_expected_form = zone_is_in_place_of_fence(set->type) &&
-                           zone_record_is(set, name, set->type, set->set_identifier);
+        is_expected_form = zone_type_blocks_fence(set->type) &&
+                           zone_record_has_key(set, name, set->type, set->set_identifier);
     }
     if (!is_expected_form) {
         code = error_set(error, ERROR_INVALID, "the form of the fence is of another one");
@@ -107,7 +107,7 @@ static enum error_code check_states(const struct zone_records *before,
             strcmp(a->set_identifier, b->set_identifier) != 0) {
             code = error_set(error, ERROR_INVALID, "record %.150s %s is only in one of the states",
                              a->name, a->type);
-        } else if (zone_record_is(a, fence_name, "TXT", a->set_identifier)) {
+        } else if (zone_record_has_key(a, fence_name, "TXT", a->set_identifier)) {
             code = error_set(error, ERROR_INVALID, "the fence %.150s can't be a record of a move",
                              a->name);
         }
@@ -230,7 +230,7 @@ cleanup:
     return code;
 }
 
-static enum error_code read_next(struct route53_page *page, struct error *error) {
+static enum error_code read_next(struct route53_listing_part *page, struct error *error) {
     const struct xml_node *root = xml_root(&page->document);
     const char *name = xml_child_text(&page->document, root, "NextRecordName");
     const char *type = xml_child_text(&page->document, root, "NextRecordType");
@@ -242,9 +242,10 @@ static enum error_code read_next(struct route53_page *page, struct error *error)
     return zone_name_canonicalize(name, page->next_name, error);
 }
 
-enum error_code route53_read_page(const char *body, size_t size_bytes,
-                                  struct route53_page *ret_page, struct error *error) {
-    struct route53_page page = {.truncated = false};
+enum error_code route53_read_listing_part(const char *body, size_t size_bytes,
+                                          struct route53_listing_part *ret_page,
+                                          struct error *error) {
+    struct route53_listing_part page = {.truncated = false};
     enum error_code code = xml_parse(body, size_bytes, &page.document, error);
     if (code != ERROR_OK) {
         return code;
@@ -267,6 +268,6 @@ enum error_code route53_read_page(const char *body, size_t size_bytes,
     return code;
 }
 
-void route53_page_finish(struct route53_page *page) {
+void route53_listing_part_finish(struct route53_listing_part *page) {
     xml_finish(&page->document);
 }

@@ -1,13 +1,13 @@
 /* The list of network paths that a node needs to reach the spec's targets. Targets that share a
- * path share one element. route_watch.c tests the paths, and keeps its results in the list. */
-#ifndef EXECUTOR_ROUTE_LIST_H
-#define EXECUTOR_ROUTE_LIST_H
+ * path share one element. reach_watch.c tests the paths, and keeps its results in the list. */
+#ifndef EXECUTOR_PATH_LIST_H
+#define EXECUTOR_PATH_LIST_H
 
-#include "poller/route.h"
+#include "poller/reach_record.h"
 #include "driver/driver.h"
 
 struct target_path {
-    struct route route;
+    struct reach_record route;
     /* The path is tested at one of its targets, normally the first in the spec. */
     enum target_kind kind;
     uint32_t service, target_index; /* indexes of the service, and of its zone or capacity */

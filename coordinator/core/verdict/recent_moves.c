@@ -11,7 +11,7 @@
 void service_note_move(struct state *state, uint32_t service) {
     assert(service < SERVICE_MAX);
     struct service *s = &state->services[service];
-    s->recent_move_ms[s->recent_move_next] = time_or_one(state);
+    s->recent_move_ms[s->recent_move_next] = committed_time_nonzero(state);
     s->recent_move_next = (s->recent_move_next + 1) % RECENT_MOVE_MAX;
 }
 
@@ -40,7 +40,7 @@ void move_note_redirect(struct state *state, uint32_t service) {
     }
     s->users_behind = 0;
     if (s->execution.has_stages && may_start_cooldown(&s->execution)) {
-        s->last_move_end_ms = time_or_one(state);
+        s->last_move_end_ms = committed_time_nonzero(state);
     }
 }
 
@@ -48,7 +48,7 @@ void move_note_end(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     if (s->execution.has_stages && may_start_cooldown(&s->execution) &&
         s->execution.begun_index != 0) {
-        s->last_move_end_ms = time_or_one(state);
+        s->last_move_end_ms = committed_time_nonzero(state);
     }
 }
 
