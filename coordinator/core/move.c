@@ -179,9 +179,12 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
 
 bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region) {
     const struct execution *execution = &state->services[service].execution;
+    /* Nobody probes a cold standby at rest, so its standing may be out of date. */
+    bool is_probed = !capacity_is_cold(state, service, region) ||
+                     (capacity_probed_regions(state, service) >> region & 1) != 0;
+    bool is_known_dead = is_probed && standing_of(state, service, region) == STANDING_DEAD;
     return follows_standings(execution) &&
-           !standing_is_alive(standing_of(state, service, execution->to)) &&
-           standing_of(state, service, region) != STANDING_DEAD;
+           !standing_is_alive(standing_of(state, service, execution->to)) && !is_known_dead;
 }
 
 /* --- when the destination is dead --- */

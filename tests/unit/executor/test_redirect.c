@@ -2,6 +2,8 @@
  * records to another region, or a request of an earlier move arrives late at the latch. */
 #include "core/capacity.h"
 #include "core/move.h"
+#include "core/standing.h"
+#include "core/steady.h"
 #include "driver/latch.h"
 #include "executor_test.h"
 #include "play.h"
@@ -72,6 +74,10 @@ TEST(test_records_stay_in_a_cold_standby, THREE_REGIONS) {
     spec->services[0].capacity[0].has_standby = true;
     spec->services[0].checks[0].standby = STANDBY_SKIP;
     assert_true(capacity_is_cold(scene->group.state, 0, NORTH));
+    assert_true(move_keeps_users_in(scene->group.state, 0, NORTH));
+    group_service(&scene->group)->back_ms[NORTH] = STEADY_DOWN; /* when it was last probed */
+    group_service(&scene->group)->down_ms[NORTH] = DOWN_FOR_LONG;
+    assert_int_equal(standing_of(scene->group.state, 0, NORTH), STANDING_DEAD);
     assert_true(move_keeps_users_in(scene->group.state, 0, NORTH));
 }
 

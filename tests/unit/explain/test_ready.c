@@ -222,21 +222,22 @@ static const char *latch_row(const char *what, const char *words) {
 
 TEST(test_rows_of_a_latch, SHOWN) {
     spec_add_latch(&group.state->spec);
-    latch = (struct latch_facts){.write = "", .checks = "", .silence = "nobody answers"};
+    latch = (struct latch_facts){
+        .write_error = "", .checks_problem = "", .checks_error = "nobody answers"};
     assert_string_equal(latch_row("latch object", "as it should be"), "pass");
     assert_string_equal(latch_row("latch rights", "not tried yet"), "warning");
     assert_string_equal(latch_row("latch checkers", "nobody answers"), "warning");
     assert_string_equal(latch_row("latch records", "dns prepare nocturnal"), "FAIL");
-    latch =
-        (struct latch_facts){.write = "AccessDenied", .write_ms = 1, .checks = "", .checks_ms = 1};
+    latch = (struct latch_facts){
+        .write_error = "AccessDenied", .write_ms = 1, .checks_problem = "", .checks_ms = 1};
     assert_string_equal(latch_row("latch rights", "AccessDenied"), "FAIL");
     assert_string_equal(latch_row("latch checkers", "they can read it"), "pass");
-    latch.write = "";
+    latch.write_error = "";
     assert_string_equal(latch_row("latch rights", "every node may write it"), "pass");
     group.reports[EU]->spec_index = group.state->spec_index;
     group.reports[EU]->unwritable_latches = 1;
     assert_string_equal(latch_row("latch rights", "n3 couldn't write it"), "FAIL");
-    latch.checks = "3 of 16";
+    latch.checks_problem = "3 of 16";
     latch.is_armed = true;
     assert_string_equal(latch_row("latch checkers", "3 of 16"), "FAIL");
     assert_string_equal(latch_row("latch records", "armed"), "pass");
