@@ -141,7 +141,7 @@ QUESTION = {
         [(MOVE, "    case STANDING_WELL:\n        return HOLD_NONE;",
           "    case STANDING_WELL:\n        return execution->automatic && !execution->of_errors &&\n"
           "            standing_is_alive(origin) ? HOLD_SICK : HOLD_NONE;")],
-        world=(25, 100),
+        world=(3, 150),
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
     "sick-gets-users": Mutant(
@@ -176,7 +176,7 @@ QUESTION = {
         "an automatic move runs `before_switch` for a region that has just come back",
         [TAKEN, ASKED],
         [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_SWITCH")],
-        world=(2, 100),
+        world=(21, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "returned-holds-people": Mutant(
@@ -223,7 +223,7 @@ QUESTION = {
         "the steps before `switch` wait for the destination although the origin is dead",
         IDLE,
         [(MOVE, "return origin == STANDING_DEAD || (is_failover", "return (is_failover")],
-        world=(8, 100),
+        world=(8, 150),
         options=("--with", "setbacks,cold,errors,lease,repair"),
     ),
     "both-down-hold-records": Mutant(
@@ -240,7 +240,7 @@ QUESTION = {
         [(CORE + "pending.c", "? before_switch_is_under_pause(state, run)",
           "? before_switch_is_under_pause(state, run) ||\n"
           "move_hold_of(state, state_find_service(state, run->service), STEP_BEFORE_SWITCH) != HOLD_NONE")],
-        world=(5, 100),
+        world=(12, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "asked-within-promotion": Mutant(
@@ -289,14 +289,14 @@ QUESTION = {
         [WORDS],
         [(CONCERNS + "turns.c", '"the move %sto %s waits: %s", back, to, words);',
           '"the move %sto %s waits", back, to);')],
-        world=(2, 100),
+        world=(6, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "explain-without-reason": Mutant(
         "`explain` doesn't give the reason for which a move is held",
         [WORDS],
         [("coordinator/explain/documents/service.c", "course_document(facts, service)", "NULL")],
-        world=(2, 100),
+        world=(6, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "stall-unpaged": Mutant(
@@ -320,7 +320,7 @@ DEAD_DESTINATION = {
         "a move that may have promoted something is ended, and not undone",
         [ENDED],
         [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_END : WAY_END;")],
-        world=(2, 100),
+        world=(4, 150),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
     "never-undone": Mutant(
@@ -334,7 +334,7 @@ DEAD_DESTINATION = {
         "an undo asks nobody when its `before_switch` fails",
         ["an undo whose runbook fails asks a person (40)"],
         [(CORE + "runs.c", "(!run->of_failover || run->of_undo);", "!run->of_failover;")],
-        world=(2, 100),
+        world=(9, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "undo-switches-anyway": Mutant(
@@ -362,7 +362,7 @@ DEAD_DESTINATION = {
         "a move whose records wait for a dead region holds up the next failover",
         IDLE,
         [(MOVE, "return execution->phase == EXECUTION_RUNNING && follows_standings", "return false && follows_standings")],
-        world=(9, 100),
+        world=(11, 150),
         options=("--with", "setbacks,latch"),
     ),
     "gives-way-without-debts": Mutant(
@@ -414,7 +414,7 @@ TURNS = {
           "    gates[GATE_REPLICATION_LAG] = gates[GATE_IN_PROGRESS];\n"
           "    failing &= ~GATE_BIT(GATE_IN_PROGRESS) & ~GATE_BIT(GATE_REPLICATION_LAG);"),
          (CORE + "apply/turn.c", " || !leaders_gates_pass(state, c)) {", ") {")],
-        world=(1, 100),
+        world=(15, 150),
         options=("--with", "setbacks,steer-config,lease"),
     ),
     "turn-awaits-cooldown": Mutant(
@@ -438,7 +438,7 @@ TURNS = {
         "a move is undone or redirected in mode `advise` without an approval",
         ["one approval a turn (7)"],
         [(MOVE, "spec->mode != MODE_AUTO && !is_approved", "false")],
-        world=(5, 100),
+        world=(15, 150),
         options=("--with", "setbacks,warm,errors,lease,before-switch"),
     ),
     "turn-under-veto": Mutant(
