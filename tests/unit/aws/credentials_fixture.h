@@ -1,5 +1,5 @@
-/* What the tests of credentials share: a cache of credentials with a clock that the test sets, and a
- * server on loopback that plays STS, a container's endpoint and an instance's metadata. */
+/* What the tests of credentials share: a cache of credentials with a clock that the test sets, and
+ * a server on loopback that plays STS, a container's endpoint and an instance's metadata. */
 #ifndef TESTS_CREDENTIALS_FIXTURE_H
 #define TESTS_CREDENTIALS_FIXTURE_H
 

@@ -1,5 +1,5 @@
-/* The cache of credentials: it assumes roles, renews keys before they expire, and keeps the last good
- * keys when a renewal fails. */
+/* The cache of credentials: it assumes roles, renews keys before they expire, and keeps the last
+ * good keys when a renewal fails. */
 #include "credentials_fixture.h"
 
 TEST(test_role, set_up, tear_down) {
