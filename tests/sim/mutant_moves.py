@@ -361,7 +361,8 @@ DEAD_DESTINATION = {
     "never-gives-way": Mutant(
         "a move whose records wait for a dead region holds up the next failover",
         IDLE,
-        [(MOVE, "return execution->phase == EXECUTION_RUNNING && follows_standings", "return false && follows_standings")],
+        [(MOVE, "return execution->phase == EXECUTION_RUNNING && follows_standings",
+          "return false && follows_standings")],
         world=(11, 150),
         options=("--with", "setbacks,latch"),
     ),

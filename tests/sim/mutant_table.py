@@ -1,9 +1,11 @@
 """The deliberate bugs of tests/sim/mutants."""
 
 from mutant import CORE, Mutant
+from mutant_group import GROUP_MUTANTS
 from mutant_moves import MOVE_MUTANTS
+from mutant_sets import SET_MUTANTS
 
-MUTANTS = MOVE_MUTANTS | {
+MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | {
     "begun-elsewhere": Mutant(
         "a move that one leader decided is begun by another",
         ["begun where it was decided (5)"],
@@ -44,14 +46,6 @@ MUTANTS = MOVE_MUTANTS | {
           "    c->cited_count = citations->count - (citations->count > 2);\n")],
         world=(1, 100),
     ),
-    "evidence-of-another-set": Mutant(
-        "of a replica set a decision says something else than it rests on",
-        ["a decision is made again from its evidence (21)"],
-        [(CORE + "verdict/policy.c", "    policy_merge_set_view(r->state, r->input, s, &c->mongo);\n",
-          "    policy_merge_set_view(r->state, r->input, s, &c->mongo);\n"
-          "    c->mongo.facts.members[0].optime.seconds = 0;\n")],
-        world=(8, 100),
-    ),
     "attempt-uncommitted": Mutant(
         "a request is sent whose ATTEMPT isn't known to be committed",
         ["intent first (11)"],
@@ -70,31 +64,6 @@ MUTANTS = MOVE_MUTANTS | {
           "    if (!executor->leads || executor->closing || executor->term != task->term) {",
           "    if (executor->closing) {")],
         world=(6, 100),
-    ),
-    "commit-on-minority": Mutant(
-        "an entry counts as committed on one node less than a majority",
-        ["committed on a majority"],
-        [("tests/sim/meson.build", "  c_args: '-DNOCTUA_NEXT',\n",
-          "  c_args: '-DNOCTUA_NEXT',\n  link_args: '-Wl,--wrap=configurationVoterCount',\n"),
-         ("coordinator/replica/raft_io.c", "static struct replica *of_io(",
-          "unsigned __real_configurationVoterCount(const struct raft_configuration *c);\n"
-          "unsigned __wrap_configurationVoterCount(const struct raft_configuration *c);\n"
-          "unsigned __wrap_configurationVoterCount(const struct raft_configuration *c) {\n"
-          "    const struct raft *raft = CONTAINER_OF(c, const struct raft, configuration);\n"
-          "    unsigned count = __real_configurationVoterCount(c);\n"
-          "    return raft->state == RAFT_LEADER && count > 2 ? count - 2 : count;\n"
-          "}\n\n"
-          "static struct replica *of_io(")],
-        world=(1, 100),
-    ),
-    "stale-reads": Mutant(
-        "a read, or a lease, without a round through the group",
-        ["linearizability", "one holder of a lease (2)"],
-        [("coordinator/replica/proposals.c",
-          "        TAILQ_INSERT_TAIL(&replica->waiting, reader, link);",
-          "        TAILQ_INSERT_TAIL(&replica->read, reader, link);")],
-        world=(2, 100),
-        options=("--staged", "handovers", "--with", "lease"),
     ),
     "burn-unannounced": Mutant(
         "a fence is burnt before CLOSING is committed",
@@ -171,61 +140,6 @@ MUTANTS = MOVE_MUTANTS | {
         world=(15, 100),
         options=("--with", "advise"),
     ),
-    "barrier-skipped": Mutant(
-        "a leader acts before it has applied all that was committed before it",
-        ["acts after its barrier"],
-        [("coordinator/replica/leadership.c", "        .phase = LEADERSHIP_BARRIER,\n",
-          "        .phase = LEADERSHIP_PROPOSE,\n"),
-         ("coordinator/replica/leadership.c",
-          "    replica->leadership.phase = LEADERSHIP_PROPOSED;\n",
-          "    replica->leadership.phase = LEADERSHIP_APPLIED;\n")],
-        world=(1, 100),
-    ),
-    "no-vote-lent": Mutant(
-        "a node that doesn't know yet that it has a vote casts none (libraft 0.22.1)",
-        ["who has the newest log gets the vote"],
-        [("coordinator/replica/guards.c",
-          "    bool lends = message->type == RAFT_REQUEST_VOTE && own != NULL && own->role != RAFT_VOTER;\n",
-          "    bool lends = message->type == RAFT_REQUEST_VOTE && own != NULL && own->role == RAFT_SPARE + 99;\n")],
-        world=(9, 100),
-        options=("--wild",),
-    ),
-    "snapshot-forgets": Mutant(
-        "a restored snapshot lacks when the last move ended",
-        ["one state a command (19)"],
-        [("coordinator/replica/machine.c", "        replica->has_digest = false;\n",
-          "        replica->has_digest = false;\n"
-          "        replica->state->services[0].last_move_end_ms = 0;\n")],
-        world=(3, 100),
-        options=("--wild",),
-    ),
-    "snapshot-lowers-epoch": Mutant(
-        "a restored snapshot lacks the last epoch, which is used again",
-        ["epochs only rise (3)", "epochs are not used again (3)", "one state a command (19)"],
-        [("coordinator/replica/machine.c", "        replica->has_digest = false;\n",
-          "        replica->has_digest = false;\n"
-          "        struct service *service = &replica->state->services[0];\n"
-          "        if (service->epoch > 1 && !execution_is_open(&service->execution)) {\n"
-          "            service->epoch--;\n"
-          "            service->execution.epoch--;\n"
-          "        }\n")],
-        world=(1, 100),
-        options=("--wild",),
-    ),
-    "digest-skips": Mutant(
-        "what a snapshot forgets is in no digest either",
-        ["one state a command (19)"],
-        [("coordinator/replica/machine.c", "        replica->has_digest = false;\n",
-          "        replica->has_digest = false;\n"
-          "        replica->state->services[0].last_move_end_ms = 0;\n"),
-         ("coordinator/codec/state_codec.c", "        snapshot->state = (Noctua__State *)content;\n",
-          "        snapshot->state = (Noctua__State *)content;\n"
-          "        for (size_t s = 0; !check && s < snapshot->state->n_services; s++) {\n"
-          "            snapshot->state->services[s]->last_move_end_ms = 0;\n"
-          "        }\n")],
-        world=(1, 100),
-        options=("--wild",),
-    ),
     "lease-from-reply": Mutant(
         "a lease counts from the answer instead of from the question",
         ["one holder of a lease (2)"],
@@ -243,29 +157,6 @@ MUTANTS = MOVE_MUTANTS | {
         world=(2, 100),
         options=("--staged", "handovers", "--with", "lease"),
     ),
-    "old-entries": Mutant(
-        "entries from before the log reach libraft 0.22.1",
-        ["ended by a signal", "log matching"],
-        [("coordinator/replica/guards.c", "    skip_compacted(replica, message);\n",
-          "    (void)skip_compacted;\n")],
-        world=(6, 100),
-        options=("--wild",),
-    ),
-    "change-misplaced": Mutant(
-        "a change of the members comes behind another entry (libraft 0.22.1)",
-        ["an applied change of the members counts"],
-        [("coordinator/replica/guards.c", "        more = split_at_change(message, &rest);\n",
-          "        more = 0 * sizeof(split_at_change(message, &rest));\n")],
-        world=(2, 100),
-        options=("--wild",),
-    ),
-    "second-change": Mutant(
-        "a second change of the members comes before the first counts (libraft 0.22.1)",
-        ["an applied change of the members counts"],
-        [("coordinator/replica/guards.c", "first != 0 &&", "first == 77777777 &&")],
-        world=(9, 100),
-        options=("--wild",),
-    ),
     "confirm-by-clock": Mutant(
         "`confirm` is measured by wall clocks",
         ["confirmed (5)"],
@@ -276,23 +167,6 @@ MUTANTS = MOVE_MUTANTS | {
           "clock_wall_ms(observer->clock) - seen->seen_ms")],
         world=(2, 100),
         options=("--staged", "clock-steps"),
-    ),
-    "snapshot-beside-change": Mutant(
-        "a snapshot is taken before a change of the members counts (libraft 0.22.1)",
-        ["a snapshot has the members of its time"],
-        [("coordinator/replica/machine.c", "    if (change_index != 0 && change_index <= log_index) {",
-          "    if (change_index != 0 && change_index <= log_index && log_index == 0) {")],
-        world=(25, 60),
-        options=("--staged", "new-members"),
-    ),
-    "snapshot-after-early-change": Mutant(
-        "a snapshot has the members of a change that counts ahead of the commit index (libraft 0.22.1)",
-        ["a snapshot has the members of its time"],
-        [("coordinator/replica/machine.c",
-          "    if (replica->raft.configuration_committed_index > log_index) {",
-          "    if (replica->raft.configuration_committed_index > log_index && log_index == 0) {")],
-        world=(6, 100),
-        options=("--staged", "snapshots"),
     ),
     "no-read": Mutant(
         "an attempt without outcome is sent again without looking",
@@ -608,38 +482,6 @@ MUTANTS = MOVE_MUTANTS | {
         world=(1, 100),
         options=("--wild",),
     ),
-    "snapshot-term": Mutant(
-        "a snapshot goes with another one's term (libraft 0.22.1)",
-        ["log matching"],
-        [("coordinator/replica/raft_io.c",
-          "        corrected.install_snapshot.last_term = replica->read_snapshot_term;\n", "")],
-        world=(12, 60),
-        options=("--staged", "laggards"),
-    ),
-    "pre-vote-term": Mutant(
-        "a candidate of an older term isn't told of the newer one (libraft 0.22.1)",
-        ["who is refused hears of the newer term"],
-        [("coordinator/replica/raft_io.c", "    tell_term(replica, &corrected);\n", "    (void)tell_term;\n")],
-        world=(2, 100),
-        options=("--wild",),
-    ),
-    "snapshots-cross": Mutant(
-        "a snapshot comes while one's own is written (libraft 0.22.1)",
-        ["ended by a signal"],
-        [("coordinator/replica/guards.c",
-          "        if (!hold_snapshot(replica, message)) {\n",
-          "        if (hold_snapshot != NULL) {\n")],
-        world=(1, 100),
-        options=("--staged", "laggards", "--without", "crash"),
-    ),
-    "commit-index-falls": Mutant(
-        "the commit index is set back (libraft 0.22.1)",
-        ["ended by a signal"],
-        [("coordinator/replica/guards.c", "        keep_commit_index(replica, message);\n",
-          "        (void)keep_commit_index;\n")],
-        world=(6, 100),
-        options=("--wild",),
-    ),
     "state-after-close": Mutant(
         "the inspector looks at a state that is gone",
         ["ended by a signal"],
@@ -706,116 +548,6 @@ MUTANTS = MOVE_MUTANTS | {
         world=(1, 100),
         options=("--wild",),
     ),
-    "switch-unverified": Mutant(
-        "the switch doesn't wait for a write that a majority of the replica set has",
-        ["switched after a majority write (15)"],
-        [("coordinator/executor/set_steps.c",
-          "        step_after_unfenced_read(executor_state(task->executor), service, task->step, seen->holds, &why);",
-          "        step_after_unfenced_read(executor_state(task->executor), service, task->step,\n"
-          "                        seen->holds || task_step(task, service)->kind == STEP_WRITE, &why);"),
-         ("coordinator/executor/set_steps.c", "    if (error != NULL || !seen->holds) {",
-          "    if (error != NULL) {")],
-        world=(5, 100),
-        options=("--set",),
-    ),
-    "none-promotes": Mutant(
-        "a service with `steer: none` promotes a member while the set has no primary",
-        ["steers no more than the spec says (32)"],
-        [("coordinator/driver/mongo/promote.c", "    } else if (spec_promotes(&op->target.set)) {",
-          "    } else if (op->target.set.used) {")],
-        world=(3, 100),
-        options=("--set", "--with", "steer-none"),
-    ),
-    "step-up-alone": Mutant(
-        "a member is stepped up while the old primary takes writes",
-        ["a failure is followed by a move (22)", "liveness (16, 22)"],
-        [("coordinator/driver/mongo/elect.c", "bool hands_over = has_primary &&",
-          "bool hands_over = view->facts.member_count == 0 && has_primary &&"),
-         ("coordinator/executor/target.c", "execution->kind == EXECUTION_FAILOVER;", "true;")],
-        world=(2, 40),
-        options=("--staged", "slow-standby", "--with", "set,steer-primary,steady-writes"),
-    ),
-    "long-step-down": Mutant(
-        "a handover keeps members out of elections for a minute",
-        ["a step-down costs one election at most (35)"],
-        [("coordinator/driver/mongo/elect.c", '"replSetStepDown", (int32_t)mongo_hold_s(&view.facts));',
-          '"replSetStepDown", 60);'),
-         ("coordinator/driver/mongo/elect.c", "member->host, mongo_hold_s(&view->facts));", "member->host, 60);")],
-        world=(3, 150),
-        options=("--set", "--with", "steer-primary", "--without", "majority-lost"),
-    ),
-    "one-member-config": Mutant(
-        "a config that one member has is taken for the replica set's",
-        ["one voter changes at a time", "done is done (14)"],
-        [("coordinator/driver/mongo/scan.c", "    bool has_majority = most.have >= mongo_vote_majority(voters);",
-          "    bool has_majority = most.have > 0;"),
-         ("coordinator/driver/mongo/scan.c", "    if (found != NULL && most.safe < mongo_vote_majority(voters)) {",
-          "    if (found != NULL && most.safe > voters) {")],
-        world=(13, 100),
-        options=("--set",),
-    ),
-    "older-term-config": Mutant(
-        "a config that a majority has is safe whatever newer terms they know of",
-        ["done is done (14)"],
-        [("coordinator/driver/mongo/scan.c", "            holders.safe += is_of_its_term(member);\n",
-          "            (void)is_of_its_term;\n            holders.safe++;\n")],
-        world=(1, 100),
-        options=("--staged", "rivals", "--with", "set,steer-config"),
-    ),
-    "earlier-write": Mutant(
-        "a write that an earlier primary took proves the present one",
-        ["switched after a majority write (15)"],
-        [("coordinator/driver/mongo/promote.c",
-          "    if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {",
-          "    if (op->target.set.write_check[0] == '\\0' && !scan_commits_in_its_term(primary)) {")],
-        world=(2, 100),
-        options=("--staged", "write-inherited"),
-    ),
-    "forced-config": Mutant(
-        "a config is forced upon the replica set, which refuses no late one then",
-        ["nothing is forced but by a person's word"],
-        [("coordinator/driver/mongo/driver.c",
-          '    BSON_APPEND_DOCUMENT(&command, "replSetReconfig", &config);\n',
-          '    BSON_APPEND_DOCUMENT(&command, "replSetReconfig", &config);\n'
-          '    BSON_APPEND_BOOL(&command, "force", true);\n')],
-        world=(1, 100),
-        options=("--set",),
-    ),
-    "force-twice": Mutant(
-        "a forced config that doesn't show is sent again",
-        ["forced at most once"],
-        [(CORE + "execution.c", '    {STEP_ATTEMPTED, ON_ATTEMPT, STEP_ATTEMPTED, NOT(CLASS_ONCE), NULL,',
-          '    {STEP_ATTEMPTED, ON_ATTEMPT, STEP_ATTEMPTED, ANY, NULL,'),
-         (CORE + "pending.c", "    return reading->late ? ACTION_UNKNOWN : ACTION_WAIT;",
-          "    return ACTION_ATTEMPT;")],
-        world=(40, 100),
-        options=("--set", "--with", "steer-config"),
-    ),
-    "force-undeclared": Mutant(
-        "a silent member that nobody has declared dead doesn't count",
-        ["nothing is forced but by a person's word"],
-        [(CORE + "mongo/judge.c", "    return silent == view->dead;", "    return (view->dead & ~silent) == 0;")],
-        world=(9, 100),
-        options=("--set",),
-    ),
-    "force-while-dead-answers": Mutant(
-        "a config is forced although a member answers that was declared dead",
-        ["nobody is left out who answers"],
-        [("coordinator/driver/mongo/force.c", "        if (member_answers(op, host) == left_out) {",
-          "        if (!left_out && !member_answers(op, host)) {")],
-        world=(4, 100),
-        options=("--staged", "dead-answers"),
-    ),
-    "force-below": Mutant(
-        "a second forced config isn't above what the first may have become",
-        ["a forced config is not undone (13)"],
-        [("coordinator/driver/mongo/driver.c", "    return next > least ? next : least;",
-          "    (void)least;\n    return next;"),
-         (CORE + "apply/step.c", "    if (c->forced_version <= (earlier == 0 ? 0 : earlier + MONGO_FORCE_JUMP)) {",
-          "    (void)earlier;\n    if (c->forced_version == 0) {")],
-        world=(4, 100),
-        options=("--staged", "forced-dies"),
-    ),
     "force-released": Mutant(
         "a forced config that was sent is released, and may land later",
         ["one voter changes at a time", "a forced config is not undone (13)", "chain of fences (13)"],
@@ -823,40 +555,6 @@ MUTANTS = MOVE_MUTANTS | {
           "    {STEP_ATTEMPTED, ON_RELEASE, STEP_RELEASED, ANY, NULL,")],
         world=(11, 100),
         options=("--staged", "late-released"),
-    ),
-    "terms-mixed": Mutant(
-        "who comes back has writes of a term that the set has had without it",
-        ["no vote before it has caught up", "nothing is lost that was acknowledged (37)"],
-        [("coordinator/driver/mongo/force.c", "    } else if (has_data && member->oplog_term >= term) {",
-          "    } else if (has_data && member->oplog_term > primary->answer.status.term) {")],
-        world=(1, 100),
-        options=("--staged", "term-shared"),
-    ),
-    "readmit-burn-refused": Mutant(
-        "what stands against a readmission stands against its burn as well",
-        ["liveness (16, 22)"],
-        [("coordinator/driver/mongo/driver.c", "    } else if (op->has_states && reading.obstacle[0]",
-          "    } else if (reading.obstacle[0]")],
-        world=(1, 100),
-        options=("--staged", "readmitted-dies", "--with", "steer-config"),
-    ),
-    "readmit-early": Mutant(
-        "a member gets its vote back before it has caught up",
-        ["no vote before it has caught up"],
-        [(CORE + "mongo/judge.c", "    if (!member->answers || member->state != MONGO_SECONDARY) {",
-          "    if (view->facts.member_count == 0) {"),
-         (CORE + "mongo/judge.c", '        return "it is behind by more than max_lag: it has to catch up first";', "        return NULL;")],
-        world=(33, 100),
-        options=("--set", "--with", "steer-config"),
-    ),
-    "lag-unchecked": Mutant(
-        "the member to promote may lag as it likes",
-        ["no promotion beyond the lag limit"],
-        [(CORE + "mongo/judge.c",
-          "    bool pass = verdict->lag_ms <= mongo->max_lag_ms && verdict->age_ms <= mongo->max_lag_age_ms;",
-          "    bool pass = verdict->lag_ms <= UINT64_MAX;")],
-        world=(18, 100),
-        options=("--set", "--with", "steer-config"),
     ),
     "rule-before-level": Mutant(
         "a newer version's rule holds before the group is at its level",
@@ -880,55 +578,6 @@ MUTANTS = MOVE_MUTANTS | {
           "    return !check->is_common;")],
         world=(9, 100),
         options=("--wild",),
-    ),
-    "lost-log": Mutant(
-        "a node goes on whose log is shorter than what it acknowledged",
-        ["lost storage is refused"],
-        [("coordinator/replica/raft_io.c", "    if (last_index < replica->mark.index) {",
-          "    if (last_index == 0) {")],
-        world=(2, 40),
-        options=("--staged", "lost-storage", "--without", "node-wiped,put-back"),
-    ),
-    "copy-let-in": Mutant(
-        "a node whose directory was put back from an older copy is let in",
-        ["lost storage is refused", "election safety"],
-        [("coordinator/replica/rollback.c", "    return 2 * whole > voters;\n",
-          "    return 2 * whole > voters + 2 * NODE_MAX;\n")],
-        world=(3, 40),
-        options=("--staged", "lost-storage", "--without", "node-wiped,log-lost"),
-    ),
-    "marks-forgotten": Mutant(
-        "what a node remembers of the others doesn't outlive its process",
-        ["lost storage is refused", "election safety"],
-        [("coordinator/replica/rollback.c", "        if (peer != NULL) { /* else",
-          "        if (peer != NULL && peer->up) { /* else")],
-        world=(3, 40),
-        options=("--staged", "lost-storage", "--without", "node-wiped,log-lost"),
-    ),
-    "empty-disk": Mutant(
-        "an empty disk under an old name is let in by those who have just started, and stays",
-        ["lost storage is refused"],
-        [("coordinator/replica/machine.c", "    replica_note_storage(context, command);\n",
-          "    (void)context, (void)command;\n"),
-         ("coordinator/replica/machine.c", "    if (command->kind == COMMAND_NODES) {\n", "    if (false) {\n"),
-         ("coordinator/replica/machine.c", "        replica_check_own_storage(replica);\n        if (replica->callbacks",
-          "        if (replica->callbacks")],
-        world=(14, 40),
-        options=("--staged", "lost-storage", "--without", "log-lost,put-back"),
-    ),
-    "room-of-others": Mutant(
-        "a leader that was elected where a majority has no room for its log ends (libraft 0.22.1)",
-        ["ended by a signal"],
-        [("coordinator/replica/replica.c", "    raft_set_capacity_threshold(raft, 0);\n", "")],
-        world=(3, 100),
-        options=("--staged", "full-disks"),
-    ),
-    "primary-anywhere": Mutant(
-        "a primary in any region is the promotion that was wanted",
-        ["switched after a majority write (15)"],
-        [("coordinator/driver/mongo/promote.c", "    return is_there;", "    return true;")],
-        world=(17, 100),
-        options=("--set", "--with", "steer-config"),
     ),
     "switch-without-copies": Mutant(
         "a service switches without waiting for capacity",

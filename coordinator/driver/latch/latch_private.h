@@ -1,6 +1,6 @@
 /* Private declarations of the latch's driver (driver/latch.h): the driver's struct, the object's
  * format, and pure functions that parse Route 53's replies about health checks.
- * route53/zone_ops.c uses one of those parsers too. Source: Route 53 API reference,
+ * route53/servers_and_checks.c uses one of those parsers too. Source: Route 53 API reference,
  * ListHealthChecks, GetHealthCheckStatus. */
 #ifndef DRIVER_LATCH_PRIVATE_H
 #define DRIVER_LATCH_PRIVATE_H

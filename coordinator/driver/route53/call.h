@@ -124,7 +124,7 @@ void route53_call_end(struct route53_call *call, const struct error *error);
 /* Sends the call's next request. Defined in request.c. */
 void route53_call_request(struct route53_call *call);
 
-extern const struct zone_ops route53_zone_ops; /* zone_ops.c */
+extern const struct zone_ops route53_zone_ops; /* servers_and_checks.c */
 
 static inline uint64_t route53_now_ms(const struct route53 *route53) {
     return clock_boottime_ms(route53->options.clock);

@@ -2,7 +2,7 @@ driver_sources += files(
   'xml_bodies.c',
   'budget.c',
   'driver.c',
-  'zone_ops.c',
+  'servers_and_checks.c',
   'pair.c',
   'reader.c',
   'request.c',
