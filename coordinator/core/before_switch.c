@@ -1,9 +1,10 @@
 /* Connects a move's step `before_switch` with the run of the service's runbook that carries it out.
- * Apply calls the functions here when steps and runs begin and end.
+ * state_apply calls the functions here when steps and runs begin and end.
  *
- * The step's INTENT begins the run, and whichever of the two ends first ends the other in the same
- * entry. The run may make the new region writable, so the step counts as a promotion from its
- * beginning. See invariant 36 (docs/internals/protocol.md). */
+ * The step's INTENT entry begins the run. When the step or the run ends, the same log entry also
+ * ends the other. The run may make the new region writable, so as soon as the step has begun, the
+ * move is treated as if it had promoted a database there. See invariant 36
+ * (docs/internals/protocol.md). */
 #include "core/before_switch.h"
 
 #include <assert.h>
@@ -43,7 +44,7 @@ uint32_t before_switch_from(const struct service *service, uint32_t to) {
     return (others & region_bit(service->active)) != 0 ? service->active : first_region_in(others);
 }
 
-/* Returns the index of the run's service if the run is of that service's runbook `before_switch`,
+/* Returns the index of the run's service if the run's runbook is that service's `before_switch`,
  * whether a move or a person started it. Returns NONE_INDEX for other runs, and below level 4. */
 static uint32_t before_switch_service_of(const struct state *state, const struct run *run) {
     uint32_t service = state_find_service(state, run->service);
@@ -52,9 +53,10 @@ static uint32_t before_switch_service_of(const struct state *state, const struct
     return is_before_switch ? service : NONE_INDEX;
 }
 
-/* Updates the writable regions when a run begins or is done. A run that is done has made the old
- * region read-only. Either region may be writable after a move's run that has only begun, and after
- * a person's run during which the service has moved. */
+/* Updates the set of regions in which a data store may be writable, when a run of `before_switch`
+ * begins or is done. A run that is done has made its new region writable and its old region
+ * read-only. In two cases both regions count as writable: if the run has only begun, and if a
+ * person started the run and the service has moved during it. */
 static void update_writable_regions(struct state *state, uint32_t service, const struct run *run) {
     struct service *s = &state->services[service];
     uint32_t from = region_bit(spec_find_region(&state->spec, run->from));
@@ -71,8 +73,8 @@ void before_switch_note_switch(struct apply *a, uint32_t service) {
     const struct execution *execution = &s->execution;
     bool has_run =
         execution->has_stages && execution_find_step(execution, STEP_BEFORE_SWITCH) != NULL;
-    /* An adoption clears the list, because the person thereby states that the service runs in this
-     * region alone. */
+    /* An adoption clears the set of regions that may be writable, because the person who adopts the
+     * service thereby states that it runs in this region alone. */
     bool keeps_list = has_run || (s->writable != 0 && execution_kind_moves(execution->kind));
     set_writable(s, keeps_list ? writable_regions(s) | region_bit(execution->to) : 0,
                  execution->to);
@@ -158,8 +160,9 @@ void before_switch_follow_pauses(struct apply *a) {
         if (is_paused && run->paused_wall_ms == 0) {
             run->paused_wall_ms = now_ms;
         } else if (!is_paused && run->paused_wall_ms != 0) {
-            /* The pause is over, so move the start of the timeout forward by its length. The times
-             * may come from leaders whose clocks differ, so neither subtraction may go below 0. */
+            /* The pause is over. It must not count towards the run's timeout, so move the start of
+             * the timeout forward by the length of the pause. The times may come from leaders whose
+             * clocks differ, so both subtractions are guarded against going below 0. */
             uint64_t used_ms = run->paused_wall_ms > run->timed_wall_ms
                                    ? run->paused_wall_ms - run->timed_wall_ms
                                    : 0;

@@ -1,6 +1,7 @@
-/* Computes the slots of a schedule (core/schedule.h) with a calendar and time zone rules of our
- * own, because libc's results may differ between nodes. Days and minutes are counted from the start
- * of 1970-01-01. Both are signed, since a time zone may be behind UTC. */
+/* Computes the slots of a schedule, which are the times at which its runbook starts
+ * (core/schedule.h). It uses a calendar and time zone rules of our own, because libc's results may
+ * differ between nodes. Days and minutes are counted from the start of 1970-01-01. Both are signed,
+ * since a time zone may be behind UTC. */
 #include "core/schedule.h"
 
 #define MINUTE_MS 60000
@@ -26,7 +27,7 @@ static struct date date_of(int64_t day) {
                          .day = (uint32_t)(day_of_year - (153 * month + 2) / 5 + 1)};
 }
 
-/* Month 13 is the next year's January. */
+/* Returns the first day of the month, in days since 1970. Month 13 is the next year's January. */
 static int64_t first_day_of(int64_t year, uint32_t month) {
     int64_t from_march = year * 12 + month - 3;
     int64_t years = from_march / 12;
@@ -34,7 +35,7 @@ static int64_t first_day_of(int64_t year, uint32_t month) {
            719468;
 }
 
-/* 0 is Sunday; 1970 began on a Thursday. */
+/* Returns the day's weekday, with 0 for Sunday. Day 0, 1970-01-01, was a Thursday. */
 static uint32_t weekday_of(int64_t day) {
     return (uint32_t)((day % 7 + 11) % 7);
 }
@@ -67,7 +68,8 @@ static int64_t offset_at(const struct spec_time_zone *zone, int64_t minute) {
     int64_t begins = minute_of_change(&zone->to_summer, year, zone->standard_minutes);
     int64_t ends = minute_of_change(&zone->to_standard, year, zone->summer_minutes);
     bool is_between = (minute >= begins) != (minute >= ends);
-    bool is_summer = is_between == (begins < ends); /* in the south, a summer spans New Year */
+    /* In the southern hemisphere, summer time spans New Year. */
+    bool is_summer = is_between == (begins < ends);
     return signed_minutes(is_summer ? zone->summer_minutes : zone->standard_minutes);
 }
 
@@ -87,8 +89,8 @@ static int64_t to_utc(const struct spec_time_zone *zone, int64_t local) {
 
 /* --- slots --- */
 
-/* Whether the schedule has a slot on this local day. In a month that is too short for the
- * schedule's `day`, the last day is used. */
+/* Whether the schedule starts a run on this local day. In a month that is too short for the
+ * schedule's `day`, the run starts on the month's last day. */
 static bool day_has_slot(const struct spec_schedule *schedule, int64_t day) {
     if (schedule->kind != SCHEDULE_MONTHLY) {
         return schedule->kind == SCHEDULE_DAILY || weekday_of(day) == schedule->weekday;
@@ -104,7 +106,7 @@ static bool day_has_slot(const struct spec_schedule *schedule, int64_t day) {
            (date.day < schedule->day && day + 1 == first_day_of(date.year, date.month + 1));
 }
 
-/* Returns the slot on this local day, or 0 if the day has none. */
+/* Returns the time at which the schedule starts a run on this local day, or 0 if it starts none. */
 static uint64_t slot_of_day_ms(const struct spec_schedule *schedule, int64_t day) {
     int64_t minute = day_has_slot(schedule, day)
                          ? to_utc(&schedule->zone, day * DAY_MINUTES + schedule->minute)
@@ -119,7 +121,9 @@ uint64_t schedule_last_ms(const struct spec_schedule *schedule, uint64_t time_ms
     if (schedule->kind == SCHEDULE_EVERY) {
         return time_ms - time_ms % schedule->every_ms;
     }
-    int64_t tomorrow = (int64_t)(time_ms / DAY_MS) + 1; /* may already have begun in the zone */
+    /* Start at tomorrow by UTC, because that day may already have begun in the schedule's time
+     * zone. */
+    int64_t tomorrow = (int64_t)(time_ms / DAY_MS) + 1;
     for (int64_t day = tomorrow; day > tomorrow - DAYS_MAX; day--) {
         uint64_t slot_ms = slot_of_day_ms(schedule, day);
         if (slot_ms != 0 && slot_ms <= time_ms) {
@@ -165,7 +169,9 @@ bool time_zone_is_valid(const struct spec_time_zone *zone) {
 }
 
 bool schedule_is_valid(const struct spec_schedule *schedule) {
-    uint32_t day_rules = (uint32_t)(schedule->week != 0) + (schedule->day != 0); /* to name a day */
+    /* A monthly schedule names its day either by `week` or by `day`. Other schedules use
+     * neither. */
+    uint32_t day_rules = (uint32_t)(schedule->week != 0) + (schedule->day != 0);
     bool is_monthly = schedule->kind == SCHEDULE_MONTHLY;
     return (unsigned)schedule->kind < SCHEDULE_KIND_COUNT && schedule->minute < DAY_MINUTES &&
            schedule->weekday < 7 && day_rules == is_monthly && schedule->week <= LAST_WEEK &&

@@ -1,4 +1,5 @@
-/* Implements core/capacity.h and core/restart_strategy.h, and applies the entry PEAK. See
+/* Implements core/capacity.h and core/restart_strategy.h, and applies the log entry PEAK, which
+ * records the highest number of replicas that the active region has run lately. See
  * docs/topics/capacity.md for the behaviour that users see. */
 #include "core/capacity.h"
 

@@ -52,7 +52,7 @@ static struct clock_agreement measure_agreement(const uint64_t now_ms[NODE_MAX],
 }
 
 /* Returns the node whose clock has the most other clocks close to it, or NONE_INDEX if no node is
- * heard. In a tie, the smaller spread wins. */
+ * heard. In a tie, the clock with the smaller spread_ms wins. */
 static uint32_t find_reference_clock(const uint64_t now_ms[NODE_MAX], uint32_t count,
                                      struct clock_agreement *ret) {
     uint32_t reference = NONE_INDEX;

@@ -1,6 +1,6 @@
 /* The state machines of steps and executions as tables, and simple questions about both
- * (core/execution.h). Apply changes a phase only as these tables allow. The sentences in the rows
- * also appear in docs/internals/state-machines.md, which is generated from them. */
+ * (core/execution.h). state_apply changes a phase only as these tables allow. The sentences in the
+ * rows also appear in docs/internals/state-machines.md, which is generated from them. */
 #include "core/execution.h"
 
 #include <assert.h>

@@ -1,5 +1,7 @@
-/* Writes and parses eids (effect ids) and fences. An eid is "service/incarnation.epoch/index", a
- * fence is "group/eid", and a burnt fence is "void(group/eid)".
+/* Writes and parses fences and eids. An eid (effect id) identifies a step as
+ * "service/incarnation.epoch/index", where the incarnation is a number that rises when the group of
+ * nodes is created anew. A fence is "group/eid". Burning a fence, so that requests that expect it
+ * fail, leaves "void(group/eid)".
  *
  * A fence may stay at its target for years, and must remain readable. Never change these formats;
  * add a new format beside the old one instead. */
@@ -76,8 +78,8 @@ static const char *read_u64(const char *at, uint64_t *ret_value) {
     return canonical ? at : NULL;
 }
 
-/* This function and the next pass a NULL position on, so that a series of calls needs only one test
- * for an error. */
+/* This function and the next return NULL if `at` is NULL. So a series of calls needs only one test
+ * for an error, at its end. */
 static const char *read_char(const char *at, char wanted) {
     return at != NULL && *at == wanted ? at + 1 : NULL;
 }

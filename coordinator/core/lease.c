@@ -3,8 +3,9 @@
 
 #include <assert.h>
 
-/* Whether the origin still gets its lease although a move is open. A move out of a living region
- * lets that region keep the lease until the cut-over begins. */
+/* Whether the origin still gets its lease although a move is open. In a switchover, and in a
+ * failover because of errors, the origin is alive, so it keeps the lease until the cut-over
+ * begins. */
 static bool keeps_lease(const struct execution *execution) {
     const struct step *lease = execution_find_step(execution, STEP_LEASE);
     bool leaves_living = execution->kind == EXECUTION_SWITCHOVER || execution->of_errors;

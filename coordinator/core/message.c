@@ -47,8 +47,8 @@ static uint64_t span_ms(uint64_t from_ms, uint64_t to_ms) {
     return to_ms > from_ms ? to_ms - from_ms : 0;
 }
 
-/* Returns the number of the `progress` message that is due after message `told`, or
- * MESSAGE_NONE. */
+/* Returns the sequence number of the `progress` message that is due now, or MESSAGE_NONE if none is
+ * due. `told` is the number of the last message that the receiver has got. */
 static uint32_t progress_due(uint32_t told, uint64_t start_wall_ms,
                              const struct message_times *times) {
     uint64_t open_ms = span_ms(start_wall_ms, times->wall_ms);
@@ -135,9 +135,9 @@ uint32_t message_told_of_run(const struct run *run, const char *receiver) {
     return last_told_number(run->told, run->told_count, receiver, message_incident_of(run).id);
 }
 
-/* Whether the run can record one more receiver for this incident. The table can be full after
- * receivers were renamed. A new receiver would then overwrite another's record, and the two would
- * get the first message again and again. */
+/* Whether the run can record one more receiver for this incident. run->told can be full after
+ * receivers were renamed in the spec. A new receiver would then overwrite another's record, and the
+ * two would get the first message again and again. */
 static bool run_has_room_for_receiver(const struct run *run, uint64_t incident) {
     uint32_t taken = 0;
     for (uint32_t i = 0; i < run->told_count; i++) {

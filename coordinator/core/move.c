@@ -1,6 +1,6 @@
 /* Implements the rules of core/move.h: how far a move has come, whether its next step may go ahead,
- * how Noctua gets out of a move to a dead destination, and when a move gives way to a failover.
- * Moves that were opened below feature level 4 follow old_moves.c instead. */
+ * how Noctua gets out of a move to a dead destination, and when a failover may replace an open
+ * move. Moves that were opened below feature level 4 follow old_moves.c instead. */
 #include "core/move.h"
 
 #include <assert.h>
@@ -84,9 +84,10 @@ static bool would_be_half_moved(const struct service *service) {
            move_has_promoted(&service->execution);
 }
 
-/* Whether a failover because of errors is still waiting for its capacity. A switchover's plan makes
- * every step wait for `capacity`. A failover because of errors waits in the same way, but only
- * while its origin isn't dead, so move_hold_of has to enforce that wait. */
+/* Whether the execution is a failover that was caused by errors (too many failed probes), and is
+ * still waiting for the replicas in its destination. Such a failover waits for the step `capacity`
+ * before its cut-over, as a switchover does, but only while its origin isn't dead. A plan can't
+ * express that condition, so move_hold_of enforces the wait. */
 static bool errors_failover_prepares(const struct execution *execution) {
     const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
     return execution->of_errors && capacity != NULL && !step_is_ended(capacity->phase) &&
@@ -97,8 +98,9 @@ static bool is_failover_by_person(const struct execution *execution) {
     return execution->kind == EXECUTION_FAILOVER && !execution->automatic;
 }
 
-/* Whether the standings of the regions can hold this move or end it. That is so for every open move
- * with stages, unless it is being cancelled or a person has skipped `target_healthy`. */
+/* Whether the standings (recent health) of the regions can make this move wait, or end it. That is
+ * so for every open move that was opened at feature level 4 or later (`has_stages`), unless it is
+ * being cancelled or a person has skipped the gate `target_healthy`. */
 static bool follows_standings(const struct execution *execution) {
     return execution->has_stages && execution_is_open(execution) &&
            execution->phase != EXECUTION_CANCELLING &&
@@ -108,8 +110,8 @@ static bool follows_standings(const struct execution *execution) {
 /* --- whether a step may go ahead --- */
 
 /* Whether the move could be redirected to a third region, now or as soon as a person approves it or
- * ends a veto or pause. Waiting for that person is better than a switch to the dead standby,
- * because `cooldown` would then keep the users there. */
+ * ends a veto or pause. It is better to wait for that person than to switch to the dead
+ * destination, because after the switch `cooldown` would keep the users in the dead region. */
 static bool may_be_redirected(const struct state *state, uint32_t service) {
     const uint32_t gates_of_people =
         GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
@@ -121,16 +123,17 @@ static bool may_be_redirected(const struct state *state, uint32_t service) {
     return gate == GATE_COUNT || (GATE_BIT(gate) & gates_of_people) != 0;
 }
 
-/* Whether a step may go ahead although the destination is down. Users are sent to such a region
- * only if their present region is dead. When the origin is dead, the steps before `switch` go on
- * too, because the destination's check may fail only for lack of a primary, or because
- * `before_switch` has yet to start the application. */
+/* Whether a step may go ahead although the destination is down. A step `dns` sends users there only
+ * if their present region is dead. The steps before `switch` go ahead if the origin is dead,
+ * because they may be what brings the destination up: its check may be failing only because it has
+ * no primary yet, or because `before_switch` has yet to start the application. */
 static bool may_go_to_down_region(const struct state *state, uint32_t service, enum step_kind kind,
                                   enum standing origin) {
     const struct execution *execution = &state->services[service].execution;
     if (kind == STEP_DNS) {
         uint32_t users = move_users_region(&state->services[service]);
-        /* Once one zone has moved its users, the other zones still name the origin. */
+        /* If the users already count as being in the destination, one DNS zone has been changed.
+         * The remaining zones still point to the origin, so it is the origin that must be dead. */
         return (users == execution->to ? origin : standing_of(state, service, users)) ==
                STANDING_DEAD;
     }
@@ -138,8 +141,10 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
         return origin == STANDING_DEAD || (is_failover_by_person(execution) &&
                                            standing_is_starting(state, service, execution->to));
     }
-    /* A cold standby that hasn't answered within its time may be unable to pass its checks until it
-     * is active. So a failover switches to it if there is no other way. */
+    /* A cold standby (a region scaled to zero replicas) counts as dead if its checks haven't passed
+     * within its time to start. But its checks may be unable to pass until it is the active region.
+     * So a failover out of a dead region switches to it anyway, unless the move could be redirected
+     * to a third region. */
     return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&
            capacity_is_cold(state, service, execution->to) &&
            standing_of(state, service, execution->to) == STANDING_DEAD &&
@@ -163,7 +168,8 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
     switch (standing_of(state, service, execution->to)) {
     case STANDING_WELL:
         return HOLD_NONE;
-    case STANDING_SICK: /* go on after a promotion, since the origin can't serve */
+    /* After a promotion the move doesn't wait, because the origin can't serve any more. */
+    case STANDING_SICK:
         return execution->automatic && standing_is_alive(origin) && !would_be_half_moved(s) &&
                        !errors_region_is_better(state, service, execution->to)
                    ? HOLD_SICK
@@ -179,7 +185,8 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
 
 bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region) {
     const struct execution *execution = &state->services[service].execution;
-    /* Nobody probes a cold standby at rest, so its standing may be out of date. */
+    /* No node probes a cold standby (a region scaled to zero replicas) unless a move involves it.
+     * Its standing (recent health) may then be out of date, and doesn't prove that it is dead. */
     bool is_probed = !capacity_is_cold(state, service, region) ||
                      (capacity_probed_regions(state, service) >> region & 1) != 0;
     bool is_known_dead = is_probed && standing_of(state, service, region) == STANDING_DEAD;
@@ -190,9 +197,9 @@ bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t r
 /* --- when the destination is dead --- */
 
 /* Noctua never gives up a person's failover, or a person's move of a half-moved service, because
- * the person may know of a danger that no check sees. Nor can it give up a move with a forced
- * config, which has left the origin's members out, or a move to the active region, which has no
- * region to return to. */
+ * the person may know of a danger that no check sees. Nor can Noctua give up a move that forces the
+ * replica set's config, because that config leaves out the origin's members. And it can't give up a
+ * move whose destination is the active region, because there is no region to return to. */
 bool move_may_be_given_up(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool is_up_to_noctua = execution->automatic
@@ -210,8 +217,9 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
     }
     enum standing origin = standing_of(state, service, execution->from);
     if (standing_of(state, service, execution->to) != STANDING_DEAD) {
-        /* The destination isn't dead. Still, an automatic move whose switch is held is given up if
-         * the origin could serve, so that the origin doesn't wait without its lease. */
+        /* The destination isn't dead. An automatic move is still given up if its switch has to
+         * wait, nothing was promoted, and the origin could serve. Otherwise the origin would stay
+         * without its lease for as long as the move waits. */
         enum move_hold hold = move_hold_of(state, service, STEP_SWITCH);
         if (!execution->automatic || hold == HOLD_NONE || hold == HOLD_PREPARING ||
             !standing_is_settled(origin) || move_has_promoted(execution)) {
@@ -222,8 +230,9 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
         return would_be_half_moved(s) ? WAY_UNDO : WAY_END;
     }
     if (!execution->automatic) {
-        return would_be_half_moved(s) ? WAY_NONE
-                                      : WAY_END; /* a failover may follow the switchover */
+        /* End a person's switchover, so that a failover can follow, unless that would leave the
+         * service half-moved. */
+        return would_be_half_moved(s) ? WAY_NONE : WAY_END;
     }
     return origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;
 }
@@ -238,7 +247,9 @@ bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t regi
         !spec_may_serve(&state->spec, service, region)) {
         return false;
     }
-    /* Only the first redirection may try a cold standby, so that two of them can't take turns. */
+    /* A move may be redirected to a cold standby (a region scaled to zero replicas) only if it
+     * hasn't been redirected before. Otherwise it could go back and forth between two cold standbys
+     * that both fail to start. */
     if (capacity_is_cold(state, service, region)) {
         return s->execution.turn != TURN_REDIRECT;
     }
@@ -310,10 +321,11 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
 
 /* --- the next failover --- */
 
-/* Whether the open move gives way to a failover out of the active region. A move's destination is
- * the active region if the move has switched, or if it mends a half-moved service. When that region
- * is down, finishing the move helps nobody. For an automatic failover, the suspicion proves that
- * the region is down; for a person's failover, the region must have been voted down. */
+/* Whether a new failover out of the active region may replace the open move. That requires that the
+ * move's destination is the active region, either because the move has switched or because it mends
+ * a half-moved service. If that region is down, finishing the move helps nobody. For an automatic
+ * failover, the suspicion already proves that the region is down. For a person's failover, this
+ * function checks that the region has been voted down. */
 static bool gives_way_to_failover(const struct service *service, bool automatic) {
     const struct execution *execution = &service->execution;
     const struct step *force = execution_find_step(execution, STEP_FORCE);
@@ -334,8 +346,8 @@ bool move_holds_failover(const struct service *service, bool automatic) {
 }
 
 bool move_needs_person(const struct service *service) {
-    /* A failover that replaced another move may lapse. It is then decided again without a
-     * person. */
+    /* A failover that replaced another move may lapse (end before it has sent anything). No person
+     * is needed then, because Noctua decides that failover again by itself. */
     bool has_lapsed =
         service->execution.turn == TURN_TAKEOVER && service->execution.result == RESULT_LAPSED;
     return service->half_moved && !gives_way_to_failover(service, true) && !has_lapsed;

@@ -1,5 +1,6 @@
 /* The rules for moves that were opened below feature level 4. They must never change, so that
- * stored entries apply as they always did. See old_moves.h. */
+ * entries that are already in the Raft log have the same effect whenever they are applied. See
+ * old_moves.h. */
 #include "old_moves.h"
 
 #include "core/errors.h"
@@ -25,7 +26,9 @@ enum move_hold old_move_hold_of(const struct state *state, uint32_t service, enu
         return HOLD_NONE;
     }
     if (is_down && capacity != NULL && capacity->phase == STEP_DONE) {
-        return HOLD_DOWN; /* the wait for a cold standby is over, and it is still down */
+        /* The destination was scaled up from zero replicas, the wait is over, and it is still
+         * down. */
+        return HOLD_DOWN;
     }
     bool is_no_better = errors_are_seen(state, service, execution->to) &&
                         !errors_region_is_better(state, service, execution->to);
@@ -47,9 +50,9 @@ bool old_move_keeps_users(const struct state *state, uint32_t service) {
     return !s->execution.has_stages && votes_say_alive(state, service, s->active);
 }
 
-/* Whether all debts at zones were left by the last automatic repair. Such requests point the
- * records to the region that a failover is leaving, so they do no harm before the failover's own
- * change. */
+/* Whether all debts at zones were left by the last automatic repair. A repair's requests point the
+ * records to the active region, which a failover is about to leave. So they do no harm if they take
+ * effect before the failover changes the records. */
 static bool has_only_debts_of_repair(const struct service *service) {
     bool has = service->repairs.epoch != 0;
     for (uint32_t i = 0; i < service->debt_count; i++) {
@@ -84,8 +87,9 @@ void old_move_count(struct apply *a, uint32_t service) {
         return;
     }
     if (execution->automatic || a->state->feature_level < 2) {
-        /* Committed time stands still between two TICKs, perhaps for days. So if no TICK has come
-         * during a person's move, the next TICK dates the end of that move. */
+        /* Committed time advances only with TICK entries, so it may be days behind. If no TICK has
+         * come during a person's move, the move's end is therefore stored as MOVE_END_UNTIMED_MS,
+         * and the next TICK fills in the real time. */
         bool timed = a->state->tick_index > execution->decide_index || execution->automatic;
         s->last_move_end_ms = timed ? committed_time_nonzero(a->state) : MOVE_END_UNTIMED_MS;
     }

@@ -176,8 +176,9 @@ const struct run *state_find_before_switch(const struct state *state, uint32_t s
     return NULL;
 }
 
-/* Called when the wanted fence was read. Returns `proved` only if the fence is also durable,
- * because a change that the target has accepted can still be lost until it is in sync. */
+/* Called when a read has shown the wanted fence at the target. Returns the action `proved` only if
+ * the target also reports the change as in sync, because until then an accepted change can still be
+ * lost. Otherwise the leader must wait, or write the fence again. */
 static enum step_action action_by_sync(enum target_sync sync, enum step_action proved,
                                        const char **why) {
     switch (sync) {
@@ -193,8 +194,9 @@ static enum step_action action_by_sync(enum target_sync sync, enum step_action p
     }
 }
 
-/* Called when a forced config wasn't seen. The config is never sent twice, so the leader can only
- * wait for it to appear, and then leave the step to a person. */
+/* Called when a read of the replica set doesn't show the forced config that the step has sent. That
+ * config is never sent twice. So the leader waits for it to appear, and if it doesn't appear in
+ * time, leaves the step to a person. */
 static enum step_action action_after_force(const struct execution *execution,
                                            const struct target_reading *reading, const char **why) {
     if (execution->phase == EXECUTION_CANCELLING) {
@@ -205,9 +207,9 @@ static enum step_action action_after_force(const struct execution *execution,
     return reading->late ? ACTION_UNKNOWN : ACTION_WAIT;
 }
 
-/* Whether the fence was written by a later epoch of the same service than `eid`. Fences at a target
- * only rise, and a request of `eid` expects an older fence, so no such request can succeed any
- * more. */
+/* Whether the fence belongs to the same service as `eid` (a step's effect id), and to a later
+ * epoch. If so, no request of that step can succeed any more: its requests expect an older fence,
+ * and a target never goes back to an older fence. */
 static bool is_overtaken(const struct state *state, const char *fence, const char *eid) {
     struct fence there;
     struct fence own;
@@ -292,8 +294,8 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     bool once = step_is(at->kind, CLASS_ONCE);
     const char *fence = reading->fence_present ? reading->fence : "";
     if (deletes && !reading->fence_present) {
-        /* A release makes no further claim on the target, so the deletion need not be proved
-         * durable. */
+        /* The service is being released, so Noctua won't rely on this target again. It therefore
+         * needs no proof that the deletion of the fence is durable. */
         *why = "the fence is gone, as wanted";
         return ACTION_DONE;
     }
@@ -316,8 +318,9 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     bool obscured =
         reading->fence_present && step_fence_is_overwritten(state, service, step, fence);
     if (burns && (!reading->fence_present || obscured) && of_marks) {
-        /* Without this case the debt could never be settled, and it would block every plan of the
-         * service. */
+        /* The fence that this step should burn is gone, or somebody else has overwritten it. An
+         * adoption or a release counts the debt as settled anyway. Otherwise the debt could never
+         * be settled, and it would block every plan of the service. */
         *why =
             "no fence is there that a late request could match, and what follows is about fences "
             "alone";
@@ -329,7 +332,8 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     }
     if (is_overtaken(state, fence, eid)) {
         if (burns) {
-            /* A burn here would put an old epoch's fence over a newer one. */
+            /* The newer fence already makes the debt's request fail, so don't burn it. A burn would
+             * replace it with a fence of the debt's older epoch. */
             return action_by_sync(reading->sync, ACTION_DONE, why);
         }
         *why = "a fence of a later epoch is there, which this group doesn't know";
@@ -343,14 +347,14 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         *why = "somebody has put another fence there: nobody can know any more what had landed";
         return ACTION_UNKNOWN;
     }
-    /* Steps that adopt or unmark change only the fence, so they don't mind if somebody has edited
-     * the records meanwhile. */
+    /* The steps `adopt` and `unmark` change only the fence, so they may be tried again even if
+     * somebody has edited the records meanwhile. */
     bool fence_alone = !step_kinds[at->kind].has_states;
     bool as_before =
         text_equal(fence, at->fence_before) && (reading->state_as_before || fence_alone);
     if (!closing && !cancelled && reading->late && reading->obstacle != NULL) {
-        /* Only a person can remove the obstacle. Close the step, so that a failover doesn't have to
-         * wait for that person. */
+        /* Only a person can remove the obstacle. Give the step up (ACTION_CLOSE), so that a
+         * failover doesn't have to wait for that person. */
         *why = reading->obstacle;
         return ACTION_CLOSE;
     }

@@ -1,9 +1,9 @@
 /* Makes the plan of an execution, and checks a proposed plan. A plan is a list of steps, each with
  * a bitmask of the earlier steps that it needs.
  *
- * The leader calls policy_plan, in the first half of this file. Apply doesn't trust the result, and
- * checks it on every node with plan_is_sound, in the second half. A change to either half usually
- * needs a change to the other. */
+ * The leader calls policy_plan, in the first half of this file. state_apply doesn't trust the
+ * result, and checks it on every node with plan_is_sound, in the second half. A change to either
+ * half usually needs a change to the other. */
 #include <assert.h>
 #include <string.h>
 
@@ -75,8 +75,8 @@ static uint64_t add_capacity(const struct spec_service *spec, enum execution_kin
     return step_bit(add_step(plan, STEP_CAPACITY, ""));
 }
 
-/* If the last move gives way to this execution while it is still scaling up, appends its unfinished
- * `scale` steps, so that the scaling doesn't end with the move. */
+/* If this execution replaces a move that is still scaling up, appends the move's unfinished `scale`
+ * steps to the plan, so that the scaling continues after the move has ended. */
 static void continue_raise(const struct state *state, uint32_t service, enum execution_kind kind,
                            uint32_t to, struct plan *plan) {
     if (plan->count > 0 && capacity_may_continue(state, service, kind, to)) {
@@ -85,9 +85,10 @@ static void continue_raise(const struct state *state, uint32_t service, enum exe
     }
 }
 
-/* Appends the step at the latch and returns its bit, or returns 0 if the service has no latch. Only
- * `dns prepare` depends on the success of this step, because the bucket may not exist yet, or may
- * be gone with its region. */
+/* Appends the step at the latch and returns its bit, or returns 0 if the service has no latch. The
+ * step must succeed only in the operation that prepares the latch (`noctuactl dns prepare`). Other
+ * operations go on if it fails, because the latch's bucket may not exist yet, or may be gone with
+ * its region. */
 static uint64_t add_latch(const struct spec_service *spec, enum step_kind kind, uint64_t needs,
                           enum execution_kind operation, struct plan *plan) {
     if (!spec_has_latch(spec)) {
@@ -101,8 +102,8 @@ static uint64_t add_latch(const struct spec_service *spec, enum step_kind kind, 
 }
 
 /* Appends the steps that write the fences at every zone, the replica set and the latch, or that
- * remove them in a release. `dns prepare` writes only the latch's fence. Returns the bits of the
- * steps that later steps must wait for. */
+ * remove them in a release. The operation that prepares the latch (`noctuactl dns prepare`) writes
+ * only the latch's fence. Returns the bits of the steps that later steps must wait for. */
 static uint64_t add_fence_steps(const struct spec_service *spec, enum execution_kind operation,
                                 uint64_t before, struct plan *plan) {
     enum step_kind kind = operation == EXECUTION_RELEASE ? STEP_UNMARK : STEP_ADOPT;
@@ -150,7 +151,8 @@ static void latch_waits_for(struct plan *plan, uint64_t debts) {
 }
 
 /* Whether the execution goes on without waiting for debts at zones. A failover does, since Route
- * 53's API may have died with the region. Only its changes of records wait for those debts. */
+ * 53's API may have died with the region. In a failover, only the steps that change DNS records
+ * wait until those debts are settled. */
 static bool passes_zone_debts(const struct state *state, uint32_t service, enum execution_kind kind,
                               uint32_t to) {
     return kind == EXECUTION_FAILOVER &&
@@ -219,10 +221,11 @@ static bool promotes(enum promotion promotion) {
 
 /* Chooses the order of the steps at the replica set.
  *
- * If all members answer, the config is changed first. Whatever becomes of the other steps, the set
- * then moves its primary to the members with the highest priority by itself. But a reconfiguration
- * needs a primary, and a member that hangs delays it for up to a minute (5 to 31 s on 3.6, 32 to 64
- * s on 4.4). In those cases the promotion comes first, and traffic doesn't wait for the config. */
+ * If all members answer, the config is changed first, to give the destination's members the highest
+ * priority. The set then moves its primary there by itself, even if the other steps fail. But a
+ * reconfiguration needs a primary, and a member that hangs delays it for up to a minute (5 to 31 s
+ * on MongoDB 3.6, 32 to 64 s on 4.4). So if there is no primary, or a member doesn't answer, the
+ * promotion comes first, and users are moved without waiting for the config. */
 static enum promotion promotion_of(const struct spec_service *spec, enum execution_kind kind,
                                    uint32_t to, const struct mongo_view *view) {
     struct mongo_verdict verdict;
@@ -262,8 +265,8 @@ static bool may_readmit(const struct state *state, uint32_t service,
            mongo_readmit_refusal(state, service, view) == NULL;
 }
 
-/* Whether the latch may be armed. If the service is away from home or half-moved, an armed latch
- * would move traffic away from where the service runs. */
+/* Whether the latch may be armed (set up so that it can move traffic). If the service is away from
+ * home or half-moved, an armed latch would move traffic away from where the service runs. */
 static bool may_prepare(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct spec_service *spec = &state->spec.services[service];
@@ -292,8 +295,9 @@ static uint64_t add_promotion(enum promotion promotion, uint64_t before, struct 
     return before | write;
 }
 
-/* Whether the plan needs the step `before_switch`. A move to the active region needs it only to
- * undo what may have been done for another region. */
+/* Whether the plan needs the step `before_switch`. A move to the region that is already active
+ * needs the step only if another region may have been made writable, so that the runbook can undo
+ * that. */
 static bool has_before_switch(const struct state *state, uint32_t service, enum execution_kind kind,
                               uint32_t to) {
     const struct service *s = &state->services[service];
@@ -301,8 +305,8 @@ static bool has_before_switch(const struct state *state, uint32_t service, enum 
            (to != s->active || s->promoted_away || s->writable != 0);
 }
 
-/* A failover goes on even if the runbook fails, because users are no better off in the old
- * region. */
+/* Appends the step `before_switch`, and returns its bit. A failover goes on even if the step's
+ * runbook fails, because users are no better off in the old region. */
 static uint64_t add_before_switch(enum execution_kind kind, uint64_t needs, struct plan *plan) {
     uint32_t step = add_step(plan, STEP_BEFORE_SWITCH, "");
     plan->steps[step].needs = needs;
@@ -439,8 +443,9 @@ static bool needs_all(uint64_t needs, uint64_t steps) {
     return (needs & steps) == steps;
 }
 
-/* Whether a step waits for the step `capacity` if it has to. In a switchover, all steps except
- * scaling must wait. In a failover, only the switch must. */
+/* Whether a step's `needs` include the step `capacity` (the wait for ready replicas) wherever that
+ * is required. In a switchover, it is required of all steps except those that scale. In a failover,
+ * it is required only of the switch. */
 static bool waits_for_capacity(const struct plan_facts *facts, enum execution_kind kind,
                                enum step_stage stage, uint64_t needs) {
     bool must = stage == STAGE_SWITCH || (kind == EXECUTION_SWITCHOVER && stage != STAGE_CAPACITY);
@@ -479,7 +484,9 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
         if (stage == STAGE_SWITCH &&
             !needs_all(needs,
                        marks | steps[STEP_LEASE] | steps[STEP_WRITE] | steps[STEP_BEFORE_SWITCH])) {
-            return false; /* no switch before writes work and the old lease has ended */
+            /* The switch must wait for the fences, the end of the old lease, the test write and
+             * `before_switch`. */
+            return false;
         }
         if (stage == STAGE_DATA && !needs_all(needs, steps[STEP_LEASE])) {
             return false;
@@ -561,8 +568,9 @@ static bool fences_are_sound(const struct spec_service *spec, const struct plan_
     uint32_t dns = execution_kinds[kind].records ? zones | latch : 0;
     uint32_t adopt = kind == EXECUTION_ADOPT ? marks : 0;
     if (kind == EXECUTION_PREPARE) {
-        /* `dns prepare` always writes the latch's object. It changes the records only when the
-         * latch has been proved to work, so a plan has all zones or none. */
+        /* `noctuactl dns prepare` always writes the latch's S3 object. It changes the DNS records
+         * only when the latch has been proved to work. So its plan has a step `dns` either for
+         * every zone or for none. */
         dns = facts->steps[STEP_DNS] != 0 ? zones : 0;
         adopt = latch;
     }

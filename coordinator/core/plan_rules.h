@@ -1,5 +1,5 @@
-/* Rules that the leader's policy and apply share inside core: whether a plan is sound, whether a
- * region can take a service, and how moves are counted for `cooldown` and `max_moves`. */
+/* Rules that the leader's policy and state_apply share inside core: whether a plan is sound,
+ * whether a region can take a service, and how moves are counted for `cooldown` and `max_moves`. */
 #ifndef CORE_PLAN_RULES_H
 #define CORE_PLAN_RULES_H
 
@@ -13,12 +13,13 @@
  * writes to the promoted primary before it switches, and forces a config only if a person has
  * declared the silent members dead.
  *
- * An adoption fences each zone exactly once, and then switches. A release removes each fence, and
- * its switch then leaves the service alone. A repair only changes DNS, and a readmission only
- * changes the replica set's config.
+ * An adoption writes a fence into each zone exactly once, and then switches. A release removes each
+ * fence and then switches, after which Noctua leaves the service alone. A repair only changes DNS,
+ * and a readmission only changes the replica set's config.
  *
- * The latch is written together with the zones, and no other step waits for it. The latch is
- * prepared only while the service is at home: first its object, and then perhaps the records. */
+ * The latch is written together with the zones, and no other step waits for it. A plan that
+ * prepares the latch is allowed only while the service is in its home region. It first writes the
+ * latch's S3 object, and may then change the DNS records. */
 bool plan_is_sound(const struct state *state, uint32_t service, enum execution_kind kind,
                    uint32_t to, uint32_t skipped_gates, const struct mongo_view *view,
                    const struct plan *plan);
@@ -32,11 +33,12 @@ bool destination_is_healthy(const struct state *state, uint32_t service, uint32_
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
 
 /* --- verdict/recent_moves.c --- */
-/* The next three functions are for moves with stages. This one is called when a step has started.
- * The move counts for `max_moves` once its cut-over begins. */
+/* The next three functions are for moves that were opened at feature level 4 or later
+ * (`has_stages`). This one is called when a step has started. It counts the move for `max_moves`
+ * once the cut-over begins. */
 void move_note_step(struct state *state, uint32_t service);
-/* Called when the switch is done, or when records or the latch have accepted a change. If that has
- * moved the users, `cooldown` starts. */
+/* Called when the switch is done, or when a DNS zone or the latch has accepted a change. If that
+ * has moved the users, `cooldown` starts. */
 void move_note_redirect(struct state *state, uint32_t service);
 /* Called when the move's last step has ended. Starts `cooldown` again. */
 void move_note_end(struct state *state, uint32_t service);
@@ -44,8 +46,9 @@ void move_note_end(struct state *state, uint32_t service);
 void service_note_move(struct state *state, uint32_t service);
 /* Returns the time from which `cooldown` counts, or 0 if there was no automatic move. */
 uint64_t service_last_move_ms(const struct state *state, uint32_t service);
-/* These two functions count the service's automatic moves within the window of `max_moves`, and its
- * suspicions that ended without a move within FLAP_WINDOW_MS. */
+/* The first function counts the service's automatic moves within the time window of `max_moves`.
+ * The second counts its false alarms (suspicions that ended without a move) within
+ * FLAP_WINDOW_MS. */
 uint32_t service_recent_moves(const struct state *state, uint32_t service);
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service);
 

@@ -26,7 +26,9 @@ static void append_escaped(struct writer *writer, const char *value, char quote)
     const char *special = quote == '\0' ? " \t\r\n\"'\\" : quote == '"' ? "\"\\" : "'";
     for (const char *at = value; *at != '\0'; at++) {
         bool is_special = strchr(special, *at) != NULL;
-        bool leaves_quotes = is_special && quote == '\''; /* no escapes within single quotes */
+        /* A backslash escapes nothing within single quotes, so close the quotes and open them again
+         * afterwards. */
+        bool leaves_quotes = is_special && quote == '\'';
         if (leaves_quotes) {
             append_char(writer, quote);
         }
@@ -71,7 +73,8 @@ bool run_step_text(const struct run *run, uint32_t step, char text[RUN_TEXT_SIZE
         if (input != NULL) {
             at += strlen(input->name);
         } else if (*at == '\\' && what->kind == RUN_PROGRAM && quote != '\'' && at[1] != '\0') {
-            append_char(&writer, *++at); /* an escaped character starts no quote and no input */
+            /* Copy an escaped character as it is, even if it is a quote or a `$`. */
+            append_char(&writer, *++at);
         } else if (*at == quote) {
             quote = '\0';
         } else if (quote == '\0' && (*at == '"' || *at == '\'')) {

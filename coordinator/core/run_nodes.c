@@ -10,8 +10,9 @@ bool run_may_use_node(const struct state *state, const struct run *run, uint32_t
                       uint32_t node) {
     assert(step < RUN_STEP_MAX);
     const char *on = run->steps[step].what.on;
-    /* A move's `before_switch` avoids the old region. In a switchover that region is healthy, so a
-     * step may still ask for it with `on`. */
+    /* The programs of a move's `before_switch` don't run in the region that the move is leaving.
+     * The exception is a step whose key `on` asks for that region during a switchover, when the
+     * region is healthy. */
     if (run_is_before_switch(run) && (run->of_failover || on[0] == '\0') &&
         text_equal(state->nodes[node].region, run->from)) {
         return false;
@@ -23,8 +24,9 @@ bool run_may_use_node(const struct state *state, const struct run *run, uint32_t
     return named != NONE_INDEX ? named == node : text_equal(state->nodes[node].region, on);
 }
 
-/* A report describes the current spec, while the run may have the steps of an older spec. So the
- * report counts only if the step's text is the same in both. */
+/* A node's report lists the programs of the current spec that the node can't start, but the run may
+ * have the steps of an older spec. So the report counts only if the step has the same command line
+ * in the run and in the current spec. */
 bool run_program_is_lacking(const struct state *state, const struct report *report,
                             const struct run *run, uint32_t step) {
     if (report == NULL || report->spec_index != state->spec_index) {
@@ -38,8 +40,9 @@ bool run_program_is_lacking(const struct state *state, const struct report *repo
            (report->lacking_programs[service * RUNBOOK_MAX + runbook] >> step & 1) != 0;
 }
 
-/* Returns the leader's id for a step that isn't placed, or else the node of the run's previous
- * program, or 0 if there was none. */
+/* Returns the id of the node on which the current step's program should preferably run. That is the
+ * leader if run_step_chooses_node is false for the step. Otherwise it is the node of the run's
+ * previous program, or 0 if there was no such program. */
 static uint64_t preferred_node_id(const struct state *state, const struct run *run) {
     if (!run_step_chooses_node(run, run->step)) {
         return state->leader_id;
@@ -56,8 +59,9 @@ uint32_t run_choose_node(const struct state *state, const struct run *run,
                          const struct report *const reports[NODE_MAX]) {
     enum { MAY = 1, IS_IN_NEW_REGION = 1, IS_PREFERRED = 2, HAS_PROGRAM = 4 };
     uint64_t preferred_id = preferred_node_id(state, run);
-    /* A step that isn't placed stays on the leader, and fails there if the leader lacks the
-     * program. Silently moving to another node, with other files on its disk, would be worse. */
+    /* A step is "placed" if it has the key `on`, or belongs to a move's `before_switch`. Any other
+     * step stays on the leader, and fails there if the leader lacks the program. Silently moving to
+     * another node, with other files on its disk, would be worse. */
     bool is_placed = run_step_chooses_node(run, run->step);
     uint32_t best = NONE_INDEX;
     uint32_t best_rank = 0;

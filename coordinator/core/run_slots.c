@@ -1,6 +1,7 @@
-/* Applies the entry SLOT, which says that a time of a runbook's schedule has come, or that a move
- * which the runbook follows has switched. Each of these begins one run, or is recorded as missed.
- * See invariant 29 (docs/internals/protocol.md). */
+/* Applies the log entry SLOT, which says that a runbook is due to start by itself. Either a time in
+ * its schedule (a "slot") has come, or the runbook has the key `after` and a move has switched.
+ * Each such occasion begins one run, or is recorded as missed. See invariant 29
+ * (docs/internals/protocol.md). */
 #include <string.h>
 
 #include "base/text.h"
@@ -23,8 +24,8 @@ static void note_missed(struct apply *a, uint32_t service, uint32_t runbook, uin
     }
 }
 
-/* Refuses a SLOT that isn't a slot of the schedule, that was already handled, or whose run may not
- * begin now. */
+/* Refuses a SLOT entry if its time isn't one of the schedule's times, if that time was already
+ * handled, or if the run may not begin now. */
 static enum core_error check_slot(const struct apply *a, uint32_t service, uint32_t runbook) {
     const struct command_slot *c = &a->command->slot;
     const struct spec_runbook *spec = &a->state->spec.services[service].runbooks[runbook];
@@ -44,8 +45,8 @@ static enum core_error check_slot(const struct apply *a, uint32_t service, uint3
     return c->choice == SLOT_BEGUN ? run_refusal(a->state, service, runbook, true) : CORE_OK;
 }
 
-/* Records the slots that have passed without a run since the last SLOT entry, including this slot
- * if it is skipped. */
+/* Records as missed the slots (scheduled times) that have passed without a run since the last SLOT
+ * entry. The slot of the current entry is included if that entry skips it. */
 static void count_missed(struct apply *a, uint32_t service, uint32_t runbook) {
     const struct command_slot *c = &a->command->slot;
     const struct spec_runbook *spec = &a->state->spec.services[service].runbooks[runbook];
@@ -66,9 +67,10 @@ static void record_schedule_slot(struct apply *a, uint32_t service, uint32_t run
     struct runbook_record *record = &a->state->services[service].records[runbook];
     if (c->choice == SLOT_NOTED) {
         record->since_ms = c->slot_ms;
-        /* A last success that lies in the future was dated by a wrong clock, and is reset. From
-         * level 3 on it is compared with the leader's time and not with the slot, because a yearly
-         * runbook's last slot can be long ago although no clock was wrong. */
+        /* If the time of the runbook's last success lies in the future, a wrong clock has dated it,
+         * so it is reset to the time of this slot. From feature level 3 on, "now" is the leader's
+         * time and not the slot's time. The reason is that a yearly runbook's last slot can be long
+         * ago, so a correctly dated success could seem to lie in the future. */
         uint64_t now_ms = a->state->feature_level >= 3 ? a->command->wall_ms : c->slot_ms;
         if (record->good_wall_ms > now_ms + DAY_MS) {
             record->good_wall_ms = c->slot_ms;

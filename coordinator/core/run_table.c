@@ -8,7 +8,7 @@ static bool is_same_runbook(const struct run *a, const struct run *b) {
     return text_equal(a->service, b->service) && text_equal(a->runbook, b->runbook);
 }
 
-/* Whether a later run of the same runbook is kept. */
+/* Whether state->runs also holds a later run of the same runbook. */
 static bool is_outdated(const struct state *state, const struct run *run) {
     for (uint32_t i = 0; i < state->run_count; i++) {
         if (state->runs[i].number > run->number && is_same_runbook(&state->runs[i], run)) {
@@ -18,14 +18,14 @@ static bool is_outdated(const struct state *state, const struct run *run) {
     return false;
 }
 
-/* Ranks the ended runs. The last run of each runbook is kept for as long as other runs can be
- * replaced. */
+/* Ranks the ended runs for replacement by a new run; a higher rank is replaced first. The latest
+ * run of a runbook is replaced only if no other ended run can be. */
 static uint32_t rank_ended(const struct state *state, const struct run *run) {
     return run_is_open(run) ? 0 : 1 + (uint32_t)is_outdated(state, run);
 }
 
-/* Ranks the runs that wait for a person. A run that has done nothing yet is replaced first, and
- * then a run that no person started. */
+/* Ranks the runs that wait for a person, for replacement by a new run. A run that has done nothing
+ * yet is replaced first, and then a run that no person started. */
 static uint32_t rank_waiting(const struct state *state, const struct run *run) {
     (void)state;
     bool has_done_nothing = run->step == 0 && run->phase == RUN_OPEN;
@@ -66,7 +66,7 @@ uint32_t run_find_place(const struct state *state, const struct spec_runbook *ru
         working += run_is_open(run) && !run_waits_for_person(run);
     }
     if (by_schedule && working >= RUN_KEPT_MAX) {
-        return NONE_INDEX; /* the remaining entries are reserved for people */
+        return NONE_INDEX; /* the rest of state->runs is reserved for runs that people start */
     }
     if (state->run_count < RUN_MAX && ended < RUN_KEPT_MAX) {
         return state->run_count;
@@ -75,8 +75,9 @@ uint32_t run_find_place(const struct state *state, const struct spec_runbook *ru
     return find_run_to_replace(state, ended == 0 && may_displace ? rank_waiting : rank_ended);
 }
 
-/* Ranks the working runs, for a move that finds no other entry. A run that no person started is
- * replaced first, and another move's `before_switch` is never replaced. */
+/* Ranks the runs that are still working, for replacement. This is the last resort when a move finds
+ * no room in state->runs for its run of `before_switch`. A run that no person started is replaced
+ * first, and another move's `before_switch` is never replaced. */
 static uint32_t rank_working(const struct state *state, const struct run *run) {
     (void)state;
     return run_is_before_switch(run) ? 0 : 1 + (uint32_t)run->scheduled;

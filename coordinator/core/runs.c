@@ -56,8 +56,8 @@ static void end_run(struct apply *a, struct run *run, enum run_phase phase) {
     end_run_with_detail(a, run, phase, run_phase_text(phase));
 }
 
-/* Ends a step. An earlier detail is kept, so the reason for a failure is still shown after a person
- * skips the step. */
+/* Ends a step. If the step already has a `detail` text, that text is kept, so the reason for a
+ * failure is still shown after a person skips the step. */
 static void end_step(struct apply *a, struct run_step *step, enum run_step_phase phase,
                      const char *detail) {
     step->phase = phase;
@@ -87,7 +87,8 @@ static void advance_run(struct apply *a, struct run *run) {
 void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_phase phase) {
     struct run_step *step = &run->steps[run->step];
     bool runs = step->what.kind == RUN_PROGRAM && step->phase == RUN_STEP_STARTED;
-    /* A running program ends as unknown, because its node may be cut off and still run it. */
+    /* If the step's program is running, the step ends as UNKNOWN, because the program's node may be
+     * cut off and still be running it. */
     if (run->phase == RUN_OPEN) {
         end_step(a, step, runs ? RUN_STEP_UNKNOWN : RUN_STEP_FAILED, why);
     }
@@ -100,14 +101,16 @@ void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_p
 }
 
 /* Whether this is a run of `before_switch` whose move waits for a person when the run fails. A
- * switchover and an undo wait, but a failover never does. */
+ * switchover waits, and so does a move that undoes another move. Any other failover never waits. */
 static bool move_waits_for_person(const struct run *run) {
     return run_is_before_switch(run) && (!run->of_failover || run->of_undo);
 }
 
-/* Returns what the run does after its step has ended as FAILED or UNKNOWN. An unknown end needs a
- * person, whatever `on_failure` says. The exception is a run that began by itself, because nobody
- * is watching it and the next run must be able to begin. */
+/* Returns what the run does after its step has ended as FAILED or UNKNOWN. After UNKNOWN, the run
+ * asks a person, whatever the step's `on_failure` says. A run that no person started follows
+ * `on_failure` instead, because nobody is watching it and the next run must be able to begin. But
+ * if the run's move waits for a person (move_waits_for_person), the run asks both after UNKNOWN and
+ * in place of stopping. */
 static enum run_failure after_failure(const struct run *run, enum run_step_phase phase) {
     enum run_failure wanted = run->steps[run->step].what.on_failure;
     if (move_waits_for_person(run)) {
@@ -156,7 +159,8 @@ static enum core_error schedule_refusal(const struct state *state, uint32_t serv
     for (uint32_t i = 0; i < runbook->step_count; i++) {
         moves = moves || run_step_moves(runbook->steps[i].kind);
     }
-    /* A run that holds moves must not begin during a suspicion, when a move may be needed. */
+    /* A run with `moves: hold` would keep a failover from beginning. So it must not begin during a
+     * suspicion, when a failover may soon be needed. */
     if (state_holds_runs(state, service, moves) ||
         (s->suspect.open && runbook->moves == MOVES_HOLD)) {
         return CORE_IN_PROGRESS;
@@ -299,8 +303,9 @@ static void retry_step(const struct apply *a, struct run *run, struct run_step *
     run->asked_wall_ms = 0;
 }
 
-/* Whether a person may retry or skip the current step. That is allowed when the run asks, and for a
- * program whose silent node the person declares dead. */
+/* Whether a person may retry or skip the current step. That is allowed when the run is asking a
+ * person how to go on (RUN_ASKS). It is also allowed if the step's program is on a silent node, and
+ * the person declares that node dead. */
 static bool may_retry_or_skip(const struct apply *a, const struct run *run) {
     const struct node *silent = run_silent_node(a->state, run);
     return run->phase == RUN_ASKS || (a->state->feature_level >= 3 && silent != NULL &&
@@ -381,7 +386,8 @@ static enum core_error start_move(struct apply *a, const struct run *run, struct
     return move_open(a, c, &by);
 }
 
-/* Whether the entry is about a program that is under way, on the node that the entry names. */
+/* Whether the step has started a program, and the RUN_STEP entry that is being applied names the
+ * node of that program. */
 static bool is_about_program(const struct apply *a, const struct run_step *step) {
     return step->phase == RUN_STEP_STARTED && step->start_index != 0 &&
            a->command->run_step.node_id == step->node_id;
@@ -454,11 +460,15 @@ static enum core_error start_step(struct apply *a, struct run *run, struct run_s
     return CORE_OK;
 }
 
-/* Whether the leader may end the current step in the phase `as`. Apply itself ends a step whose
- * move has started, so the leader may end a moving step only before that, if no move is needed or
- * none may begin. The leader may end other waiting steps in two cases: as UNKNOWN if the step is so
- * late that nobody knows whether it is still wanted, and as FAILED if a placed program finds no
- * node. */
+/* Whether the leader may end the run's current step in the phase `as`.
+ *
+ * Once a step has started a move, state_apply ends the step together with the move. So the leader
+ * may end such a step only before it has started, if no move is needed or none may begin.
+ *
+ * The leader may end other steps that haven't started in two cases. It ends a step as UNKNOWN if
+ * the step is so late that nobody knows whether it is still wanted. It ends a step as FAILED if the
+ * step's program must run on a chosen node (run_step_chooses_node), and no such node is
+ * available. */
 static bool leader_may_end(const struct run *run, const struct run_step *step,
                            enum run_step_phase as) {
     bool from_waiting = run_step_moves(step->what.kind) || as == RUN_STEP_UNKNOWN ||

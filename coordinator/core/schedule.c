@@ -1,5 +1,6 @@
-/* Tells the leader which SLOT entry to propose, and tells `status` when the next run is due. The
- * slots themselves are computed in calendar.c. See core/schedule.h. */
+/* Tells the leader when a runbook is due to start by itself, so that the leader proposes the entry
+ * SLOT, and tells `status` when the next run is due. The slots (scheduled times) themselves are
+ * computed in calendar.c. See core/schedule.h. */
 #include "core/schedule.h"
 
 #include <string.h>
@@ -8,9 +9,9 @@
 #include "base/text.h"
 #include "core/clocks.h"
 
-/* The slot that began the last run never begins a second run, even if the clocks reach it again.
- * Any other slot may come twice after the clocks have gone back. Otherwise the schedule would stand
- * still until the clocks had caught up. */
+/* If the clocks go back, they may reach a slot (scheduled time) a second time. The slot that began
+ * the last run then never begins a second run. Any other slot is handled again, because otherwise
+ * the schedule would start no run until the clocks had caught up. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms) {
     if (state->feature_level < 3) {
@@ -46,7 +47,8 @@ bool schedule_lacks_backup(const struct spec_runbook *runbook, const struct runb
     return time_ms > good_ms + (after_next_ms - slot_ms) + SLOT_LATE_MS;
 }
 
-/* Returns whether to begin or skip a slot that is late_ms old, or SLOT_CHOICE_COUNT to wait. */
+/* Decides whether to begin or to skip a run that was due late_ms ago. Returns SLOT_CHOICE_COUNT if
+ * the run can't begin now, but should be tried again later. */
 static enum slot_choice choose_slot_action(const struct state *state, uint32_t service,
                                            uint32_t runbook, uint64_t late_ms) {
     bool is_backup = state->spec.services[service].runbooks[runbook].counts_as == COUNTS_AS_BACKUP;
@@ -57,8 +59,9 @@ static enum slot_choice choose_slot_action(const struct state *state, uint32_t s
     return late_ms > SLOT_LATE_MS && !is_backup ? SLOT_SKIPPED : SLOT_CHOICE_COUNT;
 }
 
-/* This function and the next fill in the time and the choice of *slot. They return false if nothing
- * is due. */
+/* This function and the next tell whether a runbook is due: this one by its schedule, and the next
+ * because it follows a move. If it is due, they fill in slot->slot_ms and slot->choice, and return
+ * true. */
 static bool slot_is_due(const struct state *state, uint32_t service, uint32_t runbook,
                         uint64_t wall_ms, struct command_slot *slot) {
     const struct runbook_record *record = &state->services[service].records[runbook];
@@ -78,7 +81,8 @@ static bool after_is_due(const struct state *state, uint32_t service, uint32_t r
                          uint64_t wall_ms, struct command_slot *slot) {
     const struct service *s = &state->services[service];
     uint64_t moved_ms = s->records[runbook].moved_wall_ms;
-    /* The clock that dated the switch may have been ahead. The run then doesn't count as late. */
+    /* moved_ms, the time of the move's switch, lies in the future if it came from a clock that was
+     * ahead. In that case no time counts as having passed, so the run isn't late. */
     uint64_t passed_ms = wall_ms > moved_ms ? wall_ms - moved_ms : 0;
     bool has_waited = passed_ms >= AFTER_WAITS_MS || moved_ms >= wall_ms + AFTER_WAITS_MS;
     if (moved_ms == 0 || (execution_is_moving(&s->execution) && !has_waited)) {
@@ -107,8 +111,9 @@ bool schedule_due(const struct state *state, const struct policy_input *input,
             (void)TEXT_COPY(slot.service, spec->name);
             (void)TEXT_COPY(slot.runbook, spec->runbooks[i].name);
             slot.spec_index = state->spec_index;
-            /* Apply requires the hold to end after the committed time, which may be ahead of every
-             * clock. */
+            /* A runbook with `moves: hold` keeps moves from beginning until hold_until_ms.
+             * state_apply requires that time to be later than the committed time, which may be
+             * ahead of every node's clock. So count from the later of the two. */
             slot.hold_until_ms = run_hold_end_ms(
                 &spec->runbooks[i],
                 clocks.latest_ms > state->time_ms ? clocks.latest_ms : state->time_ms);

@@ -60,7 +60,7 @@ const struct target_kind_row target_kinds[TARGET_KIND_COUNT + 1] = {
 };
 
 enum target_kind spec_zone_kind(const struct spec_zone *zone) {
-    (void)zone; /* so far there is one kind */
+    (void)zone; /* so far, every zone is a Route 53 zone */
     return KIND_ROUTE53;
 }
 

@@ -1,7 +1,8 @@
 /* Compares two specs, field by field, with functions that are made from core/spec_fields.def.
  *
- * Only the used part of each text and list is compared. Padding, and the bytes behind a NUL or a
- * count, may differ between nodes that hold the same spec, so they must never decide anything. */
+ * Only the used part of each text and list is compared. Padding, and the bytes after a text's NUL
+ * or after a list's last entry, may differ between nodes that hold the same spec, so they must
+ * never decide anything. */
 #include "base/text.h"
 #include "spec_rules.h"
 

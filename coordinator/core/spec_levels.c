@@ -1,5 +1,6 @@
 /* Finds what a parsed spec uses that an older feature level doesn't know (spec_beyond_level in
- * core/spec.h). Apply refuses such a spec, so the rules for a released level must never change.
+ * core/spec.h). state_apply refuses such a spec, and it must give the same result in every version.
+ * So the rules for a released level must never change.
  *
  * A new field states its level in core/spec_fields.def, and needs nothing here. A new value of an
  * old field needs a condition in find_new_value. */
@@ -9,23 +10,26 @@
 
 #include "core/state.h"
 
-/* The words for features that consist of several fields. */
+/* How a refusal names the features that consist of several fields of the spec. */
 #define RUNBOOK_DETAILS "`inputs`, `on` or `by` of a runbook"
 #define RUNBOOK_OF_MOVES "`before_switch`, or `after` of a runbook"
 #define RUNBOOK_CALENDAR "`time_zone` of a runbook, or `last`, `day` or months in its `at`"
 
-/* Keeps an earlier finding. Otherwise returns `feature` if the spec uses it. */
+/* Returns `found` if it isn't NULL, so that the first finding is kept. Otherwise returns `feature`
+ * if the spec uses it, or else NULL. */
 static const char *keep_first(const char *found, bool is_used, const char *feature) {
     return found == NULL && is_used ? feature : found;
 }
 
-/* The table's column LEVEL becomes the feature's name if `level` added the field, and else NULL. */
+/* These macros expand the column LEVEL of spec_fields.def. The result is the feature's name if the
+ * field was added at the feature level in the variable `level`, and otherwise NULL. */
 #define ANY_LEVEL NULL
 #define SET_WITH(other) NULL
 #define FROM_LEVEL(first, feature) (level == (first) ? (feature) : NULL)
 
-/* Each struct TAG gets a function TAG_find_new_field(s, level), which names a field that is set and
- * that exactly this level added, or returns NULL. */
+/* Each struct TAG gets a function TAG_find_new_field(s, level), which looks for a field that is set
+ * in `s` and was added at exactly this feature level. It returns the name of that field's feature,
+ * or NULL. */
 /* NOLINTBEGIN(bugprone-macro-parentheses): the name of a member can't stand in parentheses. */
 #define ON_BEGIN(Message)                                                                          \
     static const char *SPEC_JOIN(SPEC_STRUCT, _find_new_field)(const struct SPEC_STRUCT *s,        \
@@ -68,14 +72,16 @@ static const char *find_new_value_of_check(const struct spec_service *service,
     return NULL;
 }
 
-/* Names a value that exactly this level added to an older field, or returns NULL. */
+/* Looks for a field of the service whose value was first allowed at exactly this feature level,
+ * although the field itself is older. Returns words that name the value, or NULL. */
 static const char *find_new_value(const struct spec_service *service, uint32_t level) {
     const char *found = level == 2 && spec_has_latch(service) ? "`latch`" : NULL;
     for (uint32_t i = 0; found == NULL && i < service->check_count; i++) {
         found = find_new_value_of_check(service, &service->checks[i], level);
     }
     for (uint32_t i = 0; level == 3 && i < service->capacity_count; i++) {
-        /* The driver of an older leader refuses settings with a key that it doesn't know. */
+        /* The key `role` in a Kubernetes capacity's settings needs level 3, because the driver of
+         * an older leader refuses settings with a key that it doesn't know. */
         const struct spec_capacity *capacity = &service->capacity[i];
         bool has_role = strstr(capacity->settings, "\nrole ") != NULL;
         found = keep_first(found, capacity->kind == KIND_KUBERNETES && has_role,

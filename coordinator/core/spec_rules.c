@@ -48,7 +48,8 @@ static const char *dns_rule(const struct spec *spec, const struct spec_service *
         }
         for (uint32_t j = 0; j < i; j++) {
             if (text_equal(service->zones[i].id, service->zones[j].id)) {
-                return "a service names a zone twice"; /* two batches would not be atomic */
+                /* The zone would be changed in two batches, which isn't atomic. */
+                return "a service names a zone twice";
             }
         }
         if (spec_record_set_count(spec, (uint32_t)(service - spec->services), i) > ZONE_SET_MAX) {
@@ -74,7 +75,8 @@ static const char *dns_rule(const struct spec *spec, const struct spec_service *
     return NULL;
 }
 
-/* Noctua makes a failover pair of each record behind a latch, so the records must be simple. */
+/* If a service has a latch, Noctua turns each of its DNS records into a pair of Route 53 failover
+ * records. So the spec's records must have simple routing. */
 static const char *latch_rule(const struct spec *spec, const struct spec_service *service) {
     const struct spec_latch *latch = &service->latch;
     if (!spec_has_latch(service)) {
@@ -192,7 +194,8 @@ static const char *capacity_rule(const struct spec_service *service) {
     return NULL;
 }
 
-/* A move must never wait for a person, and must never start another move. */
+/* Checks a runbook that moves start. `before_switch` must not ask a person or hold moves, because a
+ * move waits for it. Neither it nor a runbook with the key `after` may start another move. */
 static const char *runbook_of_moves_rule(const struct spec_service *service,
                                          const struct spec_runbook *runbook) {
     bool is_before = text_equal(runbook->name, service->before_switch);
@@ -212,7 +215,8 @@ static const char *runbook_of_moves_rule(const struct spec_service *service,
     return NULL;
 }
 
-/* A run that holds moves must end, and can't move the service itself. */
+/* Checks one runbook. A runbook with `moves: hold` keeps moves from beginning. So it must have
+ * `expect`, which limits that time, and none of its steps may move the service. */
 static const char *runbook_rule(const struct spec *spec, const struct spec_service *service,
                                 const struct spec_runbook *runbook) {
     uint32_t service_index = (uint32_t)(service - spec->services);
@@ -305,7 +309,9 @@ static const char *backups_rule(const struct spec_service *service) {
     return NULL;
 }
 
-/* If two capacities were the same target, their moves would undo each other's scaling. */
+/* Whether a capacity of service `a` and a different capacity of service `b` are the same target.
+ * `a` and `b` may be the same service. That is forbidden, because scaling one capacity would undo
+ * the scaling of the other. */
 static bool capacity_is_shared(const struct spec_service *a, const struct spec_service *b) {
     for (uint32_t i = 0; i < a->capacity_count; i++) {
         for (uint32_t j = 0; j < b->capacity_count; j++) {
@@ -318,8 +324,8 @@ static bool capacity_is_shared(const struct spec_service *a, const struct spec_s
     return false;
 }
 
-/* Two services can't share a fence, because each would take the other's writes for foreign changes.
- */
+/* Whether two services use the same fence record in the same zone. That is forbidden, because each
+ * service would mistake the other's writes for changes by an outsider. */
 static bool fences_are_shared(const struct spec_service *a, const struct spec_service *b) {
     for (uint32_t i = 0; i < a->zone_count; i++) {
         for (uint32_t j = 0; j < b->zone_count; j++) {

@@ -1,4 +1,5 @@
-/* Comparisons of two specs, which apply needs when it takes a new revision (spec_equal.c). */
+/* Comparisons of two specs, which state_apply needs when it applies a new revision of the spec
+ * (spec_equal.c). */
 #ifndef CORE_SPEC_RULES_H
 #define CORE_SPEC_RULES_H
 

@@ -8,7 +8,8 @@
 #include "core/command.h"
 
 void state_init(struct state *state) {
-    /* The caller has allocated zeroed memory. Clearing it here would make all of it resident. */
+    /* The caller has allocated zeroed memory, so the state isn't cleared here. Writing to all of it
+     * would make the kernel back the whole struct with RAM. */
     state->feature_level = FEATURE_LEVEL_FIRST;
 }
 

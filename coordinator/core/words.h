@@ -1,7 +1,8 @@
-/* The sentences that apply writes into the state for people to read. Nodes compare their states, so
- * all versions in a group must write the same text. Never reword a sentence here. To improve one,
- * add a new sentence that is used from a new feature level on. The same holds for the words of
- * override kinds and of execution results in names.c, which are written into the state too. */
+/* The sentences that state_apply writes into the state for people to read. Nodes compare their
+ * states, so all versions in a group must write the same text. Never reword a sentence here. To
+ * improve one, add a new sentence that is used from a new feature level on. The same holds for the
+ * words of override kinds and of execution results in names.c, which are written into the state
+ * too. */
 #ifndef CORE_WORDS_H
 #define CORE_WORDS_H
 

@@ -1,37 +1,43 @@
 /* Rules for capacity: how many replicas ("copies") of a service a region needs before users are
- * sent there, and which regions are cold standbys. A "raise" is the scaling up that a move asks for
- * in its destination. All answers come from committed state, so apply, the executor and `status`
- * agree. See docs/topics/capacity.md. */
+ * sent there, and which regions are cold standbys (regions scaled to zero replicas while idle). A
+ * "raise" is the scaling up that a move asks for in its destination. All answers come from
+ * committed state, so state_apply, the executor and `status` agree. See docs/topics/capacity.md. */
 #ifndef CORE_CAPACITY_H
 #define CORE_CAPACITY_H
 
 #include "core/state.h"
 
-/* Returns how many replicas a move asks for in its destination: the spec's `replicas` if given,
- * else the active region's peak, and never fewer than `minimum`. */
+/* Returns how many replicas a move asks for in its destination. That is the capacity's `replicas`
+ * if the spec gives it, or else the highest number of replicas that the active region has run
+ * lately. The result is never below the capacity's `minimum`. */
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity);
 
 /* Returns how many of the `wanted` replicas must be ready before a failover sends users to them. */
 uint32_t capacity_enough(const struct spec_capacity *capacity, uint32_t wanted);
 
-/* Whether the region is a cold standby of the service (from feature level 3 on). That is so if a
- * capacity has `standby: 0`, the service has no replica set, and every critical check skips the
- * region. No check can show that such a region works while it is idle, so a move scales it up first
- * and then waits for its checks. */
+/* Whether the region is a cold standby of the service: a standby that may be scaled to zero
+ * replicas while it is idle (from feature level 3 on). That is so if a capacity has `standby: 0`,
+ * the service has no replica set, and every critical check skips the region. No check can show that
+ * such a region works while it is idle, so a move scales it up first and then waits for its
+ * checks. */
 bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region);
 
-/* Returns the cold standby that the open move is scaling up, or NONE_INDEX. */
+/* Returns the destination of the open move if that region is a cold standby (a region scaled to
+ * zero replicas), which the move has to scale up. Otherwise returns NONE_INDEX. */
 uint32_t capacity_warming_region(const struct state *state, uint32_t service);
 
-/* Returns a bitmask of the cold standbys that nodes must probe with every check, because the open
- * move leads to them or has just left them. */
+/* Returns a bitmask of the cold standbys (regions scaled to zero replicas while idle) that the
+ * nodes must now probe with every check. These are the cold standbys to which the open move leads,
+ * or which it has just left. */
 uint32_t capacity_probed_regions(const struct state *state, uint32_t service);
 
-/* Whether the open move is scaling up a cold standby whose checks don't pass yet. */
+/* Whether the open move is scaling up a cold standby (a region scaled to zero replicas), and the
+ * service's checks don't pass there yet. */
 bool capacity_awaits_checks(const struct state *state, uint32_t service);
 
-/* Returns the reason why the step `capacity` can't end as done, or NULL if it can. For example, the
- * active region may have become suspected while a switchover waited for its replicas. */
+/* Returns the reason why the step `capacity`, which waits for the destination's replicas, can't end
+ * as done, or NULL if it can. For example, the active region may have become suspected while a
+ * switchover waited for its replicas. */
 const char *capacity_objection(const struct state *state, uint32_t service);
 
 /* Returns the index in the current spec of the capacity that a step scales up. The capacity is
@@ -43,8 +49,9 @@ uint32_t capacity_of_step(const struct spec_service *spec, const struct step *st
  * scaling up in the region. */
 uint32_t capacity_still_raised(const struct service *service, uint32_t region);
 
-/* Whether an execution of this kind leaves the service where it is, and may take over the
- * unfinished `scale` steps of the move that it replaces (from feature level 3 on). */
+/* Whether a new execution of this kind may take over the unfinished `scale` steps of the move that
+ * it replaces. A repair, a readmission and an adoption may do so if they leave the service in its
+ * active region (from feature level 3 on). */
 bool capacity_may_continue(const struct state *state, uint32_t service, enum execution_kind kind,
                            uint32_t to);
 
@@ -52,13 +59,13 @@ bool capacity_may_continue(const struct state *state, uint32_t service, enum exe
  * took over from a move. */
 bool capacity_only_continues(const struct execution *execution);
 
-/* Returns the last raise in the active region, including what the open or last execution asked
- * for. */
+/* Returns how many replicas were last asked for in the active region (the "raise"). Unlike
+ * service->raise, the result includes what the service's open or last execution asked for. */
 struct raise capacity_last_raise(const struct state *state, uint32_t service);
 
-/* Called when the group reaches feature level 3. Forgets the numbers of replicas that ended moves
- * asked for, because people were free to lower those numbers until then. Replicas that never became
- * ready still count as missing. */
+/* Called when the group reaches feature level 3. Forgets how many replicas the moves that have
+ * already ended asked for, because below level 3 people were free to scale down again after a move.
+ * If a move's replicas never became ready, they still count as missing. */
 void capacity_forget_old_raises(struct state *state);
 
 #endif

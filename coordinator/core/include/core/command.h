@@ -21,7 +21,8 @@ enum command_kind {
 struct command_nodes {
     char cluster[NAME_SIZE];
     uint64_t incarnation;
-    uint64_t nodes_index; /* log index of the NODES entry that this one changes; 0 for the first */
+    /* Log index of the previous NODES entry, which this command changes; 0 if there is none. */
+    uint64_t nodes_index;
     struct configured_node {
         uint64_t id;
         char name[NAME_SIZE];
@@ -38,7 +39,8 @@ struct command_opinion {
     uint64_t spec_index; /* the revision of the spec to which `service` and `region` refer */
     enum opinion_errors errors;
     bool is_better;
-    uint32_t failing_ms; /* for DOWN, how long the probes have failed; used by the ledger */
+    /* For DOWN, how long the probes have failed; dates the start of an outage (core/ledger.h). */
+    uint32_t failing_ms;
 };
 
 struct command_expire {
@@ -53,12 +55,14 @@ struct command_tick {
 struct command_peak {
     uint32_t service, capacity;
     uint32_t copies;
-    uint64_t spec_index; /* the revision of the spec to which the indexes refer */
+    uint64_t spec_index; /* the revision of the spec to which `service` and `capacity` refer */
 };
 
 struct command_roster {
     uint32_t service;
-    uint64_t spec_index; /* the revision to which `service` refers; refused under any other */
+    /* The revision of the spec to which `service` refers; the command is refused if that isn't the
+     * current revision. */
+    uint64_t spec_index;
     struct roster roster;
 };
 
@@ -81,7 +85,7 @@ struct command_note {
 };
 
 /* A plan as the leader proposes it. It only says what to do; every step starts in the phase
- * WAITING. The members mean the same as in struct step. */
+ * WAITING. The fields of each step mean the same as in struct step. */
 struct plan {
     struct {
         char name[NAME_SIZE];
@@ -108,15 +112,17 @@ struct command_decide {
 struct command_repair {
     uint64_t spec_index, epoch, tick_index;
     uint32_t service, region;
-    uint32_t zones; /* bitmask of the service's zones that hold such records */
+    uint32_t zones; /* bitmask of the service's zones whose records point to `region` */
 };
 
 struct command_step { /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH, LAPSE */
     uint32_t service;
     uint64_t epoch;
     uint32_t step;
-    uint32_t attempt;      /* ATTEMPT, ACCEPTED */
-    uint64_t begin_age_ms; /* INTENT, SWITCH: time since DECIDE's TICK, by the leader's stopwatch */
+    uint32_t attempt; /* ATTEMPT, ACCEPTED */
+    /* For INTENT and SWITCH: the age of the move's evidence. That is the time since the TICK entry
+     * that the move's DECIDE entry cites, as the leader has measured it. */
+    uint64_t begin_age_ms;
     enum step_phase outcome;        /* OUTCOME: DONE, REFUSED, UNKNOWN */
     char fence[FENCE_SIZE];         /* INTENT, OUTCOME: the fence as read; "" if none */
     char change_id[CHANGE_ID_SIZE]; /* ACCEPTED */
@@ -124,17 +130,20 @@ struct command_step { /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH, LA
     struct blob before, after; /* INTENT */
     uint32_t left_out_count;
     struct left_out left_out[MONGO_MEMBER_MAX]; /* INTENT of force */
-    uint64_t forced_version; /* INTENT of force: the config version that will be requested */
+    /* For the INTENT of a step `force`: the version that the forced replica set config will be
+     * requested with. */
+    uint64_t forced_version;
 };
 
 struct command_move {
     char service[NAME_SIZE];
     char to[NAME_SIZE];
-    /* MOVE: FAILOVER, SWITCHOVER, REPAIR and others; ADOPT: the kinds that need an admin
-     * (core/executions.def). */
+    /* The kind of execution to start. The command ADOPT carries the kinds that only an admin may
+     * ask for (core/executions.def). The command MOVE carries the others, such as FAILOVER,
+     * SWITCHOVER and REPAIR. */
     enum execution_kind kind;
-    /* The revision of the spec and the epoch for which the plan was made. Apply refuses the command
-     * if either is out of date. */
+    /* The revision of the spec and the epoch for which the plan was made. state_apply refuses the
+     * command if either is out of date. */
     uint64_t spec_index, epoch;
     uint32_t skipped_gates;
     struct gate_reading gates[GATE_COUNT];
@@ -151,7 +160,9 @@ struct command_override {
 
 struct command_choice { /* APPROVE, REJECT, CANCEL, RELEASE */
     char service[NAME_SIZE];
-    uint64_t epoch;       /* APPROVE: the move's future epoch; CANCEL, RELEASE: the open epoch */
+    /* For APPROVE, the epoch that the approved move will get. For CANCEL and RELEASE, the epoch of
+     * the open execution. */
+    uint64_t epoch;
     char to[NAME_SIZE];   /* APPROVE */
     char step[NAME_SIZE]; /* RELEASE */
 };
@@ -160,29 +171,34 @@ struct command_run {
     char service[NAME_SIZE];
     char runbook[NAME_SIZE];
     uint64_t spec_index; /* the revision of the spec whose steps the person has seen */
-    /* No move begins until this time or the end of the run. With 0, the run holds no moves. */
+    /* The run keeps moves of the service from beginning until this time, or until the run ends if
+     * that is earlier. With 0, the run doesn't hold moves back. */
     uint64_t hold_until_ms;
-    /* From feature level 3 on; omitted inputs get their defaults. */
+    /* The values that the person gave for the runbook's inputs. An omitted input gets its default.
+     * From feature level 3 on. */
     struct run_input inputs[RUN_INPUT_MAX];
     uint32_t input_count;
 };
 
 enum slot_choice {
-    SLOT_NOTED, /* start counting from this slot: the schedule is new, or the clocks jumped */
+    /* Begin no run, and follow the schedule from this slot (scheduled time) on. Used if the
+     * schedule is new, or if the clocks have jumped. */
+    SLOT_NOTED,
     SLOT_BEGUN,
     SLOT_SKIPPED,
     SLOT_CHOICE_COUNT
 };
 
-/* A time of a runbook's schedule has come, or a move that the runbook follows has switched. */
+/* Says that a runbook is due to start by itself. Either a time in its schedule (a "slot") has come,
+ * or the runbook has the key `after` and a move has just switched the active region. */
 struct command_slot {
     char service[NAME_SIZE];
     char runbook[NAME_SIZE];
     uint64_t spec_index;
     uint64_t slot_ms;
     enum slot_choice choice;
-    /* The runbook's `after` is due, and slot_ms is the time of the switch. From feature level 3
-     * on. */
+    /* True if the runbook is due because of a move (its key `after`), and not because of its
+     * schedule. slot_ms is then the time of the move's switch. From feature level 3 on. */
     bool after_move;
     uint64_t hold_until_ms; /* as in struct command_run */
 };
@@ -191,8 +207,9 @@ struct command_run_choice {
     uint64_t number;
     uint32_t step; /* the step that the person decides about */
     enum run_choice choice;
-    /* To RETRY or SKIP a program that may still be running, the person must declare its silent node
-     * dead, and this is that node. From feature level 3 on. */
+    /* The id of the node that the person declares dead. A program on a silent node may still be
+     * running, so its step can be retried or skipped only with this declaration. From feature level
+     * 3 on. */
     uint64_t dead_node_id;
 };
 
@@ -200,12 +217,15 @@ struct command_run_step {
     uint64_t number;
     uint32_t step;
     enum run_step_phase phase; /* STARTED, DONE, FAILED, LAPSED, UNKNOWN */
-    uint64_t node_id, boot;    /* STARTED: the process that is to start the step's program */
+    /* For STARTED, the node and the boot number of the daemon that is to start the step's
+     * program. */
+    uint64_t node_id, boot;
     char detail[REASON_SIZE];
     struct command_move move; /* STARTED: the move, if the step moves the service */
-    /* From feature level 3 on, STARTED may be committed again for a program. With has_begun, the
-     * entry records that the node has reported the program. Without it, the node has shown that the
-     * program never began, and the entry starts the program anew. */
+    /* From feature level 3 on, a step that runs a program may get a further entry with the phase
+     * STARTED. If has_begun is true, that entry records that the node has reported the program as
+     * begun. If it is false, the node has shown that the program never began, and the entry starts
+     * the program anew. */
     bool has_begun;
 };
 
@@ -213,14 +233,18 @@ struct command_spec {
     const struct spec *spec; /* owned by the command; the codec frees both together */
     const char *text;
     uint32_t text_size;
-    uint64_t expected_index; /* the revision to replace; refused if another came in between */
+    /* The revision of the spec to replace; the command is refused if that is no longer the current
+     * revision. */
+    uint64_t expected_index;
 };
 
 /* Identifies the person and the client that sent a command. */
 struct command_origin {
     uint8_t client_id[16];
-    uint64_t sequence;    /* starts above 0, and rises with each command of the client */
-    uint64_t known_index; /* a log index that the client knew when it first sent this */
+    uint64_t sequence; /* starts above 0, and rises with each command of the client */
+    /* A log index that the client knew when it first sent this command; shows how old the command
+     * is. */
+    uint64_t known_index;
     char actor[ACTOR_SIZE];
     enum role role;
     char owner[NAME_SIZE]; /* limits an operator to this owner's services; "" for all */
@@ -229,8 +253,8 @@ struct command_origin {
 
 struct command {
     enum command_kind kind;
-    /* The term of the leader that proposed the command. Apply refuses the command unless this is
-     * the term of the last LEADER entry. */
+    /* The Raft term of the leader that proposed the command. state_apply refuses the command unless
+     * this is the term of the last LEADER entry. */
     uint64_t term;
     uint64_t wall_ms; /* the proposer's clock, to be shown to people; never used to decide */
     struct command_origin origin; /* all zero unless a person sent the command */
@@ -254,7 +278,7 @@ struct command {
         struct command_decide decide;
         struct command_step step;
         struct {
-            uint64_t index; /* the entry after which the digests of two states differ */
+            uint64_t index; /* log index after which two nodes' states have different digests */
             uint64_t node_id;
         } halt;
         struct command_spec spec;
@@ -270,9 +294,9 @@ struct command {
     };
 };
 
-/* The results of state_apply. The names appear in logs and in the API, so they never change.
- * Snapshots hold the numbers, so add rows only at the end, here and in enum CoreError of
- * proto/noctua.proto. */
+/* The results of state_apply. Their names appear in logs and in the API, so the names never change.
+ * Snapshots store a result as its position in this table, so add rows only at the end, here and in
+ * enum CoreError of proto/noctua.proto. */
 #define CORE_ERROR_TABLE(X)                                                                        \
     X(OK, "ok")                                                                                    \
     X(DUPLICATE, "the command was applied before: this is its answer from then")                   \
@@ -326,13 +350,14 @@ const char *core_error_name(enum core_error error); /* "STALE_TERM" */
 const char *core_error_text(enum core_error error);
 const char *command_kind_text(enum command_kind kind); /* "opinion" */
 /* Whether commands of this kind are sent by people. Such a command has its `origin` filled in, and
- * apply checks its role and whether it is a duplicate. */
+ * state_apply checks the sender's role and whether the command is a duplicate. */
 bool command_is_by_person(enum command_kind kind);
 enum role command_least_role(enum command_kind kind);
 
 /* Applies the log entry at `index`, which must rise from call to call. If the command is refused,
- * only applied_index changes and, for a person's command, the remembered answer. The function is
- * pure: the same state and command give the same result on every node.
+ * only state->applied_index changes. The exception is a person's command, whose result is also
+ * remembered in case the client sends it again. The function is pure: the same state and command
+ * give the same result on every node.
  *
  * New events are appended to state->events. The caller finds them by comparing event_count before
  * and after the call. */

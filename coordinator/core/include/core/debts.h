@@ -1,9 +1,9 @@
 /* Lists the debts that the next operation of a service must settle, for the code that makes and
  * checks plans. A debt is a step that was given up although its request may still take effect.
  *
- * The list has the committed debts first, and then those that the open operation will leave when it
- * gives way. A debt that the open operation leaves at the latch isn't listed, because the next
- * write to the latch makes the old request void. */
+ * The list begins with the debts that are already committed. After them come the steps of the open
+ * operation that will become debts if the next operation replaces it. The open operation's step at
+ * the latch isn't listed, because the next write to the latch makes the old request void. */
 #ifndef CORE_DEBTS_H
 #define CORE_DEBTS_H
 
@@ -11,12 +11,13 @@
 
 enum debt_target { DEBT_AT_ZONE, DEBT_AT_SET, DEBT_AT_LATCH };
 
-/* Returns the length of the list, which is at most DEBT_MAX. */
+/* Returns how many debts the service's next operation must settle, which is at most DEBT_MAX. */
 uint32_t debts_count(const struct service *service);
-/* Returns the kind of target at which the debt with this index in the list was left. */
+/* Returns whether a debt is at a zone, the replica set or the latch. `debt` is an index below
+ * debts_count(). */
 enum debt_target debts_target_of(const struct service *service, uint32_t debt);
 
-/* Whether the step becomes a debt when its execution gives way. */
+/* Whether the step becomes a debt if another operation replaces its execution now. */
 bool step_leaves_debt(const struct execution *execution, const struct step *step);
 
 #endif

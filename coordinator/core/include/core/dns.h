@@ -9,8 +9,8 @@
 
 #include "core/limits.h"
 
-/* If a service's records have different results, the result that is listed last here counts for the
- * service. */
+/* The result of looking up a service's DNS records at name servers. If the records have different
+ * results, the service gets the one that comes last in this enum. */
 enum answers_result {
     ANSWERS_OFF, /* the node asks no name server, or there is no record to look up */
     ANSWERS_RIGHT,
@@ -24,14 +24,15 @@ enum answers_result {
 struct dns_answers {
     uint64_t asked_ms; /* CLOCK_BOOTTIME */
     enum answers_result result;
-    bool may_be_cached; /* the server comes from the configuration, and may be a resolver */
+    /* The name server was named in the node's configuration, so it may be a caching resolver. */
+    bool may_be_cached;
     char words[REASON_SIZE];
 };
 
-/* If a region's record sets have different results, the result that is listed last here counts for
- * the region. */
+/* The status of the Route 53 health check of a DNS record set. If a region's record sets have
+ * different results, the region gets the one that comes last in this enum. */
 enum set_check_result {
-    SET_CHECK_NONE, /* the set has no health check */
+    SET_CHECK_NONE, /* the record set has no health check */
     SET_CHECK_PASSES,
     SET_CHECK_OPAQUE, /* Route 53's API doesn't tell the status of this type of check */
     SET_CHECK_UNREAD,

@@ -1,9 +1,9 @@
 /* An execution is one operation on one service, such as a move, an adoption or a repair. It
  * consists of a plan of steps, and the phase that each step has reached. This header also has the
- * text formats of eids and fences.
+ * text formats of fences and of eids (effect ids, which identify steps).
  *
- * Executions and steps are state machines. Their transitions are tables in execution.c, which apply
- * follows and from which docs/internals/state-machines.md is generated. */
+ * Executions and steps are state machines. Their transitions are tables in execution.c, which
+ * state_apply follows and from which docs/internals/state-machines.md is generated. */
 #ifndef CORE_EXECUTION_H
 #define CORE_EXECUTION_H
 
@@ -22,7 +22,8 @@ enum execution_kind {
     EXECUTION_KIND_COUNT
 };
 
-/* Which region an execution may name. */
+/* Which regions are allowed as the region `to` of an execution. It depends on the execution's
+ * kind. */
 enum execution_region {
     TO_OTHER,  /* a region to move to; the active region only if the service is half-moved */
     TO_ANY,    /* any region: the admin says that the service already runs there */
@@ -41,10 +42,11 @@ struct execution_row {
 extern const struct execution_row execution_kinds[EXECUTION_KIND_COUNT];
 
 enum execution_phase {
-    EXECUTION_NONE,       /* the service has never had an execution */
-    EXECUTION_DECIDED,    /* accepted; nothing was sent or switched yet */
-    EXECUTION_RUNNING,    /* begun */
-    EXECUTION_CANCELLING, /* no new step starts, and steps that were sent are being closed */
+    EXECUTION_NONE,    /* the service has never had an execution */
+    EXECUTION_DECIDED, /* accepted; nothing was sent or switched yet */
+    EXECUTION_RUNNING, /* begun */
+    /* No new step starts, and steps that have sent a request are being brought to an end. */
+    EXECUTION_CANCELLING,
     EXECUTION_ENDED,
     EXECUTION_PHASE_COUNT
 };
@@ -71,19 +73,21 @@ enum step_kind {
  * how the step may be retried and ended. The values are bits, so that step_is can test for several
  * classes at once. */
 enum step_class {
-    CLASS_ENTRY = 1,  /* nothing is sent: the log entry is the change */
-    CLASS_WAIT = 2,   /* nothing is sent: the step only waits */
-    CLASS_FENCED = 4, /* the fence refuses late requests; a read decides, a burn ends the step */
+    CLASS_ENTRY = 1, /* nothing is sent: the log entry is the change */
+    CLASS_WAIT = 2,  /* nothing is sent: the step only waits */
+    /* The target's fence refuses late requests. A read of the target shows whether the step took
+     * effect, and burning the fence ends the step for certain. */
+    CLASS_FENCED = 4,
     CLASS_REPEATABLE = 8, /* no protection, but a late or repeated request does no harm */
-    /* No protection, so the request is sent only once. If a read doesn't show its effect, a person
-     * must look. */
+    /* Nothing protects the target from a late request, so the request is sent only once. If a read
+     * of the target doesn't show its effect, a person must look. */
     CLASS_ONCE = 16,
     CLASS_BURN = 32 /* the step replaces a fence, so that an older step's requests fail */
 };
 
 /* The part of a plan to which a step belongs. plan.c has the rules for their order. */
 enum step_stage {
-    STAGE_FIRST,   /* deals with what older moves left: debts and the old lease */
+    STAGE_FIRST,   /* settles the debts of older moves, and waits for the old lease to end */
     STAGE_FENCES,  /* writes or removes fences, and changes nothing else */
     STAGE_DATA,    /* makes the new region writable */
     STAGE_SWITCH,  /* the active region changes */
@@ -116,11 +120,12 @@ struct step_row {
 extern const struct step_row step_kinds[STEP_KIND_COUNT];
 
 enum step_phase {
-    STEP_WAITING,   /* the steps that it needs aren't done, or it hasn't been started yet */
-    STEP_INTENDED,  /* INTENT is committed */
-    STEP_ATTEMPTED, /* ATTEMPT n is committed; a request may arrive at any later time */
-    STEP_ACCEPTED,  /* the target accepted the request, so later steps may start */
-    STEP_CLOSING,   /* no further attempt is made, and the fence is being burnt */
+    STEP_WAITING,  /* not started yet, perhaps because steps that it needs aren't done */
+    STEP_INTENDED, /* the entry INTENT, which records what the step will change, is committed */
+    /* An entry ATTEMPT is committed, so a request may reach the target at any later time. */
+    STEP_ATTEMPTED,
+    STEP_ACCEPTED, /* the target accepted the request, so later steps may start */
+    STEP_CLOSING,  /* no further attempt is made, and the fence is being burnt */
     STEP_DONE,
     STEP_REFUSED,
     STEP_UNKNOWN,
@@ -136,20 +141,26 @@ struct step {
      * TARGET_NUMBER_OF_SET, TARGET_NUMBER_OF_CAPACITY plus the index of a capacity, or
      * TARGET_NUMBER_OF_LATCH. NONE_INDEX if the step has no such target. */
     uint32_t zone;
-    uint32_t debt;           /* settle: the debt's index at the time when the plan was made */
-    char debt_eid[EID_SIZE]; /* settle: the eid of the step that left the debt */
+    uint32_t debt; /* for a step `settle`, the debt's index when the plan was made */
+    /* For a step `settle`, the eid (effect id) of the step that left the debt. */
+    char debt_eid[EID_SIZE];
     bool continue_on_failure;
-    uint32_t number; /* scale, lower: the replicas wanted when the move was decided */
+    /* For a step `scale` or `lower`, how many replicas to ask for; fixed when the execution was
+     * decided. */
+    uint32_t number;
 
     enum step_phase phase;
     uint32_t attempts;
-    uint64_t attempt_term;              /* of the last ATTEMPT */
-    char fence_before[FENCE_SIZE];      /* as read at INTENT; "" if none (adopt, unmark) */
+    uint64_t attempt_term; /* Raft term of the last ATTEMPT entry */
+    /* The target's fence as it was read for the INTENT entry; "" if there was none, as steps
+     * `adopt` and `unmark` may find. */
+    char fence_before[FENCE_SIZE];
     uint32_t state_before, state_after; /* indexes into state->blobs, or NONE_INDEX */
-    char change_id[CHANGE_ID_SIZE];     /* of the last ACCEPTED */
-    char detail[REASON_SIZE];           /* the last message from the target */
+    /* The target's id for the change, from the last ACCEPTED entry. */
+    char change_id[CHANGE_ID_SIZE];
+    char detail[REASON_SIZE]; /* the last message from the target */
     uint64_t started_wall_ms, ended_wall_ms;
-    uint64_t start_index; /* log index at which it started; 0 unless the move has stages */
+    uint64_t start_index; /* log index at which the step started; 0 unless execution->has_stages */
 };
 
 /* The part of a node's report that a decision cites as evidence. */
@@ -159,10 +170,12 @@ struct cited_report {
     bool down; /* cites the opinion "down"; otherwise only suspect_age_ms counts */
     uint64_t first_index, last_index; /* as in struct report_opinion */
     bool knows_suspect;
-    uint64_t suspect_age_ms; /* time since the node applied SUSPECT, by its stopwatch */
+    /* Time since the node applied the entry SUSPECT, as the node itself measured it. */
+    uint64_t suspect_age_ms;
 };
 
-/* How an automatic move came to replace another move. */
+/* How an automatic move came to replace another move. TURN is the log entry that undoes or
+ * redirects a move, and DECIDE is the entry that decides a failover. */
 enum execution_turn {
     TURN_NONE,
     TURN_UNDO,     /* by TURN, back to the active region */
@@ -171,11 +184,12 @@ enum execution_turn {
     EXECUTION_TURN_COUNT
 };
 
-/* How a move ended if neither its own steps nor a person ended it. The move's result doesn't tell
- * this: it only says what remains in effect. */
+/* How a move ended if it was cut short by Noctua or by another operation. ENDING_NONE means that it
+ * ended through its own steps or by a person's command. enum execution_result doesn't tell these
+ * cases apart: it only says what remains in effect. */
 enum move_ending {
     ENDING_NONE,
-    ENDING_GAVE_WAY, /* to another operation */
+    ENDING_GAVE_WAY, /* another operation replaced the move */
     /* With the following values, Noctua gave up the move's destination. */
     ENDING_ENDED,
     ENDING_UNDONE,
@@ -202,26 +216,30 @@ struct execution {
     struct gate_reading gates[GATE_COUNT];
     struct cited_report cited[NODE_MAX];
     uint32_t cited_count;
-    struct mongo_view mongo; /* the view of the replica set from which the member was chosen */
+    /* What was known about the replica set when the member to promote was chosen. */
+    struct mongo_view mongo;
     struct step steps[STEP_MAX];
     uint32_t step_count;
     /* From feature level 4 on: */
     bool has_stages; /* a move that follows the rules of core/move.h */
-    bool of_errors;  /* decided because of errors, while its origin was alive */
+    bool of_errors;  /* decided because too many probes failed, while the origin was still alive */
     bool gave_way;   /* another move replaced it while it was moving */
-    /* The move has been counted for `max_moves`, either by itself or as part of the move that it
-     * undoes or redirects. */
+    /* Whether the move has already been counted towards the limit `max_moves`. A move that undoes
+     * or redirects another move may have been counted as part of that other move. */
     bool is_counted;
     enum execution_turn turn;
-    uint32_t approved_to;         /* the region to which a person has allowed a TURN */
-    char approved_by[ACTOR_SIZE]; /* that person, or "" if there is no such approval */
+    /* The region to which a person has allowed this move to be undone or redirected. */
+    uint32_t approved_to;
+    /* The person who approved `approved_to`, or "" if there is no such approval. */
+    char approved_by[ACTOR_SIZE];
     /* The latch can't send users to this destination, because the destination is neither home nor
      * the latch's region. */
     bool is_beyond_latch;
 };
 
-/* The types of the two transition tables. The first row that matches is used.
- * tests/unit/core/diagrams draws the tables for the manual. */
+/* The following types make up the two transition tables in execution.c: step_transitions for the
+ * phases of a step, and execution_transitions for the phases of an execution. In each table, the
+ * first row that matches is used. tests/unit/core/diagrams draws the tables for the manual. */
 enum step_event {
     ON_INTENT,
     ON_ATTEMPT,
@@ -285,17 +303,18 @@ const char *execution_result_text(enum execution_result result);
 const char *step_kind_text(enum step_kind kind);
 const char *step_phase_text(enum step_phase phase);
 
-/* Whether this kind changes the active region. */
+/* Whether an execution of this kind is a move, which changes the active region. */
 static inline bool execution_kind_moves(enum execution_kind kind) {
     return execution_kinds[kind].region == TO_OTHER;
 }
 
-/* Whether only an admin may ask for this kind. `kind` may be out of range. */
+/* Whether only an admin may ask for an execution of this kind. `kind` may be out of range. */
 static inline bool execution_kind_is_of_admin(enum execution_kind kind) {
     return (unsigned)kind < EXECUTION_KIND_COUNT && execution_kinds[kind].of_admin;
 }
 
-/* Whether this kind only writes or removes fences, and leaves the targets otherwise unchanged. */
+/* Whether an execution of this kind only writes or removes fences, and leaves the targets otherwise
+ * unchanged. */
 static inline bool execution_kind_marks(enum execution_kind kind) {
     return execution_kinds[kind].marks;
 }
@@ -310,8 +329,8 @@ static inline bool step_is(enum step_kind kind, uint32_t classes) {
     return (step_kinds[kind].class & classes) != 0;
 }
 
-/* Whether a fence at the target refuses late requests of such a step, and shows what became of its
- * requests. */
+/* Whether steps of this kind work with a fence at their target. The fence makes the target refuse
+ * late requests, and reading the fence shows whether a request took effect. */
 static inline bool step_has_fence(enum step_kind kind) {
     return step_is(kind, CLASS_FENCED | CLASS_BURN) || step_kinds[kind].has_states;
 }
@@ -332,54 +351,63 @@ static inline bool step_is_latch(const struct step *step) {
 /* Returns the first step of this kind, or NULL if the plan has no such step. */
 const struct step *execution_find_step(const struct execution *execution, enum step_kind kind);
 
-/* Whether the steps that need this step may start. That is so if the step is accepted, done or
- * released, or if it failed and has continue_on_failure. */
+/* Whether the later steps that wait for this step may start. That is so if this step is accepted,
+ * done or released, or if it failed and has continue_on_failure. */
 bool step_satisfies(const struct step *step);
 /* Whether step_satisfies holds for every step that `step` needs. */
 bool step_can_start(const struct execution *execution, uint32_t step);
 
-/* Whether the execution is a switchover that still waits for its capacity. Meanwhile users are
- * served, leases are granted and failures are noticed as if there were no switchover. */
+/* Whether the execution is a switchover that still waits for the replicas in its destination to
+ * become ready. Meanwhile users are served, leases are granted and failures are noticed as if there
+ * were no switchover. */
 bool execution_is_preparing(const struct execution *execution);
 /* Whether the execution is an automatic repair (core/repair.h), open or ended. */
 static inline bool execution_is_own_repair(const struct execution *execution) {
     return execution->automatic && execution->kind == EXECUTION_REPAIR;
 }
-/* Whether the execution is an automatic repair that is still changing records. Such a repair gives
- * way to every other operation. */
+/* Whether the execution is an automatic repair that is still changing records. Any other operation
+ * may replace such a repair. */
 bool execution_is_repairing(const struct execution *execution);
-/* Whether the execution is open and makes other operations wait. Some open executions give way to
- * the next move instead: an automatic repair, a switchover that is preparing, and a move that has
- * nothing left to do but to scale up or to write the latch. The latch must not hold up a move,
- * because the latch's region may be dead. */
+/* Whether the execution is open and makes other operations wait. Three kinds of open executions
+ * make nothing wait, and the next move replaces them: an automatic repair, a switchover that still
+ * waits for its replicas, and a move that has nothing left to do but to scale up or to write the
+ * latch. The latch must not hold up a move, because the latch's region may be dead. */
 bool execution_is_moving(const struct execution *execution);
 
-/* Writes the eid (effect id) that identifies a step: "service/incarnation.epoch/index". */
+/* Writes the eid (effect id) that identifies a step: "service/incarnation.epoch/index". The
+ * incarnation is a number that rises when the group of nodes is created anew, and the index is the
+ * step's position in its plan. */
 void eid_format(char eid[EID_SIZE], const char *service, uint64_t incarnation, uint64_t epoch,
                 uint32_t step);
-/* These two functions write the fence for an eid, "group/eid", and the burnt fence,
- * "void(group/eid)". */
+/* These two functions write the text of a fence for the step with this eid (effect id). The first
+ * writes the step's normal fence, "group/eid". The second writes "void(group/eid)", the fence that
+ * is left when the step's fence is burnt so that its requests fail. */
 void fence_format(char fence[FENCE_SIZE], const char *cluster, const char *eid);
 void fence_format_void(char fence[FENCE_SIZE], const char *cluster, const char *eid);
 
 /* The parts of a parsed fence or eid. */
 struct fence {
-    bool burnt; /* void(...) */
+    bool burnt; /* the text was "void(...)", which a burn leaves behind */
     char service[NAME_SIZE];
     uint64_t incarnation, epoch;
     uint32_t step;
 };
 
-/* These two functions parse an eid, and a plain or burnt fence of the group `cluster`. They return
- * false, and leave *ret unchanged, if the functions above can't have written the text. */
+/* These two functions parse an eid (a step's effect id), and a normal or burnt fence of the group
+ * `cluster`. If the text isn't something that eid_format, fence_format or fence_format_void could
+ * have written, they return false and leave *ret unchanged. */
 bool eid_parse(const char *eid, struct fence *ret);
 bool fence_parse(const char *text, const char *cluster, struct fence *ret);
-/* These two functions compare a fence with an epoch, first by incarnation and then by epoch. */
+/* These two functions tell whether a fence is older or newer than the given incarnation and epoch.
+ * The incarnation, a number that rises when the group of nodes is created anew, is compared first,
+ * and then the epoch. */
 bool fence_is_before(const struct fence *fence, uint64_t incarnation, uint64_t epoch);
 bool fence_is_after(const struct fence *fence, uint64_t incarnation, uint64_t epoch);
-/* Whether the fence is older than the forced config of `forced_epoch`, which is 0 if no config was
- * forced. The members that the forced config left out may still run as a set of their own, with
- * such a fence. Epochs keep rising across incarnations, so it is enough to compare the epochs. */
+/* Whether a fence that was read in a replica set dates from before the set's last forced
+ * reconfiguration. `forced_epoch` is the epoch of that reconfiguration, or 0 if there was none. The
+ * members that it left out (the "old side") may still run as a separate replica set, and they then
+ * show such a fence. Epochs keep rising even if the group of nodes is created anew, so it is enough
+ * to compare the epochs. */
 bool fence_is_of_old_side(const struct fence *fence, uint64_t forced_epoch);
 
 #endif

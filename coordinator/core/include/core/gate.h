@@ -1,6 +1,6 @@
 /* Gates are the named conditions that a move must pass. verdict/gates.c evaluates them, and each
- * decision carries its readings. The words appear in the API and in metrics, so they never
- * change. */
+ * decision to move records the result of every gate. The gates' names appear in the API and in
+ * metrics, so they never change. */
 #ifndef CORE_GATE_H
 #define CORE_GATE_H
 
@@ -11,8 +11,9 @@
 
 /* Logs and snapshots hold a gate by its number, so add rows only at the end, here and in enum Gate
  * of proto/noctua.proto. */
-/* The columns are NAME, the word, whether the gate also applies to an operator's move, and when the
- * gate passes. The last text is shown by `explain` and in docs/reference/cli.md. */
+/* The columns are: NAME for the constant GATE_NAME, the gate's name for people, whether the gate
+ * also applies to an operator's move, and a text that says when the gate passes. That text is shown
+ * by `noctuactl explain` and in docs/reference/cli.md. */
 /* clang-format off */
 #define GATE_TABLE(X) \
     X(MODE, "mode", false, \
@@ -73,19 +74,24 @@ enum gate {
 };
 _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
-/* Value of a failing target_ready: a fence is newer than the group's history. */
+/* The gate target_ready fails with this value if a target holds a fence of a newer epoch than the
+ * group knows. */
 #define GATE_TARGET_IS_NEWER UINT64_MAX
 
-/* Value of a failing target_ready: DNS could not follow a switchover (`switchover_needs_dns`). */
+/* The gate target_ready fails with this value if the spec has `switchover_needs_dns`, and DNS
+ * couldn't send users to the switchover's destination. */
 #define GATE_TARGET_LACKS_DNS (UINT64_MAX - 1)
 
-/* Value of a passing target_healthy: the destination is a cold standby (core/capacity.h). */
+/* The gate target_healthy passes with this value if the destination is a cold standby (a region
+ * scaled to zero replicas; see core/capacity.h). */
 #define GATE_TARGET_IS_COLD UINT64_MAX
 
-/* Value of a failing target_healthy: the destination is up, but not steady yet (core/steady.h). */
+/* The gate target_healthy fails with this value if the destination is up, but was down too recently
+ * (core/steady.h). */
 #define GATE_TARGET_WAS_DOWN (UINT64_MAX - 1)
 
-/* Value of a failing mongo_config: only members that a forced config left out answer. */
+/* The gate mongo_config fails with this value if the only members that answer are those that a
+ * forced reconfiguration left out of the replica set. */
 #define GATE_CONFIG_OF_OLD_SIDE UINT64_MAX
 
 #define GATE_BIT(gate) (UINT32_C(1) << (gate))
@@ -97,7 +103,9 @@ enum gate_result { GATE_PASS, GATE_FAIL, GATE_SKIPPED, GATE_NOT_APPLICABLE, GATE
 struct gate_reading {
     enum gate_result result;
     uint64_t value, limit;
-    uint64_t age_ms, age_limit_ms; /* the value's age and its limit (replication_lag); else 0 */
+    /* For the gate replication_lag, the age of the measured lag and the highest age allowed; 0 for
+     * other gates. */
+    uint64_t age_ms, age_limit_ms;
 };
 
 enum gate_unit { GATE_UNIT_NONE, GATE_UNIT_MS, GATE_UNIT_COUNT, GATE_UNIT_VOTES };

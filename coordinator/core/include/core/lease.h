@@ -1,9 +1,11 @@
-/* A lease is a region's time-limited right to write, for writers that must fence themselves
- * ("Lease" in docs/internals/protocol.md; tests/model/lease.pml).
+/* A lease is a region's time-limited right to write, for applications that must stop writing by
+ * themselves when their region is no longer active ("Lease" in docs/internals/protocol.md;
+ * tests/model/lease.pml).
  *
  * Committed state says which region may be granted the lease. How long an earlier grant may still
- * be held is known only to the leader that gave it (executor/leases.h). A node that asks at time t0
- * holds its grant until t0 + length, both by its own CLOCK_BOOTTIME. */
+ * be held is known only to the leader that gave it (executor/leases.h). A node that asks for the
+ * lease at time t0 holds the grant until t0 plus the lease's length. The node measures both times
+ * with its own CLOCK_BOOTTIME. */
 #ifndef CORE_LEASE_H
 #define CORE_LEASE_H
 
@@ -31,11 +33,14 @@ struct lease_answer {
 /* Returns the region that may hold the service's lease, or NONE_INDEX if no region may. */
 uint32_t lease_region(const struct state *state, uint32_t service);
 
-/* Returns the epoch for the grants to that region. While a move hasn't begun its cut-over, the
- * origin keeps the previous epoch, because the move's epoch is reserved for the destination. */
+/* Returns the epoch that grants of the service's lease carry. That is normally the service's
+ * current epoch. If the origin of an open move still gets the lease, because the cut-over hasn't
+ * begun, its grants carry the previous epoch. The move's own epoch is reserved for the
+ * destination. */
 uint64_t lease_epoch(const struct service *service);
 
-/* Whether a move to `to` takes the service away from a region that may hold a grant. */
+/* Whether a move to `to` takes the service away from a region that may still hold the lease. Such a
+ * move must wait until the lease has run out. */
 bool lease_must_run_out(const struct state *state, uint32_t service, uint32_t to);
 
 #endif

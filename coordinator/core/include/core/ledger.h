@@ -1,6 +1,8 @@
-/* The ledger holds what `noctuactl report` needs for longer than events are kept: each outage, and
- * how backups and drills ended. From feature level 3 on, state_apply derives the ledger from other
- * facts. No decision reads it. All times are wall times of the leader that proposed the entry. */
+/* The ledger is the part of the state from which `noctuactl report` is made. It records each
+ * outage, and how backups and drills ended, and it keeps them for longer than events are kept. From
+ * feature level 3 on, state_apply derives the ledger from other facts in the state. No decision
+ * reads the ledger. All its times are by the wall clock of the leader that proposed the log
+ * entry. */
 #ifndef CORE_LEDGER_H
 #define CORE_LEDGER_H
 
@@ -15,20 +17,21 @@ struct outage_record {
     uint64_t ended_wall_ms;    /* 0 while the outage lasts */
     uint64_t writable_wall_ms; /* first write of the promoted primary; 0 without a promotion */
     uint64_t epoch;            /* of the last move that switched; 0 if the service stayed */
-    uint64_t ttl_ms;           /* how long DNS caches may keep the old address after the end */
+    uint64_t ttl_ms;           /* how long DNS caches may keep the old address after the outage */
     char service[NAME_SIZE];
     char region[NAME_SIZE]; /* the region that failed */
     char active[NAME_SIZE]; /* the region that should serve; `region` until a move switches */
     bool of_errors;         /* the region answered, but failed too many requests */
     bool awaits_traffic;    /* DNS doesn't send users to `active` yet */
-    bool was_released;      /* the service was released first, so the real end is unknown */
+    /* The service was released during the outage, so the outage's real end is unknown. */
+    bool was_released;
 };
 
 struct run_tally {
     uint32_t good, bad, missed;
 };
 
-/* The runs of one service that ended on one day. */
+/* Counts the backups and drills of one service that ended on one day. */
 struct run_day {
     uint64_t day; /* since 1970, in UTC */
     struct run_tally backups, drills;

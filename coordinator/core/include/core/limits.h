@@ -11,10 +11,14 @@
 #define OVERRIDE_MAX 128 /* in force at once */
 #define CLIENT_MAX 256   /* clients whose last command is remembered, to detect duplicates */
 #define RUN_MAX 128      /* runs of runbooks: the open ones, and the last that have ended */
-#define RUN_KEPT_MAX 32  /* how many of those may have ended; below feature level 3, the total */
-#define OUTAGE_MAX 512   /* outages of all services, kept for `noctuactl report` */
-#define RUN_DAY_MAX 2048 /* rows for it too: one per service and day with a backup or drill */
-#define BLOB_MAX 768     /* enough for the old and new state of every target at once */
+/* How many of the RUN_MAX runs may be ended runs; below feature level 3, the limit for all runs. */
+#define RUN_KEPT_MAX 32
+#define OUTAGE_MAX 512 /* outages of all services, kept for `noctuactl report` */
+/* Rows for `noctuactl report`: one for each service and day with a backup or drill. */
+#define RUN_DAY_MAX 2048
+/* Stored states of targets (struct blob); enough for the old and the new state of every target at
+ * once. */
+#define BLOB_MAX 768
 #else /* -Dsmall_limits=true: the simulator and the fuzzers fill these tables quickly */
 #define SERVICE_MAX 4
 #define EVENT_MAX 64
@@ -32,8 +36,9 @@
 #define REGION_MAX 16
 /* The verdict "down" needs nodes in this many regions: two regions can't outvote each other. */
 #define VERDICT_REGIONS_MIN 3
-#define CHECK_MAX 32                  /* per service */
-#define ZONE_MAX 4                    /* per service; the zones are its targets number 0 and up */
+#define CHECK_MAX 32 /* per service */
+/* DNS zones per service. A service's targets are numbered, and its zones come first, from 0. */
+#define ZONE_MAX 4
 #define TARGET_NUMBER_OF_SET ZONE_MAX /* the target number of a service's replica set */
 #define TARGET_NUMBER_OF_CAPACITY                                                                  \
     (TARGET_NUMBER_OF_SET + 1) /* the target number of its first capacity */
@@ -46,7 +51,8 @@
 #define BACKUP_MAX 8                           /* watched backups per service */
 #define RUN_STEP_MAX 16                        /* per runbook */
 #define RUN_INPUT_MAX 8                        /* per runbook */
-#define ZONE_SET_MAX 32 /* record sets per service and zone; they must fit in one batch */
+/* DNS record sets per service and zone; they must fit in one Route 53 change batch. */
+#define ZONE_SET_MAX 32
 #define STATUS_RANGE_MAX 4
 #define STEP_MAX 64         /* per plan */
 #define DEBT_MAX 8          /* per service */
@@ -55,7 +61,7 @@
 #define BLOB_LEVEL_1_MAX 64 /* at feature level 1, only this many blobs are used */
 #define BLOB_SIZE 16384
 #define COPIES_MAX 100000   /* replicas, tasks or machines of one capacity */
-#define CHECK_RUN_MAX 20    /* the highest `fall` and `rise` */
+#define CHECK_RUN_MAX 20    /* the highest value of a check's `fall` and `rise` */
 #define MONGO_MEMBER_MAX 16 /* members of a set in reports and evidence; voters come first */
 
 #define NAME_SIZE 64 /* name of a node, region, service, check or step, including the NUL */
@@ -79,28 +85,36 @@
 #define MONGO_HOST_SIZE 128 /* "name:port" */
 #define MONGO_HORIZON_MAX 3 /* names that a member has besides its host (split horizons) */
 #define MONGO_TROUBLE_SIZE 32
-/* A member's document in its set's config; leaves its struct no padding. */
+/* Room for a member's BSON document from the replica set's config. The size is chosen so that
+ * struct left_out has no padding. */
 #define LEFT_OUT_SIZE 1020
 #define SPEC_TEXT_MAX (256 * 1024)
 #define SPEC_REVISION_MAX 8 /* revisions that are kept, including the current one */
 
-#define ADOPT_EPOCHS_MAX UINT64_C(1000000) /* how many epochs one adoption may skip */
+/* How far one adoption may raise a service's epoch to get above the fences that it finds. */
+#define ADOPT_EPOCHS_MAX UINT64_C(1000000)
 #define LEASE_MAX_MS 600000
 #define TIME_MAX_MS (UINT64_C(1) << 53) /* exact in JSON; the year 287396 */
-#define BEGIN_WITHIN_MS 10000           /* time from DECIDE's TICK to the first INTENT */
-#define TICK_IN_WINDOW_MS 7000 /* below feature level 4, the greatest age of DECIDE's TICK */
+/* An automatic move must begin (commit its first INTENT) within this time after the TICK entry that
+ * its decision cites. */
+#define BEGIN_WITHIN_MS 10000
+/* Below feature level 4, the TICK entry that a decision to fail over cites may be at most this
+ * old. */
+#define TICK_IN_WINDOW_MS 7000
 
-/* The interval of a critical check is limited, unless the mode is `observe`, because the interval
- * bounds the age of the evidence for a move. */
+/* The longest `interval` of a critical check, unless the service's mode is `observe`. There is a
+ * limit because the interval determines how old the evidence for a move can be. */
 #define CRITICAL_INTERVAL_MAX_MS 30000 /* from feature level 4 on */
-/* The limit below feature level 4. It always applies to a replica set, whose timeout must be
- * shorter still, because a move may have to wait once for a hanging member before it begins. */
+/* The longest `interval` of a critical check below feature level 4. For the check of a replica set,
+ * this limit applies at every level, and the timeout must be shorter than the interval. The reason
+ * is that a move may have to wait out one such timeout for a hanging member before it begins. */
 #define QUICK_INTERVAL_MAX_MS 5000
 
 /* Limits for a check's `errors`. */
 #define ERRORS_WINDOW_MAX_MS 600000
-#define ERRORS_PROBES_MIN 10 /* probes that the window must hold */
-/* Failures needed to reach the limit; more than one outage counts as. */
+#define ERRORS_PROBES_MIN 10 /* the time window of `errors` must span at least this many probes */
+/* At least this many probes must fail before a check's `errors` limit is reached. One unbroken
+ * outage is counted as fewer failures than this, so it can't reach the limit by itself. */
 #define ERRORS_FAILURES_MIN 4
 
 #define NONE_INDEX 0xffffffffu /* an index that refers to no region, service, node or blob */

@@ -1,10 +1,11 @@
 /* Decides which message about a move or a run is due for a receiver: `initial` when it has begun,
  * `progress` while it is open, and a last message about how it ended. The receivers and the wording
- * come from the committed text of the spec (yaml/notify.h), since no decision depends on them.
+ * come from the committed text of the spec (yaml/notify.h), and not from struct spec, since no
+ * decision depends on them.
  *
- * The leader sends each message, and commits TOLD once the receiver has it. A new leader therefore
- * knows what is left to send. It repeats at most one message: the one whose TOLD wasn't
- * committed. */
+ * The leader sends each message, and commits the log entry TOLD once the receiver has it. A new
+ * leader therefore knows what is left to send. It repeats at most one message: the one whose TOLD
+ * wasn't committed. */
 #ifndef CORE_MESSAGE_H
 #define CORE_MESSAGE_H
 
@@ -40,7 +41,8 @@ uint32_t message_told(const struct state *state, uint32_t service, const char *r
 struct message_times {
     uint64_t wall_ms;  /* now */
     uint64_t every_ms; /* time between two `progress` messages; with 0, none is sent */
-    uint64_t delay_ms; /* the receiver only hears of what lasts at least this long */
+    /* The receiver hears only of moves and incidents that last at least this long. */
+    uint64_t delay_ms;
 };
 
 /* Returns the number of the message that the receiver must get next, or MESSAGE_NONE if none is
@@ -56,12 +58,14 @@ const struct run *message_run_of_move(const struct state *state, uint32_t servic
 
 /* --- runs --- */
 
-/* Returns the kind of message that a step `notify` names. Returns MESSAGE_KIND_COUNT for other
- * steps, and for a step `notify` that has its own text. */
+/* Returns the kind of message that a runbook's step `notify` names: `initial`, `progress` or
+ * `resolution`. Returns MESSAGE_KIND_COUNT for a step `notify` that has its own text, and for all
+ * other steps. */
 enum message_kind message_kind_of_step(const struct spec_run_step *step);
 
-/* An incident lasts from a step `notify: initial` to a step `notify: resolution`, or to the end of
- * the run. Its messages are numbered like those of a move. */
+/* An incident is the part of a run about which receivers get messages. It lasts from a step
+ * `notify: initial` to a step `notify: resolution`, or to the end of the run. Its messages are
+ * numbered like those of a move. */
 struct run_incident {
     uint64_t id; /* number of the step that began it, from 1; 0 if there is no incident */
     uint64_t start_wall_ms;
@@ -71,9 +75,9 @@ struct run_incident {
 /* Returns the run's latest incident. */
 struct run_incident message_incident_of(const struct run *run);
 
-/* Like message_told and message_due, for the run's latest incident. A receiver that hasn't heard of
- * an incident before it ends gets no message about it. Nothing is due while a step `notify` is
- * sending. */
+/* These two functions are like message_told and message_due, but for the run's latest incident. If
+ * the incident ends before a receiver has got its first message, that receiver gets no message
+ * about it. No message is due while the run is carrying out a step `notify`. */
 uint32_t message_told_of_run(const struct run *run, const char *receiver);
 uint32_t message_due_of_run(const struct run *run, const char *receiver,
                             const struct message_times *times);

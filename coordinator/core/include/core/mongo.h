@@ -1,5 +1,6 @@
 /* What the nodes know about a MongoDB replica set, with the age of each fact. Each node sends its
- * facts in its report, and the leader merges them into a view, from which it judges a promotion.
+ * facts in its report, and the leader merges them into one picture of the set (a "view"). From that
+ * view the leader judges whether a member can be promoted.
  *
  * Source: replSetGetStatus, replSetGetConfig and hello (isMaster before 4.4.2) of MongoDB 3.6 to
  * 8.3. A value that a server omits, or sends in an unknown form, is unknown and never guessed. */
@@ -12,7 +13,8 @@
 #include "core/limits.h"
 
 #define MONGO_AGE_NEVER UINT32_MAX
-#define MONGO_CANARY_MS 10000 /* interval of the `write_check` on a node that isn't the leader */
+/* How often a node that isn't the leader makes the test write (`write_check` in the spec). */
+#define MONGO_CANARY_MS 10000
 #define MONGO_RATE_UNKNOWN UINT32_MAX
 #define MONGO_W_BY_TAGS UINT32_MAX /* a write concern that names a mode of getLastErrorModes */
 
@@ -42,8 +44,9 @@ enum mongo_concern {
     MONGO_CONCERN_UNKNOWN, /* the user isn't allowed to read it, or no member answered */
 };
 
-/* A position in the oplog (MongoDB's OpTime, protocol version 1). Positions are ordered by term,
- * then by seconds, then by count. If `seconds` is 0, the position is unknown. */
+/* A position in the oplog (MongoDB's OpTime, protocol version 1). Positions are ordered by
+ * MongoDB's election term, then by seconds, then by count. If `seconds` is 0, the position is
+ * unknown. */
 struct mongo_optime {
     uint64_t term;
     uint32_t seconds, count;
@@ -55,44 +58,48 @@ struct mongo_optime {
 struct mongo_member {
     uint32_t id; /* `_id` of the config */
     char host[MONGO_HOST_SIZE];
-    /* From the set's config. A member in its first sync (newlyAdded) has no vote or priority
-     * yet. */
+    /* The following fields come from the replica set's config. A member that is still in its
+     * initial sync (newlyAdded) has no vote or priority yet. */
     uint32_t region; /* index of the region that its tag names, or NONE_INDEX */
     uint32_t priority_milli;
     bool votes, hidden, arbiter;
     uint32_t delay_s;
     bool kept_out; /* lost its vote in a forced reconfiguration, and waits to be readmitted */
-    /* From asking the members. */
+    /* The following fields come from querying the members. */
     bool answers;  /* answered the last query in time */
     bool writable; /* says itself that it is the writable primary, which `state` doesn't prove */
-    enum mongo_state state;     /* as it reports itself; UNKNOWN while it doesn't answer */
-    uint32_t age_ms;            /* since the last answered query was sent, or MONGO_AGE_NEVER */
-    uint64_t term;              /* its own election term */
-    struct mongo_optime optime; /* last applied entry, from the member or else from a peer */
-    /* Since `optime` was asked for or the peer heard it, or MONGO_AGE_NEVER. */
+    enum mongo_state state; /* as it reports itself; UNKNOWN while it doesn't answer */
+    uint32_t age_ms;        /* since the last answered query was sent, or MONGO_AGE_NEVER */
+    uint64_t term;          /* MongoDB's election term, as this member knows it */
+    /* The last oplog entry that the member has applied, as told by the member itself or else by
+     * another member. */
+    struct mongo_optime optime;
+    /* The age of `optime`: the time since the member was asked for it, or since the other member
+     * that told it heard it. MONGO_AGE_NEVER if it is unknown. */
     uint32_t optime_age_ms;
     uint64_t config_version, config_term; /* of the member's config; 0 if unknown or forced */
     uint32_t sync_source;             /* `_id` of its sync source; NONE_INDEX if none or unknown */
     uint32_t version;                 /* major * 100 + minor; 0 if unknown */
     char trouble[MONGO_TROUBLE_SIZE]; /* why the last query failed, such as "timeout"; else "" */
-    /* Time since this or another member said that this member is in ROLLBACK. MONGO_AGE_NEVER if
-     * this node has never seen that. */
+    /* The time since this member was last reported to be in ROLLBACK, by itself or by another
+     * member. MONGO_AGE_NEVER if this node has never seen such a report. */
     uint32_t rollback_age_ms;
-    /* Bitmask, by index in `members`, of the members that don't answer this member's heartbeats, as
-     * this member says. From feature level 3 on. */
+    /* A bitmask of the members that, according to this member, don't answer its heartbeats. The
+     * bits are indexes into `members` of struct mongo_facts. From feature level 3 on. */
     uint32_t unheard;
 };
 
-/* What a node needs to reach a member, and to judge its region, before it has read a config. */
+/* What a node must know about a member of a replica set before it has read the set's config: the
+ * member's other host names, its region, and whether it can be elected. */
 struct roster_member {
     char horizons[MONGO_HORIZON_MAX][MONGO_HOST_SIZE]; /* unused entries are "" */
     char tag[NAME_SIZE];                               /* the value of its `region_tag` */
     bool electable;
 };
 
-/* The members of a service's replica set, as a leader last read them. Watchers and steps connect to
- * these members as well as to the spec's `uri`, because the hosts in the `uri`, or their DNS, may
- * die with a region. */
+/* The members of a service's replica set, as a leader last read them. The nodes' probes and the
+ * steps of moves connect to these members as well as to the spec's `uri`, because the hosts in the
+ * `uri`, or their DNS, may die with a region. */
 struct roster {
     char set_name[NAME_SIZE];
     char auth_source[NAME_SIZE];                   /* from the TXT record of mongodb+srv, or "" */
@@ -101,13 +108,14 @@ struct roster {
     struct roster_member members[MONGO_MEMBER_MAX]; /* indexed like `hosts` */
 };
 
-/* What one node knows of one set. */
+/* What one node knows about one replica set. */
 struct mongo_facts {
     uint32_t member_count; /* entries in `members`, which has the voters first, sorted by `_id` */
     uint32_t member_total; /* members in the config; 0 if no config was read yet */
     char set_name[NAME_SIZE];
     uint64_t config_version, config_term; /* of the newest config; term 0 if forced, or on 3.6 */
-    bool config_committed; /* a majority of the voters was seen with this config, in any term */
+    /* A majority of the voters was seen with this config, in any MongoDB election term. */
+    bool config_committed;
     uint32_t election_timeout_ms, heartbeat_ms;
     uint32_t oplog_window_s; /* time that the primary's oplog spans; 0 if unknown */
     /* The last member that was seen to be the writable primary, even if it is gone now. */
@@ -118,9 +126,10 @@ struct mongo_facts {
     uint32_t write_age_ms; /* MONGO_AGE_NEVER if none has succeeded, or none is configured */
     uint32_t write_took_ms;
     char write_trouble[MONGO_TROUBLE_SIZE]; /* why the last test write failed, or "" */
-    /* Writes per 1000 seconds that `primary` took, from two readings of its opcounters about ten
-     * seconds apart. The value is kept when that primary is gone. It is MONGO_RATE_UNKNOWN if it
-     * wasn't counted yet, or if the user may not read the counters. */
+    /* The write rate of the member `primary`, in writes per 1000 seconds. It is computed from two
+     * readings of the member's opcounters about ten seconds apart, and is kept when that primary is
+     * gone. It is MONGO_RATE_UNKNOWN if it wasn't measured yet, or if the MongoDB user may not read
+     * the counters. */
     uint32_t write_rate_milli;
     /* From feature level 3 on: */
     /* How many members a write waits for if it names no write concern. It is 0 for a majority or if
@@ -130,34 +139,41 @@ struct mongo_facts {
     struct mongo_member members[MONGO_MEMBER_MAX];
 };
 
-/* The merged facts of all nodes at one moment. Decisions about the set are based on this view. */
+/* A view of a replica set: the facts that all nodes have reported about the set, merged at one
+ * moment. Decisions about the set are based on a view. */
 struct mongo_view {
     struct mongo_facts facts; /* for each member, the facts of the node that asked it last */
-    uint32_t primary;         /* index of the writable primary, by fresh answers, or NONE_INDEX */
+    /* Index of the writable primary according to recent answers, or NONE_INDEX. */
+    uint32_t primary;
     /* The newest position in the oplog that a primary is known to have reached. */
     struct mongo_optime head;
-    uint32_t head_age_ms; /* since a primary was asked and had `head`, or MONGO_AGE_NEVER */
-    /* The feature level whose rules judge this view, even after the group's level has risen. It is
-     * 0 below level 3. */
+    /* Time since a primary was queried and showed `head`, or MONGO_AGE_NEVER. */
+    uint32_t head_age_ms;
+    /* The group's feature level when this view was made, or 0 if that was below 3. The view is
+     * always judged by the rules of this level, even after the group's level has risen. */
     uint32_t feature_level;
-    /* The following members hold what a person has declared. They are empty in automatic
-     * operations. */
+    /* The following two fields hold what a person has declared about the set. They are empty in
+     * automatic operations. */
     uint32_t dead; /* bitmask of the members that a forced reconfiguration leaves out */
     char readmit[MONGO_HOST_SIZE]; /* the host of the member to readmit, or "" */
 };
 
-/* A server adds between 10,000 and 109,999 to the version of a forced config (as seen on 3.6 and
- * 4.4). */
+/* When a replica set's config is forced, MongoDB adds between 10,000 and 109,999 to the config's
+ * version (as seen on 3.6 and 4.4). This constant is above the largest such jump. */
 #define MONGO_FORCE_JUMP UINT64_C(110000)
 
-/* From MongoDB 4.4 on, configs are ordered by the term of the primary that wrote them, and then by
- * their version. */
+/* From MongoDB 4.4 on, configs are ordered by the election term of the primary that wrote them, and
+ * then by their version. */
 #define MONGO_TERM_FIRST_VERSION 404
 
 /* A member that a forced config left out, with what is needed to put it back. */
 struct left_out {
-    uint64_t term;       /* the set's first possible term without the member; 0 in INTENT */
-    uint64_t known_term; /* the newest term seen on any member at that time; 0 in INTENT */
+    /* The first MongoDB election term that the set can have had without this member. It is 0 in the
+     * log entry INTENT. */
+    uint64_t term;
+    /* The newest MongoDB election term that had been seen on any member when this member was left
+     * out. It is 0 in the log entry INTENT. */
+    uint64_t known_term;
     char host[MONGO_HOST_SIZE];
     uint32_t size_bytes;
     uint8_t document[LEFT_OUT_SIZE]; /* BSON, opaque here */
@@ -177,8 +193,9 @@ enum mongo_case {
 /* The result of mongo_judge: which member to promote, and the numbers that the gates test. */
 struct mongo_verdict {
     enum mongo_case kind;
-    uint32_t member; /* index in the view of the member to promote, or NONE_INDEX */
-    /* Its lag behind the head, and that fact's age; UINT64_MAX if unknown. */
+    uint32_t member; /* index in facts.members of the member to promote, or NONE_INDEX */
+    /* How far that member is behind the newest known position of the oplog, and the age of that
+     * measurement. UINT64_MAX if unknown. */
     uint64_t lag_ms, age_ms;
     uint32_t voters, need;  /* the configured voters, and how many make a majority */
     uint32_t voters_alive;  /* voters that answer, and are in a state in which they vote */
@@ -189,8 +206,9 @@ struct mongo_verdict {
     uint32_t electable;     /* members of the region that could be elected if they were healthy */
     uint32_t rolling_back;  /* members that are rolling back */
     uint32_t silent;        /* members that do not answer */
-    /* In the case FORCED, a person has declared exactly the silent members dead. The other counts
-     * then cover only the survivors. */
+    /* True if the case is MONGO_CASE_FORCED, and the members that a person has declared dead are
+     * exactly those that don't answer. The other counts in this struct then cover only the
+     * surviving members. */
     bool declared;
     uint32_t oldest, newest; /* server versions among the members that answer; 0 if unknown */
     uint64_t worst_lag_ms;   /* the largest lag of any member that has data and answers */
@@ -204,8 +222,9 @@ const char *mongo_state_text(enum mongo_state state); /* "SECONDARY", as the ser
 #define MONGO_TROUBLE_MONGOS "mongos"
 #define MONGO_TROUBLE_OTHER_SET "other_set"
 
-/* Describes such a server, in words that continue a sentence which begins with its host. Returns
- * NULL for any other value of `trouble`. */
+/* If `trouble` is one of the three values above, returns words that say what the server is instead
+ * of a member of the set. The words continue a sentence that begins with the server's host. Returns
+ * NULL for any other value. */
 const char *mongo_non_member_text(const char *trouble);
 
 /* Whether the member has stopped answering since it was seen in ROLLBACK. It may have exited, as a
@@ -219,22 +238,25 @@ int mongo_optime_compare(const struct mongo_optime *a, const struct mongo_optime
  * tell only whole seconds, and for them the result is the largest lag that is possible. */
 uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime *optime);
 
-/* Returns for how many seconds a handover keeps members out of elections. This is also the largest
- * lag that the new primary can make up. The hold ends before the set would call an election by
- * itself, because the leader may die before it thaws the members, and its requests may arrive
+/* While the primary hands over to another member, Noctua freezes members so that they don't stand
+ * for election. Returns for how many seconds it does so. This is also the largest lag that the new
+ * primary can make up. The freeze ends before the set would call an election by itself. The reason
+ * is that Noctua's leader may die before it unfreezes the members, and that its requests may arrive
  * late. */
 uint32_t mongo_hold_s(const struct mongo_facts *facts);
 
-/* The writes that are lost if a member becomes primary and the last known head of the oplog never
- * comes back. If a majority of the voters elects the member, none of these writes was acknowledged
- * by a majority. UINT64_MAX means unknown. */
+/* The writes that are lost if a given member becomes primary, and never gets the oplog entries
+ * between its own position and the newest known position (the "head"). If a majority of the voters
+ * elects the member, none of these writes was acknowledged by a majority. UINT64_MAX means
+ * unknown. */
 struct mongo_loss {
     uint64_t lag_ms; /* the member's lag behind the head; writes after the head are unknown */
     uint64_t age_ms; /* how old the knowledge of the head is */
     uint64_t writes; /* an estimate, from the rate at which the last primary took writes */
 };
 
-/* `member` is an index into the view's members. If it is out of range, all results are unknown. */
+/* Estimates the writes that are lost if `member` becomes primary. `member` is an index into
+ * view->facts.members. If it is out of range, all results are unknown. */
 struct mongo_loss mongo_loss(const struct mongo_view *view, uint32_t member);
 
 #endif

@@ -1,5 +1,5 @@
-/* Votes and majority writes of a replica set, counted as the server counts them. Gates, `ready` and
- * the driver all count here.
+/* Counts the votes in a MongoDB replica set, and the members that a majority write needs, in the
+ * same way as the server does. The gates, `noctuactl ready` and the driver all use these functions.
  *
  * Source: replSetGetStatus tells the same numbers: votingMembersCount, majorityVoteCount,
  * writableVotingMembersCount and writeMajorityCount. */
@@ -8,8 +8,8 @@
 
 #include "core/mongo.h"
 
-/* The assumptions under which votes are counted. With all members zero, the set is counted as it
- * was seen. Bitmasks are by index in the facts' `members`. */
+/* The assumptions under which votes are counted. If all fields are zero, nothing is assumed, and
+ * the replica set is counted as it was seen. Bitmasks are by index in the facts' `members`. */
 struct mongo_premise {
     bool all_are_well;   /* ignore what was seen, and count by the config alone */
     uint32_t lost;       /* assume that these members stay in the config but don't answer */
@@ -27,14 +27,16 @@ struct mongo_count {
 
 struct mongo_count mongo_count(const struct mongo_facts *facts, struct mongo_premise premise);
 
-/* Returns the assumptions under which the gates count this view. */
+/* Returns the assumptions under which the gates count the votes in this view (the merged facts
+ * about a replica set). `left_out` is a bitmask of the members that a forced config drops. */
 struct mongo_premise mongo_premise_of(const struct mongo_view *view, uint32_t left_out);
 
 uint32_t mongo_vote_majority(uint32_t voters);
 uint32_t mongo_write_majority(uint32_t voters, uint32_t data_voters);
 
-/* Whether writes without a write concern wait for a majority if no cluster-wide concern is set (5.0
- * and later). Otherwise such writes wait for one member. */
+/* Whether MongoDB's implicit default write concern is "majority" for a set with these counts (5.0
+ * and later). If not, the default is to wait for one member. The implicit default applies to writes
+ * that name no write concern, when no cluster-wide concern is set. */
 bool mongo_implies_majority(const struct mongo_count *count);
 
 /* Whether a surviving member has a vote in a forced config. A voter that can't acknowledge writes

@@ -10,9 +10,9 @@
 
 struct mongo_region {
     char name[NAME_SIZE];
-    /* The name as Atlas writes it in its own tags, such as US_EAST_1 for us-east-1. It is "" if
-     * that would be ambiguous, because another region of the spec has this name or the same
-     * spelling. */
+    /* The region's name as MongoDB Atlas writes it in its own tags, such as US_EAST_1 for
+     * us-east-1. It is "" if that spelling would be ambiguous, because it is also the name or the
+     * Atlas spelling of another region of the spec. */
     char atlas[NAME_SIZE];
 };
 

@@ -1,15 +1,18 @@
-/* Detects when something other than this service's moves also steers its replica set: another
- * service that uses the same set, or priorities that somebody else wrote into the set's config. */
+/* Detects when something other than this service's moves also controls where the primary of its
+ * replica set is. That can be another service that uses the same set, or priorities that somebody
+ * else wrote into the set's config. */
 #ifndef CORE_MONGO_STEER_H
 #define CORE_MONGO_STEER_H
 
 #include "core/state.h"
 
-/* Whether the committed rosters of both services are known, and describe the same replica set. */
+/* Whether both services use the same replica set, according to their committed lists of members
+ * (rosters). Returns false if either list isn't known. */
 bool mongo_is_shared(const struct state *state, uint32_t service, uint32_t other);
 
-/* Returns the other service of the spec that needs `fence`, which was read in this service's set.
- * Returns NONE_INDEX if no other service needs the fence, so that `adopt` may replace it. */
+/* `fence` was read in this service's replica set. If another service of the spec still needs that
+ * fence, returns that service. Otherwise returns NONE_INDEX, and `adopt` may then replace the
+ * fence. */
 uint32_t mongo_fence_keeper(const struct state *state, uint32_t service, const char *fence);
 
 /* Returns the index of the member whose priority would take the primary away from `region`. Returns

@@ -1,6 +1,6 @@
 /* The rules for an open move: whether a step may go ahead, and what becomes of the move when its
  * destination is dead. See "One rule for a move" in docs/internals/protocol.md, and the model in
- * tests/model/stages.pml. All answers follow from committed state, so apply, the executor and
+ * tests/model/stages.pml. All answers follow from committed state, so state_apply, the executor and
  * `status` agree. */
 #ifndef CORE_MOVE_H
 #define CORE_MOVE_H
@@ -20,24 +20,28 @@ enum move_stage move_stage_of(enum step_kind kind);
 enum move_hold {
     HOLD_NONE,
     HOLD_PREPARING, /* the origin is alive, and the destination's replicas aren't ready */
-    HOLD_SICK,      /* the destination has errors, and the origin isn't clearly sicker */
-    HOLD_RETURNED,  /* the destination hasn't been alive for `confirm` */
-    HOLD_DOWN       /* the destination is failing or dead */
+    /* Many probes fail in the destination, and it isn't clearly better than the origin. */
+    HOLD_SICK,
+    HOLD_RETURNED, /* the destination was down, and has been back for less than `confirm` */
+    HOLD_DOWN      /* the destination is failing or dead */
 };
 
-/* Returns why a step of this kind must wait, given the current standings of origin and destination,
- * or HOLD_NONE if the step may go ahead. The protocol calls this "the question". */
+/* Returns why a step of this kind must wait, given the standings (recent health) of the move's
+ * origin and destination, or HOLD_NONE if the step may go ahead. The protocol calls this "the
+ * question". */
 enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind);
 
-/* Whether records that name this region must stay there for now, because the destination is down
- * and this region isn't dead. move_hold_of knows only where Noctua has sent the users, so the
- * leader also asks this question about the records that it has read. */
+/* Whether DNS records that point to `region` must be left unchanged for now. That is so if the
+ * move's destination is down and `region` isn't known to be dead. move_hold_of considers only the
+ * region to which Noctua itself has sent the users. The records may point elsewhere, so the leader
+ * also calls this function for the region that it finds in them. */
 bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region);
 
-/* What Noctua does with the open move instead of waiting. */
+/* How Noctua gets out of an open move whose destination can't take the service, instead of waiting.
+ * TURN is the log entry that undoes or redirects a move. */
 enum move_way_out {
     WAY_NONE,
-    WAY_END,     /* apply ends the move at the next TICK */
+    WAY_END,     /* state_apply ends the move at the next TICK entry */
     WAY_UNDO,    /* the leader proposes TURN, to the active region */
     WAY_REDIRECT /* the leader proposes TURN, to a third region */
 };
@@ -46,21 +50,25 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service);
 /* Whether the open move is one that Noctua may end, undo or redirect by itself. */
 bool move_may_be_given_up(const struct service *service);
 
-/* Whether the open move should be undone or redirected by a TURN, and this region is a possible
- * destination for that TURN. */
+/* Whether the open move should make a turn (be undone or redirected), and this region is a possible
+ * new destination. */
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
-/* Lists all regions for which move_may_turn_to holds, and returns their number. Regions that are
- * well come first; otherwise the order is the spec's. */
+/* Lists all regions for which move_may_turn_to holds, and returns how many there are. Regions whose
+ * standing (recent health) is "well" come first; otherwise the order is the spec's. */
 uint32_t move_list_turns(const struct state *state, uint32_t service, uint32_t regions[REGION_MAX]);
-/* Returns the first listed region to which a TURN needs at most an approval, or else the first
- * listed region. Returns NONE_INDEX if the list is empty. */
+/* Chooses the region to which the open move should be undone or redirected. That is the first
+ * region from move_list_turns for which all gates pass, or for which only a person's approval is
+ * missing. If there is no such region, it is the first region of the list. Returns NONE_INDEX if
+ * the list is empty. */
 uint32_t move_turn_destination(const struct state *state, uint32_t service);
-/* Returns the first gate that forbids a TURN to the region, or GATE_COUNT if all gates pass.
- * GATE_MODE is tested last, so it means that only an approval is missing. The gates of a replica
- * set need a view of the set, and aren't tested here. */
+/* Returns the first gate that forbids a turn (an undo or redirection of the open move) to the
+ * region, or GATE_COUNT if all gates pass. GATE_MODE is tested last, so that result means that only
+ * a person's approval is missing. The gates of a replica set aren't tested here, because they need
+ * the nodes' reports about the set. */
 enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t region);
 
-/* Whether the open operation keeps a failover from being decided or ordered. */
+/* Whether the open operation keeps a new failover from starting. `automatic` says whether Noctua
+ * would decide that failover, or a person would order it. */
 bool move_holds_failover(const struct service *service, bool automatic);
 /* Whether the service is half-moved in a way that only a person may put right. */
 bool move_needs_person(const struct service *service);
@@ -69,9 +77,9 @@ bool move_needs_person(const struct service *service);
  * records of a move wait. */
 uint32_t move_users_region(const struct service *service);
 
-/* Returns the origin of a new move to the region `to`, which is normally the active region. A move
- * to the active region itself mends a half-moved service, and its origin is the other region of the
- * earlier move. */
+/* Returns the origin of a new move to the region `to`, which is normally the active region. If `to`
+ * is the active region itself, the move mends a half-moved service. Its origin is then the other
+ * region that the earlier, unfinished move involved. */
 uint32_t move_origin(const struct service *service, uint32_t to);
 
 /* Whether a step of the cut-over has started. */
@@ -79,7 +87,7 @@ bool move_has_cut_over(const struct execution *execution);
 /* Whether the move has sent anything that can make its destination writable. */
 bool move_has_promoted(const struct execution *execution);
 /* Whether the move has sent users to its destination, through records or the latch. For a service
- * without zones, the switch is enough. */
+ * without zones, that is so as soon as the move has switched. */
 bool move_has_redirected(const struct service *service);
 
 #endif

@@ -13,12 +13,13 @@
 /* Returns the longest time from the start of a probe until the next `count` probes have ended. */
 uint64_t pace_results_ms(uint32_t interval_ms, uint32_t timeout_ms, uint32_t count);
 
-/* Returns the longest time for which a confirm window stays open before the decision if the active
- * region is dead. That is `confirm`, or the time for `fall` more probes if that is longer. */
+/* Returns how long a confirm window can stay open at most before the failover is decided, assuming
+ * that the active region is dead. That is `confirm`, or the time that a check needs for `fall` more
+ * probes if that is longer. */
 uint64_t pace_window_ms(const struct state *state, uint32_t service);
 
-/* Returns the longest time from the death of the active region to the decision. See invariant 34
- * (docs/internals/protocol.md). */
+/* Returns the longest time from the death of the active region to the decision to fail over. See
+ * invariant 34 (docs/internals/protocol.md). */
 uint64_t pace_decision_ms(const struct spec_service *spec, uint64_t confirm_ms);
 
 /* Returns pace_decision_ms rounded up to a multiple of 5 s, which is how people are shown it. */

@@ -1,6 +1,6 @@
 /* The leader's policy: pure functions that take the committed state and the nodes' reports, and
- * return the commands to propose. This header also declares the report, the counting of votes, the
- * gates and the making of plans.
+ * return the commands to propose. This header also declares a node's report to the leader, the
+ * counting of votes, the gates and the making of plans.
  *
  * The policy may be wrong, or differ between versions, without harm to safety, because state_apply
  * checks every command again. */
@@ -19,36 +19,42 @@
 #define REPORT_EXPIRE_MS 5000 /* the leader proposes EXPIRE for a node that is silent this long */
 #define CLOCK_SPREAD_MAX_MS 5000
 
-/* Why a node leaves a source out of its opinion. Reports carry these numbers. */
+/* Why a node ignores a source (a check that asks Prometheus or CloudWatch) when it forms its
+ * opinion. Nodes send these values to the leader as numbers. */
 enum source_silence {
     SILENCE_NONE,
     SILENCE_NO_DATA,
     SILENCE_NO_ANSWER,
     SILENCE_BAD_ANSWER,
-    SILENCE_BAD_QUESTION, /* the query, or the alarm's name */
+    SILENCE_BAD_QUESTION, /* the Prometheus query or the CloudWatch alarm's name is wrong */
     SILENCE_TLS,
     SILENCE_DENIED,
     SILENCE_OWN, /* the node can't send the query, because it lacks credentials or a file */
     SOURCE_SILENCE_COUNT
 };
 
-/* Problems with the checks of one region, of which `ready` warns. From feature level 3 on. Checks
- * are identified by their index in the service. */
+/* Problems with the checks of one region, about which `noctuactl ready` warns. From feature level 3
+ * on. Checks are identified by their index in the service. */
 struct report_checks {
     uint8_t silences[CHECK_MAX]; /* enum source_silence; a later version may have more */
-    /* The certificate that expires first, if it expires within CHECK_CERTIFICATE_WARNING_MS: */
+    /* The next three fields describe the TLS certificate of these checks that expires first. They
+     * are set only if it expires within CHECK_CERTIFICATE_WARNING_MS. */
     uint64_t certificate_end_wall_ms; /* 0 if there is no such certificate */
     uint32_t certificate_check;
-    bool certificate_is_own; /* it is the check's `cert`, and not one of the server's chain */
+    /* True if the expiring certificate is the check's client certificate (`cert`), and not a
+     * certificate of the server. */
+    bool certificate_is_own;
 };
 
 #define CHECK_CERTIFICATE_WARNING_MS (UINT64_C(7) * 24 * 3600 * 1000)
 
 struct report_opinion {
     enum opinion_value value;
-    /* For the opinion "down": the node's applied log index when the first and the last of the
-     * `fall` failed probes started. From feature level 4 on, last_index is the current applied
-     * index for as long as the last failure still stands as evidence (probe/opinions.c). */
+    /* These date the evidence for the opinion "down", which rests on `fall` failed probes in a row.
+     * first_index is the log index that the node had applied when the first of these probes
+     * started, and last_index is the same for the last probe. From feature level 4 on, last_index
+     * follows the node's current applied index for as long as the last failure still counts as
+     * evidence (probe/opinions.c). */
     uint64_t first_index, last_index;
     uint32_t failing_ms; /* how long the worst check has failed */
     char worst_check[NAME_SIZE];
@@ -56,10 +62,11 @@ struct report_opinion {
     /* From feature level 3 on: */
     enum opinion_errors errors;
     bool is_better; /* clearly better than the active region (core/errors.h) */
-    /* Index of the check with errors_percent; CHECK_MAX for the replica set. */
+    /* The index of the check at which errors_percent was measured, or CHECK_MAX for the replica
+     * set's check. */
     uint32_t errors_check;
     uint32_t errors_percent;     /* the highest share of failures among the critical checks */
-    uint32_t errors_day_percent; /* the same, at its worst in the last 24 hours */
+    uint32_t errors_day_percent; /* the highest errors_percent of the last 24 hours */
     struct report_checks checks;
 };
 
@@ -72,9 +79,9 @@ struct report_window {      /* A service's open confirm window, as this node kno
 struct report_program {
     uint64_t run;
     uint32_t step, retry;
-    /* STARTED while the program runs, and then DONE, FAILED or UNKNOWN. From feature level 3 on,
-     * WAITING means that the program never began, and won't begin without a new start in the
-     * log. */
+    /* The phase is STARTED while the program runs, and then DONE, FAILED or UNKNOWN. From feature
+     * level 3 on it may also be WAITING. That means that the program never began, and won't begin
+     * unless a new log entry starts it. */
     enum run_step_phase phase;
     char detail[REASON_SIZE];
 };
@@ -105,14 +112,18 @@ struct report {
      * service * RUNBOOK_MAX + runbook. From feature level 3 on. */
     uint32_t lacking_programs[SERVICE_MAX * RUNBOOK_MAX];
     bool disk_is_full; /* from feature level 3 on: no room for another segment of the log */
-    bool tells_reach;  /* from feature level 3 on; if false, the next five members are empty */
-    bool pages;        /* the node's configuration names a receiver for alarms */
+    /* Whether the report says what the node can reach (core/reach.h), as it does from feature level
+     * 3 on. If false, the next five fields are empty. */
+    bool tells_reach;
+    bool pages; /* the node's configuration names a receiver for alarms */
     struct lost_link lost_links[NODE_MAX]; /* to nodes of the group */
     uint32_t lost_link_count;
     struct reach_entry routes[REPORT_REACH_MAX];
     uint32_t route_count;
-    /* A bitmask of the regions that hold so many of the node's control hosts that the node would
-     * abstain if the region died. From feature level 3 on. */
+    /* A node tests its own network by connecting to the hosts in its setting `control`. If it
+     * reaches too few of them, it abstains (votes "unknown"). This is a bitmask of the regions that
+     * hold so many of those hosts that the region's death would make the node abstain. From feature
+     * level 3 on. */
     uint32_t abstains_without;
     uint32_t service_count, region_count; /* how much of the following arrays is used */
     struct report_window windows[SERVICE_MAX];
@@ -120,32 +131,38 @@ struct report {
     struct mongo_facts mongo[SERVICE_MAX]; /* of services that have a replica set */
 };
 
-/* Copies a report. A report is large and mostly empty, so the entries of services that neither
- * report has are skipped. Both reports must be zero beyond their service_count, and *to is so
- * afterwards. */
+/* Copies a report. A report is large and mostly empty, so the per-service arrays are copied only up
+ * to the larger service_count of the two reports. In both reports, those arrays must be zero beyond
+ * the report's service_count. That also holds for *to after the call. */
 void report_copy(struct report *to, const struct report *from);
-/* Sets a report to zero. The report must already be zero beyond its service_count. */
+/* Sets a report to zero. Its per-service arrays are cleared only up to service_count, so they must
+ * already be zero beyond that. */
 void report_clear(struct report *report);
 
-/* What the leader knows besides the committed state. It is discarded when the term ends. */
+/* What the leader knows besides the committed state. It is discarded when the leader's Raft term
+ * ends. */
 struct policy_input {
     uint64_t term, self_id;
     uint64_t now_ms;  /* CLOCK_BOOTTIME of this process */
     uint64_t wall_ms; /* CLOCK_REALTIME */
-    /* Indexed like state->nodes; NULL if none came this term. */
+    /* Each node's newest report, indexed like state->nodes. NULL if the node has sent no report in
+     * this Raft term. */
     const struct report *reports[NODE_MAX];
     uint64_t received_ms[NODE_MAX]; /* now_ms when the report came in */
-    uint64_t term_start_ms;         /* now_ms when this term's barrier was applied */
-    uint64_t tick_proposed_ms;      /* now_ms when the last applied TICK was proposed, or 0 */
-    uint64_t tick_index;            /* the log index of that TICK */
+    /* now_ms when this leader applied the barrier entry that begins its Raft term. */
+    uint64_t term_start_ms;
+    uint64_t tick_proposed_ms; /* now_ms when the last applied TICK was proposed, or 0 */
+    uint64_t tick_index;       /* the log index of that TICK */
     /* For each service, the newest epoch that this leader has read in a fence at the service's
      * targets, or 0 if it has read no fence. */
     uint64_t fence_epochs[SERVICE_MAX];
-    /* For each service and region, a bitmask of the zones whose wrong records all point to that
-     * region. Only what this leader has read since the service's last operation counts. */
+    /* For each service and region, a bitmask of the DNS zones that have wrong records, all of which
+     * point to that region instead of the active region. Only what this leader has read since the
+     * service's last operation counts. */
     uint8_t stray_zones[SERVICE_MAX][REGION_MAX];
-    /* A bitmask of nodes whose committed opinions the gates count as expired. It is 0 except in a
-     * rehearsal of a failure. */
+    /* A bitmask of the nodes that the gates treat as silent, as if their committed opinions had
+     * expired. It is 0, except when the module `explain` works out in advance what would happen
+     * after a failure. */
     uint32_t absent_nodes;
 };
 
@@ -186,8 +203,8 @@ void votes_count(const struct state *state, uint32_t service, uint32_t region, s
 /* Like votes_count, but as if the opinions of the nodes in the bitmask had expired. */
 void votes_count_without(const struct state *state, uint32_t service, uint32_t region,
                          uint32_t absent_nodes, struct votes *ret);
-/* Returns DOWN if there are enough votes for SUSPECT. Returns UP or DEGRADED if a majority says so,
- * including the region's own vote. Otherwise returns UNKNOWN. */
+/* Returns DOWN if enough regions vote "down" to open a suspicion. Returns UP or DEGRADED if a
+ * majority says so, including the region's own vote. Otherwise returns UNKNOWN. */
 enum opinion_value votes_verdict(const struct votes *votes);
 /* Whether the verdict on (service, region) is up or degraded. */
 bool votes_say_alive(const struct state *state, uint32_t service, uint32_t region);
@@ -203,16 +220,16 @@ uint32_t policy_choose_destination(const struct state *state, const struct polic
  * destination was found. Returns a bitmask of the gates that fail.
  *
  * `automatic` is false for an operator's move. A failing gate that is in `skip` reads GATE_SKIPPED.
- * `view` is the view of the service's replica set, including what a person has declared; with NULL,
- * the view of policy_merge_set_view is used. */
+ * `view` holds the merged facts about the service's replica set, including any members that a
+ * person has declared dead. If it is NULL, the result of policy_merge_set_view is used. */
 uint32_t policy_read_gates(const struct state *state, const struct policy_input *input,
                            uint32_t service, uint32_t to, bool automatic, uint32_t skip,
                            const struct mongo_view *view, struct gate_reading gates[GATE_COUNT]);
 
-/* Sets *ret_to to the region to which the open move should be undone or redirected (core/move.h),
- * or to NONE_INDEX if no TURN is due. Returns the first gate that forbids the TURN, like
- * move_turn_gate, but also tests the gates of the replica set. If all gates pass, `gates` has their
- * readings. */
+/* Decides about a turn (an undo or redirection of the open move; see core/move.h). Sets *ret_to to
+ * the move's new destination, or to NONE_INDEX if no turn is due. Returns the first gate that
+ * forbids the turn, like move_turn_gate, but also tests the gates of the replica set. If all gates
+ * pass, `gates` has their results. */
 enum gate policy_choose_turn(const struct state *state, const struct policy_input *input,
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]);
@@ -224,30 +241,33 @@ bool policy_lacks_history(const struct state *state, const struct policy_input *
                           uint32_t service);
 
 /* These two functions return the committed time at which the gates `cooldown` and `flapping` pass
- * again, or 0 if nothing holds them closed. */
+ * again, or 0 if no earlier move makes the gate fail. */
 uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service);
 uint64_t policy_flapping_end_ms(const struct state *state, uint32_t service);
 
-/* Merges what all reports say about the service's replica set. The view is all zero if the service
- * has no set. */
+/* Merges what all nodes' reports say about the service's replica set into one view, *ret. The view
+ * is all zero if the service has no replica set. */
 void policy_merge_set_view(const struct state *state, const struct policy_input *input,
                            uint32_t service, struct mongo_view *ret);
 
-/* Makes a view from the facts of a single node. A member whose last answer is older than fresh_ms
- * counts as not answering. */
+/* Makes a view of a replica set, normally merged from all nodes' reports, from the facts of a
+ * single node. A member whose last answer is older than fresh_ms counts as not answering. */
 void mongo_view_of(const struct mongo_facts *facts, uint64_t fresh_ms, struct mongo_view *ret);
 
-/* Works out from a view what it takes to get a primary in the region `to`. */
+/* Works out from a view (the merged facts about a replica set) what it takes to get a primary in
+ * the region `to`. */
 void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                  struct mongo_verdict *ret);
 
-/* Whether a move proves its primary with a w:1 write. It does so only if no majority write can
- * succeed and a person has skipped the gate mongo_data; automatic moves never skip a gate. See
- * invariant 15 (docs/internals/protocol.md). */
+/* Whether a move tests its new primary with a w:1 write instead of a majority write. It does so
+ * only if no majority write can succeed and a person has skipped the gate mongo_data; automatic
+ * moves never skip a gate. See invariant 15 (docs/internals/protocol.md). */
 bool mongo_writes_alone(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                         uint32_t skipped_gates);
 
-/* Whether the view shows the members that a forced config left out, as a set of their own. */
+/* Whether `view` (the merged facts about the replica set) describes the "old side" instead of the
+ * real set. The old side consists of the members that a forced reconfiguration left out, which may
+ * still run as a separate replica set. */
 bool mongo_is_old_side(const struct service *service, const struct mongo_view *view);
 
 /* Returns a sentence that says why the member view->readmit can't be readmitted now, or NULL if it
@@ -258,7 +278,8 @@ const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
 
 /* Makes the plan for an execution that takes the service to the region `to`, from the spec and the
  * service's debts. Debts aren't settled if `skipped_gates` has the gate `debts`. The steps at the
- * replica set are chosen from `view`, which may be NULL for a service without a set.
+ * replica set are chosen from `view`, the merged facts about the set, which may be NULL for a
+ * service without a set.
  *
  * Returns CORE_GATE if no plan could promote a member in that region, or if the readmission or the
  * preparation of the latch isn't possible now. */

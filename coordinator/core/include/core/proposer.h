@@ -1,5 +1,5 @@
-/* The way into the replicated log, for modules that propose commands but don't know the replica.
- * main/wiring.c implements it. */
+/* An interface for proposing commands to the Raft log. It serves modules that must not depend on
+ * the module `replica`. main/wiring.c implements it. */
 #ifndef CORE_PROPOSER_H
 #define CORE_PROPOSER_H
 

@@ -1,6 +1,6 @@
 /* The conditions for an automatic repair ("Automatic repairs" in docs/internals/protocol.md). With
  * `foreign_change: repair`, the group writes the active region's DNS records again when somebody
- * has pointed them to a region that is voted down. */
+ * else has pointed them to a region that is voted down. */
 #ifndef CORE_REPAIR_H
 #define CORE_REPAIR_H
 
@@ -9,12 +9,13 @@
 #define REPAIR_WINDOW_MS UINT64_C(3600000) /* at most REPAIR_MAX repairs begin in this time */
 
 /* Returns CORE_OK if a repair of records that point to `region` may begin now. Otherwise sets
- * *ret_why to a sentence for people. CORE_LIMIT means that only the hourly limit forbids the
- * repair. */
+ * *ret_why to a sentence for people. CORE_LIMIT means that the only obstacle is the limit of
+ * REPAIR_MAX repairs in an hour. */
 enum core_error repair_refusal(const struct state *state, uint32_t service, uint32_t region,
                                const char **ret_why);
 
-/* Returns the committed time from which the hourly limit allows the next repair. */
+/* Returns the committed time from which the limit of REPAIR_MAX repairs in an hour allows the next
+ * repair. */
 uint64_t repair_limit_end_ms(const struct service *service);
 
 #endif

@@ -1,5 +1,6 @@
 /* Decides whether a runbook's step `restart` is refused, because it would miss some replicas or
- * stop all of them at once. The driver and the warnings to people share this rule. */
+ * stop all of them at once. The driver uses this rule to refuse the step, and the warnings that
+ * people see beforehand use the same rule. */
 #ifndef CORE_RESTART_STRATEGY_H
 #define CORE_RESTART_STRATEGY_H
 
@@ -8,7 +9,8 @@
 /* How a platform replaces replicas in a restart. All zero means that nothing forbids a restart. */
 struct restart_strategy {
     const char *obstacle; /* static text that says why some replicas wouldn't restart, or NULL */
-    uint32_t at_once;     /* with up to this many replicas, all of them stop at the same time */
+    /* If there are at most this many replicas, a restart stops all of them at the same time. */
+    uint32_t at_once;
 };
 
 /* Returns why `restart` is refused for this number of replicas, and what to do about it. Returns

@@ -2,8 +2,8 @@
  * that change it.
  *
  * Unlike a move, a run has no fence, and a new leader may repeat a step that an earlier leader
- * began. A move waits for no run except that of `before_switch`. A run keeps the steps of the spec
- * under which it was started. */
+ * began. The only run that a move waits for is the move's own run of the runbook `before_switch`. A
+ * run keeps a copy of its steps, so a later spec doesn't change them. */
 #ifndef CORE_RUN_H
 #define CORE_RUN_H
 
@@ -37,8 +37,9 @@ enum run_phase {
 enum run_choice { CHOICE_APPROVE, CHOICE_RETRY, CHOICE_SKIP, CHOICE_ABORT, RUN_CHOICE_COUNT };
 
 #define RUN_ANSWER_WITHIN_MS (UINT64_C(24) * 3600 * 1000)
-/* A step that wasn't started within this time is too late, because people no longer expect it. That
- * happens when the group was down, or was restored from old copies. */
+/* If a run's step could have started this long ago and still hasn't, it is too late to start it,
+ * because people no longer expect it. That happens when the group was down, or was restored from
+ * old copies of its disks. */
 #define RUN_START_WITHIN_MS (UINT64_C(3600) * 1000)
 /* After a program's timeout, its node has this long to report that the program has ended. */
 #define RUN_SILENT_MS 60000
@@ -47,16 +48,18 @@ struct run_step {
     struct spec_run_step what;
     enum run_step_phase phase;
     char region[NAME_SIZE]; /* the service's active region when the step started */
-    /* PROGRAM: only the daemon that runs on this node with this boot number may start the
-     * program. */
+    /* For a step that runs a program: the node, and the boot number of its daemon. Only that daemon
+     * process may start the program. */
     uint64_t node_id, boot;
     uint32_t retries; /* each retry counts as a separate program */
     uint64_t epoch;   /* FAILOVER, SWITCHOVER: the epoch of the step's move */
     uint64_t started_wall_ms, ended_wall_ms;
     char detail[REASON_SIZE]; /* who approved it, or why it failed */
-    /* PROGRAM, from feature level 3 on: */
-    uint64_t start_index; /* log index of the entry that named node and boot; 0 below level 3 */
-    bool has_begun;       /* the node has reported the program, so it is never started again */
+    /* The next two fields are for a step that runs a program, from feature level 3 on. */
+    /* Log index of the entry that set node_id and boot; 0 below feature level 3. */
+    uint64_t start_index;
+    /* The node has reported that the program began, so it is never started again. */
+    bool has_begun;
 };
 
 struct run_input {
@@ -76,40 +79,47 @@ struct run {
     char actor[ACTOR_SIZE]; /* a person, "schedule", "before_switch" or "after" */
     char owner[NAME_SIZE];  /* the run may move only this owner's services; "" for any */
     char reason[REASON_SIZE];
-    bool scheduled;   /* started by a schedule or a move, and not by a person */
-    bool of_failover; /* the move `epoch` is a failover, and not a switchover */
+    bool scheduled; /* started by a schedule or a move, and not by a person */
+    /* The move that started this run (see `epoch`) is a failover, and not a switchover. */
+    bool of_failover;
     struct run_step steps[RUN_STEP_MAX];
     uint32_t step_count;
     uint32_t input_count; /* from feature level 3 on */
     struct run_input inputs[RUN_INPUT_MAX];
     uint32_t told_count;
     struct told told[RECEIVER_MAX];
-    /* For a runbook that belongs to moves, the move's old and new region; otherwise "". From
-     * feature level 3 on. */
+    /* If the runbook is `before_switch` or has the key `after`, these are the move's old and new
+     * region. Otherwise they are "". From feature level 3 on. */
     char from[NAME_SIZE], to[NAME_SIZE];
-    /* The next three members are 0 unless the run is a move's step `before_switch`. */
+    /* The next three fields are 0 unless this run carries out a move's step `before_switch`. */
     /* the epoch of that move */
     uint64_t epoch;
     uint64_t timeout_ms, timed_wall_ms; /* the run's time limit, and when it began to count */
     /* From feature level 4 on: */
     uint64_t paused_wall_ms; /* since when a pause holds the run between two steps, or 0 */
-    bool of_undo; /* the move `epoch` undoes another move, so a failed step asks a person */
+    /* The move that started this run undoes another move, so the run asks a person if a step
+     * fails. */
+    bool of_undo;
 };
 
 /* The history of one runbook of the spec, which outlasts its runs. */
 struct runbook_record {
-    uint64_t slot_ms;      /* the last slot of its schedule that was handled, or 0 */
-    uint64_t since_ms;     /* the slot from which its schedule counts */
+    uint64_t slot_ms; /* the last slot (scheduled time) that was handled, or 0 */
+    /* The slot (scheduled time) since which the schedule has been followed. */
+    uint64_t since_ms;
     uint64_t good_wall_ms; /* when a run last succeeded; 0 if none has */
     uint32_t good, bad;    /* how many runs succeeded, and how many ended otherwise */
     /* From feature level 3 on: */
-    uint64_t begun_ms;      /* the last slot that began a run, or 0 */
-    uint64_t moved_wall_ms; /* time of a switch for which `after` is still to run, or 0 */
-    uint64_t missed_ms;     /* the last missed slot; 0 if a run has begun since */
-    uint32_t missed;        /* how many slots were missed in total */
+    uint64_t begun_ms; /* the last slot that began a run, or 0 */
+    /* Time of a move's switch if this runbook (with the key `after`) is still to run for that move;
+     * else 0. */
+    uint64_t moved_wall_ms;
+    uint64_t missed_ms; /* the last missed slot; 0 if a run has begun since */
+    uint32_t missed;    /* how many slots were missed in total */
 };
 
-/* Returns until when a run that begins now holds moves back, or 0 if its runbook allows moves. */
+/* A runbook with `moves: hold` keeps moves from beginning while it runs. Returns the latest time
+ * until which a run that begins now does so, or 0 if the runbook allows moves. */
 static inline uint64_t run_hold_end_ms(const struct spec_runbook *runbook, uint64_t now_ms) {
     return runbook->moves == MOVES_HOLD ? now_ms + 2 * runbook->expect_ms : 0;
 }

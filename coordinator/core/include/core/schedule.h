@@ -11,37 +11,44 @@
 #include "core/spec.h"
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
-#define SLOT_LATE_MS (UINT64_C(600) * 1000) /* a later slot is skipped, unless it is a backup's */
-/* A runbook with `after` waits at most this long for the move to change its records, because Route
- * 53's API may be down for hours. */
+/* If a run can't begin within this time after its slot (scheduled time), it is skipped. Backups are
+ * never skipped. */
+#define SLOT_LATE_MS (UINT64_C(600) * 1000)
+/* A runbook with the key `after` normally starts once the move has changed the DNS records. It
+ * waits at most this long for that change, because Route 53's API may be down for hours. */
 #define AFTER_WAITS_MS (UINT64_C(300) * 1000)
 
-/* Returns the last slot at or before the time, or 0 if there is none. */
+/* Returns the schedule's last slot (scheduled time of a run) at or before time_ms, or 0 if there is
+ * none. */
 uint64_t schedule_last_ms(const struct spec_schedule *schedule, uint64_t time_ms);
-/* Returns the first slot after the time. */
+/* Returns the schedule's first slot (scheduled time of a run) after time_ms. */
 uint64_t schedule_next_ms(const struct spec_schedule *schedule, uint64_t time_ms);
 
 /* These two functions check that all fields are in range and fit together. */
 bool schedule_is_valid(const struct spec_schedule *schedule);
 bool time_zone_is_valid(const struct spec_time_zone *zone);
 
-/* Whether the schedule is already counting slots, given that slot_ms is the last slot by the
- * clocks. It isn't if the schedule is new, or if clocks that were ahead have already handled later
- * slots. In those cases the slot is only noted, and begins no run. */
+/* Whether the schedule is already being followed, so that its slots (scheduled times) may begin
+ * runs. slot_ms is the most recent slot according to the nodes' clocks. The result is false if the
+ * schedule is new, or if later slots were already handled while the clocks were wrongly ahead. In
+ * those cases the slot is only recorded as the starting point, and begins no run. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms);
 
-/* Returns when the schedule begins its next run, or 0 if the schedule isn't counting yet. */
+/* Returns when the schedule begins its next run, or 0 if the schedule is so new that no slot
+ * (scheduled time) has been recorded for it yet. */
 uint64_t schedule_next_run_ms(const struct state *state, uint32_t service, uint32_t runbook,
                               uint64_t time_ms);
 
-/* Whether the runbook counts as a backup and is overdue: two periods have passed since its last
- * successful run, or since its schedule began to count. */
+/* Whether the runbook counts as a backup and is overdue. It is overdue when two periods of its
+ * schedule have passed since its last successful run, or since the schedule took effect if that is
+ * later. */
 bool schedule_lacks_backup(const struct spec_runbook *runbook, const struct runbook_record *record,
                            uint64_t time_ms);
 
-/* Fills in the next SLOT command that the leader should propose, for a slot of a schedule or for
- * `after` of a move. Time is taken from the clocks of a majority. Returns false if nothing is
+/* Fills in the next SLOT command that the leader should propose. One is due when a time in a
+ * runbook's schedule has come, or when a runbook with the key `after` is to follow a move. The
+ * current time is taken from the clocks of a majority of the nodes. Returns false if nothing is
  * due. */
 bool schedule_due(const struct state *state, const struct policy_input *input,
                   struct command_slot *ret);

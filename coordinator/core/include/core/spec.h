@@ -30,7 +30,8 @@ enum foreign_change { FOREIGN_PAGE, FOREIGN_REPAIR, FOREIGN_CHANGE_COUNT };
 enum mongo_lost { MONGO_LOST_ASK, MONGO_LOST_NEVER, MONGO_LOST_COUNT };
 enum mongo_election { MONGO_ELECTION_PAGE, MONGO_ELECTION_FOLLOW, MONGO_ELECTION_COUNT };
 
-/* What a move does to the replica set (docs/internals/protocol.md, "How much a move steers"). */
+/* What a move does to the replica set. Every move "proves a write", which means that it waits until
+ * a test write to the primary succeeds (docs/internals/protocol.md, "How much a move steers"). */
 enum mongo_steer {
     MONGO_STEER_CONFIG,  /* writes the fence and priorities, promotes, and proves a write */
     MONGO_STEER_PRIMARY, /* promotes, and proves a write */
@@ -38,7 +39,7 @@ enum mongo_steer {
     MONGO_STEER_COUNT
 };
 
-#define MONGO_CHECK_NAME "mongo" /* of the replica set's own check */
+#define MONGO_CHECK_NAME "mongo" /* the name of the check that a replica set gets automatically */
 
 enum target_kind {
 #define X(number, NAME, ...) KIND_##NAME = (number),
@@ -84,9 +85,11 @@ enum schedule_kind {
     SCHEDULE_KIND_COUNT
 };
 
-#define LAST_WEEK 5 /* of a month: its last such weekday */
+/* As the `week` of a schedule or clock change: the last such weekday of the month. */
+#define LAST_WEEK 5
 #define ALL_MONTHS 0xfffu
-/* Minutes of time zones may be negative, so they are kept with a week added. */
+/* A time zone's offset from UTC, and the minute at which its clocks change, may be negative. They
+ * are stored unsigned, with this number (a week in minutes) added. */
 #define ZONE_MINUTES_ZERO 10080u
 #define ZONE_MINUTES_MAX (ZONE_MINUTES_ZERO + ZONE_MINUTES_ZERO)
 
@@ -97,7 +100,8 @@ enum run_moves { MOVES_ALLOW, MOVES_HOLD, RUN_MOVES_COUNT };
 #define SPEC_JOIN(tag, suffix) SPEC_JOIN_EXPANDED(tag, suffix)
 #define SPEC_JOIN_EXPANDED(tag, suffix) tag##suffix
 
-/* Each row of the table becomes a member of its struct. A list is followed by its count. */
+/* These macros turn each row of spec_fields.def into a member of its struct. A list becomes an
+ * array, followed by a member that counts its entries. */
 /* clang-format off */
 #define ON_BEGIN(Message) struct SPEC_STRUCT {
 #define ON_SCALAR(name, kind, type, ...) type name;
@@ -115,8 +119,8 @@ static inline bool spec_check_is_source(const struct spec_check *check) {
     return check->type == CHECK_CLOUDWATCH || check->source.query[0] != '\0';
 }
 
-/* Whether the check can prove that a region is up. A source can't, because it may fall silent or
- * lag behind. */
+/* Whether the check can prove that a region is up. A source (a check that asks Prometheus or
+ * CloudWatch) can't, because it may fall silent or lag behind. */
 static inline bool spec_check_vouches(const struct spec_check *check) {
     return check->critical && !spec_check_is_source(check);
 }
@@ -130,8 +134,8 @@ static inline bool spec_promotes(const struct spec_mongo *mongo) {
     return mongo->used && mongo->steer != MONGO_STEER_NONE;
 }
 
-/* Returns the line of the spec that forbids a forced reconfiguration, or NULL if a person may ask
- * for one. */
+/* Returns the setting of the spec that forbids a forced reconfiguration of the replica set, such as
+ * "steer: none". Returns NULL if a person may ask for a forced reconfiguration. */
 const char *spec_forbids_force(const struct spec_mongo *mongo);
 
 /* Whether a step of this kind starts a move. */
@@ -143,7 +147,8 @@ static inline bool spec_runbook_follows_moves(const struct spec_runbook *runbook
     return runbook->after_failover || runbook->after_switchover;
 }
 
-/* Whether the runbook is `before_switch`, or has `after`. */
+/* Whether moves start this runbook: it is the service's `before_switch`, or it has the key
+ * `after`. */
 static inline bool spec_runbook_is_of_moves(const struct spec_runbook *runbook) {
     return runbook->timeout_ms != 0 || spec_runbook_follows_moves(runbook);
 }
@@ -155,7 +160,8 @@ static inline bool spec_runbook_begins_by_itself(const struct spec_runbook *runb
 /* Returns the index of the service's check with this name, or NONE_INDEX. */
 uint32_t spec_find_check(const struct spec_service *service, const char *name);
 
-/* Whether a check besides the replica set's can show that a region is up. */
+/* Whether the service has a check, other than that of its replica set, that can show that a region
+ * is up. */
 static inline bool spec_has_own_check(const struct spec_service *service) {
     bool has = false;
     for (uint32_t i = 0; i < service->check_count; i++) {
@@ -171,11 +177,13 @@ uint32_t spec_find_capacity(const struct spec_service *service, const char *name
 uint32_t spec_find_runbook(const struct spec_service *service, const char *name);
 uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name);
 
-/* Whether the region has the role `serve`, and is the service's home or one of its targets. The
- * answer for NONE_INDEX is false. */
+/* Whether the region has the role `serve`, and is the service's home or one of the regions in its
+ * list `targets`. The answer for NONE_INDEX is false. */
 bool spec_may_serve(const struct spec *spec, uint32_t service, uint32_t region);
 
-#define LATCH_NAME "latch" /* stands for the latch in lists of zone ids, which are upper case */
+/* The name that stands for the latch in a list of zone ids. Real zone ids are upper case, so none
+ * can equal it. */
+#define LATCH_NAME "latch"
 
 static inline bool spec_has_latch(const struct spec_service *service) {
     return service->latch.bucket.id[0] != '\0';
@@ -185,7 +193,7 @@ static inline bool spec_has_latch(const struct spec_service *service) {
  * Returns the kind of the target with this number, or TARGET_KIND_COUNT if there is no such target.
  */
 enum target_kind spec_target_kind(const struct spec_service *service, uint32_t target);
-/* The kind of a zone, in the spec or in a debt. */
+/* Returns the kind of target that a DNS zone is. The zone may come from the spec or from a debt. */
 enum target_kind spec_zone_kind(const struct spec_zone *zone);
 
 /* Returns how long resolvers may cache an answer about the service, or 0 if it has no records. */
@@ -196,13 +204,14 @@ uint64_t spec_longest_ttl_ms(const struct spec_service *service);
 uint32_t spec_record_set_count(const struct spec *spec, uint32_t service, uint32_t zone);
 
 /* Names something in the spec that nodes of this feature level can't read, or returns NULL. Such
- * nodes would stop at the spec's entry in the log. Apply calls this function directly; everything
- * else calls spec_check_level (yaml/spec_levels.h), which also looks at the spec's text. */
+ * nodes would stop when they reached the log entry with this spec. state_apply calls this function
+ * directly; everything else calls spec_check_level (yaml/spec_levels.h), which also looks at the
+ * spec's text. */
 const char *spec_beyond_level(const struct spec *spec, uint32_t level);
 
 /* Checks the rules that every committed spec keeps, whichever node parsed it: counts, enums and
- * indexes are in range, names are unique, and each service has a critical check and a home that
- * serves. Returns a sentence about the first broken rule, or NULL. */
+ * indexes are in range, names are unique, and each service has a critical check and a home region
+ * with the role `serve`. Returns a sentence about the first broken rule, or NULL. */
 const char *spec_broken_rule(const struct spec *spec);
 
 #endif

@@ -24,13 +24,16 @@
  *      that are newer than the group; a check's `headers`; capacity; messages about moves;
  *      runbooks; records of all services at once; the latch
  *   3  ROSTER: the members of replica sets
- *      reports include a full disk, the regions of control hosts, and members' missing heartbeats
+ *      reports include a full disk, the regions of the `control` hosts (with which a node tests
+ *      its own network), and members' missing heartbeats
  *      TOLD about runs; `delay`, `components` and lists of addresses in `notify`
- *      a cold standby passes target_healthy, and its checks hold the step `capacity`
+ *      a cold standby (a region scaled to zero replicas) passes target_healthy, and the step
+ *      `capacity` waits for its checks
  *      `role` of a Deployment or StatefulSet
  *      checks that ask Prometheus or CloudWatch; reports list silent sources and certificates
  *      reports list lost links and systems that the node can't reach (core/reach.h)
- *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, the old side
+ *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, and detection of
+ *      members that a forced config left out and that still run as a separate set
  *      `steer` of a replica set; `adopt` leaves the fence of another service in a set alone
  *      automatic moves go to steady regions only; false alarms lengthen `confirm`
  *      `backups`; the ledger (core/ledger.h); an opinion tells how long its probes have failed
@@ -40,7 +43,8 @@
  *      REPAIR: `foreign_change: repair`
  *      runbooks: more open runs, `on`, `by`, `inputs`; a program that never began starts after a
  *      restart; a person declares a step's node dead; reports list missing programs
- *      a repair, readmission or adoption continues a move's raise; the state remembers the raise
+ *      a repair, readmission or adoption continues a move's scaling up; the state remembers how
+ *      many replicas the move asked for
  *      `before_switch`, `after`; schedules by dates and time zones; missed runs are counted; a
  *      schedule counts anew as soon as the clocks go back
  *   4  a failed probe is evidence after a later TICK, too, until the next result is due
@@ -48,8 +52,9 @@
  *      longer
  *      `outage` of a runbook's step
  *      ROSTER tells each member's horizons and region, and whether it can be elected
- *      one rule for a move (core/move.h): standings, TURN, failovers bypass zone debts; the
- *      state remembers what `before_switch` may have left behind; a repair needs a dead region
+ *      one rule for a move (core/move.h): standings (the recent health of regions); TURN (undoes or
+ *      redirects a move); failovers bypass zone debts; the state remembers what `before_switch` may
+ *      have left behind; a repair needs a dead region
  *   5  only in the tests' build that plays the next version: a minimum length for reasons */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -79,9 +84,10 @@ enum role { ROLE_NONE, ROLE_VIEWER, ROLE_OPERATOR, ROLE_ADMIN, ROLE_NODE, ROLE_C
 struct node {
     uint64_t id; /* the node's Raft id, which is never reused */
     char name[NAME_SIZE];
-    char region[NAME_SIZE];  /* "" until the node has sent a report */
-    uint8_t storage[16];     /* UUID of its data directory; all zero if not known yet */
-    uint64_t boot, sequence; /* of its last OPINION or EXPIRE */
+    char region[NAME_SIZE]; /* "" until the node has sent a report */
+    uint8_t storage[16];    /* UUID of its data directory; all zero if not known yet */
+    /* The boot number and sequence number in the last OPINION or EXPIRE entry for this node. */
+    uint64_t boot, sequence;
     bool expired;
 };
 
@@ -89,9 +95,11 @@ struct node {
 struct opinion {
     enum opinion_value value;
     enum opinion_errors errors;
-    uint64_t last_alive_index; /* last entry up to which the opinion was up or degraded */
-    uint64_t too_many_index;   /* the entry since which `errors` is TOO_MANY, or 0 */
-    bool is_better;            /* clearly better than the active region, which has errors */
+    /* The last log index at which the opinion was still up or degraded. */
+    uint64_t last_alive_index;
+    uint64_t too_many_index; /* the log index since which `errors` has been TOO_MANY, or 0 */
+    /* The active region has errors, and far fewer probes fail in this region. */
+    bool is_better;
 };
 
 /* A suspicion of the active region, and its confirm window. */
@@ -102,7 +110,9 @@ struct suspect {
     uint64_t since_ms, since_wall_ms;
     bool of_errors; /* opened because of errors, so its end doesn't count as a false alarm */
     bool rejected;  /* an operator has rejected a move for this window */
-    bool approved;  /* mode `advise`: approved, only for this window and approved_to */
+    /* In mode `advise`, a person has approved a move. The approval holds only for this confirm
+     * window and for the destination approved_to. */
+    bool approved;
     uint32_t approved_to;
     char approved_by[ACTOR_SIZE];
     uint32_t note;        /* the last NOTE about this window (enum suspect_note) */
@@ -122,10 +132,12 @@ struct debt {
     struct spec_zone zone; /* the zone or bucket, as it was when the request was sent */
 };
 
-#define STEADY_DOWN TIME_MAX_MS          /* back_ms: the region is still down */
-#define STEADY_UNDATED (TIME_MAX_MS - 1) /* back_ms: came back after the last TICK */
+#define STEADY_DOWN TIME_MAX_MS /* in a service's back_ms: the region is still down */
+/* In a service's back_ms: the region came back after the last TICK entry, so the time isn't known
+ * yet. */
+#define STEADY_UNDATED (TIME_MAX_MS - 1)
 
-#define DOWN_FOR_LONG TIME_MAX_MS /* down_ms: down for `confirm` or longer */
+#define DOWN_FOR_LONG TIME_MAX_MS /* in a service's down_ms: down for `confirm` or longer */
 
 /* A program of a runbook, and the node that was to start it. */
 struct started_program {
@@ -134,14 +146,15 @@ struct started_program {
     uint64_t node_id;
 };
 
-/* The numbers of replicas that were asked for by the move that brought a service to its active
+/* A raise: how many replicas were asked for by the move that brought a service to its active
  * region. The arrays are indexed like the spec's capacities, and hold 0 where nothing was asked
  * for. */
 struct raise {
     uint64_t epoch;   /* of the last execution that worked on the raise; 0 if no raise */
     uint64_t wall_ms; /* when that execution began */
     uint32_t asked[CAPACITY_MAX];
-    /* Equal to `asked` if the step never saw that many ready; else 0. */
+    /* Equal to `asked` if the capacity's step `scale` never saw that many replicas ready; else
+     * 0. */
     uint32_t unmet[CAPACITY_MAX];
 };
 
@@ -159,18 +172,21 @@ struct service {
     bool adopted;
     bool released;   /* Noctua leaves the service alone until it is adopted again */
     bool half_moved; /* the last execution ended with parts of the service in two regions */
-    /* The service may have, or may yet get, a primary outside `active`. A promotion, or a config
-     * that causes one, was sent. It wasn't proved to have failed, and no switch followed it. */
+    /* Whether the service's primary may be outside the active region, now or later. That is so if
+     * Noctua has sent a promotion (or a config that causes one), the promotion wasn't proved to
+     * have failed, and no switch to its region followed. */
     bool promoted_away;
-    /* The latch can move traffic, according to the last step that was proved done: the second
-     * record of each failover pair names the latch's region. */
+    /* Whether the latch is armed, which means that it can move traffic. For that, each DNS record
+     * is a Route 53 failover pair whose second record points to the latch's region. The value comes
+     * from the last step that was proved done. */
     bool armed;
     bool set_is_new;         /* no adoption has put a fence into the spec's replica set yet */
     bool set_fence_restored; /* the set's fence has vanished once, and was put back */
     uint32_t active;         /* region; NONE_INDEX before it is adopted */
     uint64_t epoch;          /* of the last accepted execution; epoch_floor for a new service */
-    /* The longest `lease` in any spec since the last move. A grant of that length may still be
-     * held. */
+    /* The longest `lease` that any revision of the spec has given this service since its last move.
+     * A region may still hold a lease of that length, even if the current spec has a shorter
+     * one. */
     uint64_t longest_lease_ms;
     struct opinion opinions[REGION_MAX][NODE_MAX];
     struct suspect suspect;
@@ -181,19 +197,20 @@ struct service {
      * of them back by hand. */
     struct left_out left_out[MONGO_MEMBER_MAX];
     uint32_t left_out_count;
-    /* The epoch of the last forced config, or 0. A fence of an older epoch belongs to the members
-     * that were left out (the "old side"). */
+    /* The epoch in which the replica set's config was last forced, or 0. If members show a fence of
+     * an older epoch, they are those that the forced config left out (the "old side"). */
     uint64_t forced_epoch;
     /* The version that the last forced config was requested with, whether or not it took effect, or
      * 0. The server may have raised that version by up to MONGO_FORCE_JUMP. */
     uint64_t forced_version;
-    /* The time of the last automatic move, from which the cooldown counts; at feature level 1, of
-     * any move. It is 0 if there was no such move, and TIME_MAX_MS if the move came after the last
-     * TICK. */
+    /* The time of the last automatic move, from which `cooldown` counts. At feature level 1, a
+     * person's move counts too. It is 0 if there was no such move. It is TIME_MAX_MS if the move
+     * has no time yet, because no TICK entry has followed it. */
     uint64_t last_move_end_ms;
     uint64_t recent_move_ms[RECENT_MOVE_MAX]; /* ring of the times of automatic moves */
     uint32_t recent_move_next;
-    uint64_t unsuspect_ms[RECENT_MOVE_MAX]; /* ring of the ends of windows without a move */
+    /* Ring of the times at which confirm windows ended without a move (false alarms). */
+    uint64_t unsuspect_ms[RECENT_MOVE_MAX];
     uint32_t unsuspect_next;
     /* For each capacity of the spec, the highest number of replicas that were lately ready in the
      * active region, or 0 if that is unknown. */
@@ -203,23 +220,32 @@ struct service {
     struct runbook_record records[RUNBOOK_MAX]; /* indexed like the spec's runbooks */
     struct roster roster;
     struct outage_record outage; /* the current outage, if any */
-    uint64_t watched_wall_ms;    /* since when the ledger records its outages; 0 if not yet */
+    /* Since when the service's outages have been recorded (core/ledger.h); 0 if they aren't yet. */
+    uint64_t watched_wall_ms;
     struct repairs repairs;
     /* For each region, the time at which it came back after it was voted down, or 0 if the region
-     * is steady. */
+     * is steady (it hasn't been down lately). */
     uint64_t back_ms[REGION_MAX];
-    struct raise raise;   /* doesn't include `execution`; use capacity_last_raise */
+    /* The replicas that were asked for in the active region. This doesn't include what `execution`
+     * has asked for; capacity_last_raise does. */
+    struct raise raise;
     char left[NAME_SIZE]; /* the region that the last move left; "" if none since level 3 */
     /* From feature level 4 on. The arrays are by region. */
-    uint64_t down_ms[REGION_MAX];         /* since when it is down; 0 if up, or until a TICK */
-    uint64_t failed_start_ms[REGION_MAX]; /* when a move gave up this cold standby, or 0 */
-    /* A bitmask of the regions whose store `before_switch` may have left writable. It is 0 if only
-     * the active region is writable. */
+    /* Since when the region has been down; 0 if it is up, or if no TICK entry has dated its failure
+     * yet. */
+    uint64_t down_ms[REGION_MAX];
+    /* When a move gave up waiting for this cold standby (a region scaled to zero replicas) to
+     * start, or 0. */
+    uint64_t failed_start_ms[REGION_MAX];
+    /* A bitmask of the regions in which the runbook `before_switch` may have left a data store
+     * writable. It is 0 if only the active region is writable. */
     uint32_t writable;
-    /* The bit of the region that the DNS records still name after a switch. It is 0 if they name
-     * the active region. */
+    /* If the DNS records still point to an earlier region after a switch, this is a bitmask with
+     * only that region's bit set. It is 0 if the records point to the active region. */
     uint32_t users_behind;
-    struct started_program program; /* of `before_switch`, until its node reports its end */
+    /* The last program that the runbook `before_switch` started, until its node reports that it has
+     * ended. */
+    struct started_program program;
 };
 
 enum override_kind {
@@ -249,8 +275,8 @@ struct client {
     uint64_t index;    /* that command's log index; 0 if this record is unused */
 };
 
-/* Snapshots hold the numbers: add rows at the end only, and the same in enum EventKind of
- * proto/noctua.proto. */
+/* Snapshots store an event's kind as its position in this table. So add rows only at the end, here
+ * and in enum EventKind of proto/noctua.proto. */
 enum event_kind {
 #define EVENT_TABLE(X)                                                                             \
     X(NODES, "nodes", "the configured nodes changed")                                              \
@@ -323,7 +349,9 @@ struct move {
     enum execution_result result;
     enum move_ending ending;
     bool would_have;
-    bool wrote_alone;       /* a w:1 write was to prove the new primary (mongo_writes_alone) */
+    /* The new primary was to be tested with a w:1 write, and not a majority write
+     * (mongo_writes_alone). */
+    bool wrote_alone;
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];
     struct gate_reading gates[GATE_COUNT];
@@ -349,7 +377,7 @@ struct blob {
 
 struct state {
     char cluster[NAME_SIZE];
-    uint64_t incarnation; /* 0 before the first NODES */
+    uint64_t incarnation; /* rises when the group is created anew; 0 before the first NODES entry */
     uint32_t feature_level;
     uint64_t applied_index; /* last entry given to state_apply */
 
@@ -373,7 +401,9 @@ struct state {
     bool halted;
 
     struct client clients[CLIENT_MAX];
-    /* A command whose known_index is older than this is refused as too old. */
+    /* The log index of the newest command that has been dropped from `clients`. If a client that
+     * isn't in `clients` sends a command whose known_index is below this, the command is refused as
+     * too old, because it may have been applied already. */
     uint64_t client_floor;
 
     struct event events[EVENT_MAX]; /* ring */
@@ -395,7 +425,9 @@ static inline bool service_is_managed(const struct service *service) {
     return service->adopted && !service->released;
 }
 
-/* Whether the latch step of the service's last operation sends users to that operation's region. */
+/* Whether writing the latch sends users to the destination of the service's open or last operation.
+ * For that, the latch must be armed (able to move traffic), and the destination must be home or the
+ * latch's region. */
 static inline bool service_latch_moves_users(const struct service *service) {
     return service->armed && !service->execution.is_beyond_latch;
 }
@@ -422,9 +454,10 @@ const struct run *state_find_run(const struct state *state, uint64_t number);
  * current revision. */
 const struct spec_revision *state_find_revision(const struct state *state, uint64_t index);
 
-/* Returns an override of this kind that now covers the service and the region, or NULL. With NULL
- * for `service` or `region`, only overrides that name no service or no region match. End times are
- * compared with committed time, so no override ends early. */
+/* Returns an override (a veto, pause or maintenance) of this kind that now covers the service and
+ * the region, or NULL. If `service` is NULL, only overrides for all services match. If `region` is
+ * NULL, only overrides that name no region match. End times are compared with committed time, so no
+ * override ends early. */
 const struct override *state_override(const struct state *state, enum override_kind kind,
                                       const char *service, const char *region);
 /* Whether the override is the veto that an open run with `moves: hold` has set for itself. */

@@ -1,7 +1,8 @@
 /* Protects automatic moves against regions that keep failing and coming back. The gates use these
  * functions to lengthen `confirm` after false alarms, and to accept only a steady destination. A
- * region is steady when its standing (core/standing.h) is well or sick, or when it is a cold
- * standby. */
+ * region is steady when its standing (recent health; see core/standing.h) is well or sick, so that
+ * it hasn't been down lately. A cold standby (a region scaled to zero replicas) is always
+ * steady. */
 #ifndef CORE_STEADY_H
 #define CORE_STEADY_H
 
@@ -22,8 +23,9 @@ uint64_t steady_confirm_ms(const struct state *state, uint32_t service);
  * its node. */
 bool steady_is_voted_down(const struct state *state, uint32_t service, uint32_t region);
 
-/* Whether the region is steady. A cold standby always counts as steady, because it is expected to
- * be down while it starts, and separate rules cover it. */
+/* Whether the region is steady, which means that it hasn't been down lately. A cold standby (a
+ * region scaled to zero replicas) always counts as steady, because it is expected to be down while
+ * it starts, and separate rules cover it. */
 bool region_is_steady(const struct state *state, uint32_t service, uint32_t region);
 
 #endif
