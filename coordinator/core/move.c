@@ -229,9 +229,9 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
     if (standing_is_settled(origin)) {
         return would_be_half_moved(s) ? WAY_UNDO : WAY_END;
     }
+    /* A person's switchover is ended, so that a failover can follow, unless ending it would leave
+     * the service half-moved. */
     if (!execution->automatic) {
-        /* End a person's switchover, so that a failover can follow, unless that would leave the
-         * service half-moved. */
         return would_be_half_moved(s) ? WAY_NONE : WAY_END;
     }
     return origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;
