@@ -1,8 +1,9 @@
 /* The init process for containers, which main.c uses if noctuad is process 1 or has `--init`.
  *
  * When a container's first process ends, the kernel kills all others. Two kinds of processes have
- * work left when the daemon ends: the process that pages `stopped`, and the runners of programs. A
- * general init such as tini exits together with the daemon, but this init waits for them. */
+ * work left when the daemon ends: the process that sends the alarm `stopped`, and the runners (the
+ * processes that run the programs of runbooks). A general init such as tini exits together with the
+ * daemon, but this init waits for them. */
 #include "node.h"
 
 #include <errno.h>
@@ -17,10 +18,13 @@
 #include "base/clock.h"
 #include "program/program.h"
 
-#define LINGER_MS 12000 /* a page may take 10 s, and a program has 10 s before its SIGKILL */
+/* How long init waits for other processes after the daemon has ended. Sending an alarm may take 10
+ * s, and a runbook's program gets 10 s to exit before it is killed. */
+#define LINGER_MS 12000
 #define CHECK_EVERY_US 50000
 
-/* Passes signals on and reaps orphans until the daemon ends. Returns its wait status. */
+/* Forwards signals to the daemon and reaps orphaned processes, until the daemon ends. Returns the
+ * daemon's wait status. */
 static int supervise_daemon(pid_t daemon, const sigset_t *signals) {
     for (;;) {
         siginfo_t info;
@@ -39,13 +43,15 @@ static int supervise_daemon(pid_t daemon, const sigset_t *signals) {
     }
 }
 
-/* Interrupts the runners of programs, and waits up to LINGER_MS for all children to exit. */
+/* Interrupts the processes that run the programs of runbooks, and waits up to LINGER_MS for all
+ * child processes to exit. */
 static void wait_for_children(void) {
     uint64_t end_ms = clock_boottime_ms(&clock_system) + LINGER_MS;
     pid_t pid;
     while ((pid = waitpid(-1, NULL, WNOHANG)) >= 0 && clock_boottime_ms(&clock_system) < end_ms) {
         if (pid == 0) {
-            program_interrupt_children(); /* repeated, because a runner may have only just begun */
+            /* Interrupt them in every iteration, because a process may have only just started. */
+            program_interrupt_children();
             (void)usleep(CHECK_EVERY_US);
         }
     }
@@ -58,9 +64,11 @@ void container_init_fork_daemon(void) {
     (void)sigaddset(&signals, SIGTERM);
     (void)sigaddset(&signals, SIGINT);
     (void)sigaddset(&signals, SIGHUP);
-    (void)signal(SIGCHLD, SIG_DFL); /* while SIGCHLD is ignored, no child leaves a status */
+    /* If SIGCHLD were ignored, waitpid could not get the daemon's exit status. */
+    (void)signal(SIGCHLD, SIG_DFL);
     (void)sigprocmask(SIG_BLOCK, &signals, &before);
-    (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* needed if another init is process 1 */
+    /* Become the parent of orphaned descendants even if this process isn't process 1. */
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
     pid_t daemon = fork();
     if (daemon < 0) {
         (void)fprintf(stderr, "noctuad: can't start the daemon's process: %s\n", strerror(errno));

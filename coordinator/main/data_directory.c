@@ -1,5 +1,6 @@
-/* Makes a node's data directory. main.c calls this file for the commands `bootstrap` and `join`,
- * and before each start, when the key `first_start` may ask for a missing directory to be made. */
+/* Makes a node's data directory. main.c calls this file for the commands `noctuad bootstrap` and
+ * `noctuad join`. It also calls it before each start, because the configuration's key `first_start`
+ * may tell the node to make a missing directory by itself. */
 #include "node.h"
 
 #include "base/log.h"

@@ -55,5 +55,6 @@ void node_begin_event_log(struct noctuad *node) {
     struct replica_status status;
     replica_read_status(node->replica, &status);
     node->replay_end_log_index = status.last_log_index;
-    node->logged_event_count = node->state->event_count; /* these events came with the snapshot */
+    /* Don't log the events that the state already has, which came with the snapshot. */
+    node->logged_event_count = node->state->event_count;
 }

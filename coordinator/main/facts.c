@@ -1,6 +1,7 @@
-/* Gathers the facts (explain/facts.h) from the node's modules. Everything that people are shown is
- * derived from these facts. The module `explain` doesn't know the executor's types, so this file
- * also converts the readings of the pollers. */
+/* Gathers from the node's modules the facts (struct facts, explain/facts.h) from which status,
+ * alarms and everything else that people see are derived. The module `explain` doesn't know the
+ * executor's types, so this file also converts the results of the pollers (periodic readings) into
+ * its types. */
 #include "node.h"
 
 #include <stdlib.h>
@@ -36,7 +37,8 @@ static void convert_inspection(const struct inspection *found, struct target_fac
     };
 }
 
-/* Gives the last inspection of a zone, or of the service's replica set if `zone` is NULL. */
+/* Fills *ret with the result of the leader's last reading of a DNS zone. If `zone` is NULL, it uses
+ * the last reading of the service's replica set. */
 static void find_target(const void *context, const char *service, const char *zone,
                         struct target_facts *ret) {
     const struct noctuad *node = context;
@@ -93,7 +95,8 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
         const struct inspection *found =
             inspector_find(node->inspector, spec->name, spec->zones[z].id);
         ret->are_pairs = ret->are_pairs && found != NULL && found->are_pairs;
-        /* If the records follow another health check, the latch's object can't move them. */
+        /* The latch works through a Route 53 health check that watches its S3 object. If the zone's
+         * records use another health check, the latch can't move traffic. */
         bool follows = found != NULL && (reading == NULL || reading->checks_ms == 0 ||
                                          text_equal(found->check_id, reading->move_id));
         ret->is_armed = ret->is_armed && follows && found->is_armed;
@@ -124,7 +127,8 @@ static bool is_paged(const void *context, enum alarm alarm, const char *service)
     return (incidents_alarms(context, service) & ALARM_BIT(alarm)) != 0;
 }
 
-/* Lists the configured peers that the replicated state doesn't know as nodes. */
+/* Fills ret->strangers with the peers that this node's configuration names, but that are not in the
+ * group's committed list of nodes. */
 static void fill_strangers(const struct noctuad *node, const struct replica_status *status,
                            struct facts *ret) {
     for (uint32_t p = 0; p < status->peer_count; p++) {
@@ -207,7 +211,9 @@ void node_facts(void *context, struct facts *ret) {
 void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret) {
     struct noctuad *node = context;
     gather_facts(node, on_disk, ret);
-    /* The report and the primaries are indexed by the applied spec, which may be an older one. */
+    /* This node's report and the primaries that it has observed are indexed by the services of the
+     * spec that it has applied. `on_disk` may have a newer spec, with other indexes. So replace the
+     * report if the specs differ, and treat every primary as unknown. */
     if (ret->own_report != NULL &&
         (node->observer.is_from_disk || ret->own_report->spec_index != on_disk->spec_index)) {
         ret->own_report = observer_report_by_disk(&node->observer, on_disk, &node->report);
@@ -218,7 +224,7 @@ void node_disk_facts(void *context, const struct state *on_disk, struct facts *r
     }
 }
 
-/* --- a fresh reading of a latch, for `dns prepare` --- */
+/* --- a fresh reading of a latch, for `noctuactl dns prepare` --- */
 
 struct latch_question {
     operator_latch_cb callback;

@@ -198,8 +198,9 @@ static void warn_of_control(const struct node_config *config, const char *path) 
     free(findings);
 }
 
-/* A secret that can't be read is only a warning here, because its environment variable may be set
- * for the daemon although it isn't set for this process. */
+/* Prints a warning for each secret of the alarm receivers that can't be read. That is not an error,
+ * because the secret's environment variable may be set for the daemon although it isn't set for
+ * this process. */
 static void warn_of_secrets(const struct node_config *config, const char *path) {
     struct pager_receivers receivers;
     struct unread_secret unread[ALARM_SECRET_MAX];
@@ -306,9 +307,10 @@ int main(int argc, char **argv) {
         return program_run(argc, argv);
     }
     pem_never_ask();
-    /* A spec takes 25 MiB, most of which is never touched. Without a fixed threshold, malloc keeps
-     * that memory after the first spec is freed, and zeroes it for each later spec. The process
-     * would then hold 25 MiB more of resident memory for the rest of its life. */
+    /* Make malloc use mmap for every block of 1 MiB or more. A spec takes 25 MiB, most of which is
+     * never written. By default, malloc would keep that memory after the first spec is freed, and
+     * zero it for each later spec. The process would then hold 25 MiB more of resident memory for
+     * the rest of its life. */
     (void)mallopt(M_MMAP_THRESHOLD, 1 << 20);
     argp_err_exit_status = 2;
     (void)argp_parse(&parser, argc, argv, 0, NULL, &arguments);

@@ -1,5 +1,5 @@
-/* One running node: its settings and its modules. Only the files of main/ see this structure; a
- * module receives the few members that it needs.
+/* One running node: its configuration and its modules. Only the files of main/ see this structure;
+ * a module receives the few members that it needs.
  *
  * wiring.c creates the modules and connects them, round.c says what happens when, and shutdown.c
  * ends them. The rest of this header lists what the files of main/ offer each other. */
@@ -40,12 +40,13 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     const char *config_path;
     const struct clock *clock;
     const struct entropy *entropy;
-    uint64_t documents_every_ms; /* least time between two renderings of /status and /metrics */
-    uint32_t feature_level;      /* the highest level that this version supports */
+    /* The least time between two renderings of the HTTP answers for /status and /metrics. */
+    uint64_t documents_every_ms;
+    uint32_t feature_level; /* the highest feature level of this version */
 
     /* The process. */
     uint64_t began_ms;
-    bool ending;   /* a signal came, and the node gives up its leadership */
+    bool ending;   /* a signal came, so the node gives up any leadership */
     bool stopping; /* the modules are closing, and nothing new may begin */
     uv_signal_t terminate, interrupt, hangup;
 
@@ -53,8 +54,10 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     struct tls_identity *identity;
     struct replica *replica;
     const struct state *state; /* replica_state(), which changes in place */
-    uint64_t id, boot;         /* this node's id in the group, and this process's boot number */
-    struct aws_session *aws;   /* the credentials that all callers of AWS share */
+    /* This node's ID in the group, and its boot number, which rises with each start of the
+     * daemon. */
+    uint64_t id, boot;
+    struct aws_session *aws; /* the credentials that all callers of AWS share */
     struct mongo_client *mongo;
     struct driver *drivers[TARGET_KIND_COUNT];
     struct observer observer;
@@ -73,7 +76,8 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     struct messages messages;
     struct handover handover;
 
-    /* The periodic readings. `pollers` lists all of these, and the observer's CloudWatch checks. */
+    /* The pollers, which read outside systems periodically. The array `pollers` lists all of them,
+     * and also the poller of CloudWatch checks that `observer` holds. */
     struct inspector *inspector;
     struct capacity_watch *capacity_watch;
     struct latch_watch *latch_watch;
@@ -85,7 +89,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
 
     /* round.c */
     uv_timer_t observe_timer, report_timer, publish_timer, prepare_timer, tell_timer;
-    uv_async_t lease_polled, page_opened; /* sent by the endpoint thread */
+    uv_async_t lease_polled, page_opened; /* signalled by the HTTP port's thread */
 
     /* report.c */
     struct report report; /* the last report that was built */
@@ -93,13 +97,18 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     uint64_t link_lost_ms[NODE_MAX];
 
     /* facts.c */
-    struct policy_input policy; /* the facts that were gathered last point to this member */
+    /* The input of the leader's policy. It is stored here because the struct facts that was
+     * gathered last points to it. */
+    struct policy_input policy;
     bool was_caught_up;
 
     /* event_log.c */
-    /* The log's last index at startup; 0 once that entry has been applied. */
+    /* The index of the last entry that the Raft log had at startup. It is set to 0 once that entry
+     * has been applied. */
     uint64_t replay_end_log_index;
-    uint64_t logged_event_count; /* events of history that this or an earlier process has logged */
+    /* How many events of the group's history this process, or an earlier one, has written to the
+     * node's log. */
+    uint64_t logged_event_count;
 
     /* supervisor.c */
     uv_timer_t watchdog_timer;
@@ -115,9 +124,10 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
 
 /* Starts the node, and runs it until a signal or a failure ends it. Returns the exit status. */
 int node_run(struct noctuad *node);
-/* Fills in all options of the replica except the callbacks. */
+/* Fills in all options of the replica (this node's part of Raft) except the callbacks. */
 void node_replica_options(const struct noctuad *node, struct replica_options *ret);
-/* Logs why the node can't go on, and starts the process that pages about the failure. */
+/* Logs why the node can't go on, and starts a separate process that sends an alarm about the
+ * failure. */
 void node_log_and_page_failure(const struct noctuad *node, const struct error *error);
 
 /* --- round.c --- */
@@ -126,8 +136,8 @@ void node_begin_pollers(struct noctuad *node);
 void node_begin_rounds(struct noctuad *node);
 /* Starts or stops all the work that only a leader does. */
 void node_lead(struct noctuad *node, bool leads, uint64_t term);
-/* These functions schedule an extra round. Several calls in one iteration of the event loop cause
- * only one round. */
+/* These functions schedule an extra run of act_and_report and of publish (round.c), respectively.
+ * Several calls in one iteration of the event loop cause only one run. */
 void node_report_soon(struct noctuad *node);
 void node_publish_soon(struct noctuad *node);
 
@@ -139,25 +149,29 @@ void node_on_leadership(void *context, bool leads, uint64_t term);
 void node_on_report(void *context, const struct report *report);
 void node_on_leader_report(void *context, const struct report *report);
 void node_on_lease(void *context, const struct lease_answer *answer);
-/* The callback of `lease_polled`. */
+/* The callback of the handle `lease_polled`. The HTTP port's thread signals that handle when a
+ * client polls a lease that this node should request from the leader. */
 void node_on_lease_polled(uv_async_t *async);
 
 /* --- report.c --- */
 
 /* Builds node->report and sends it to the leader. */
 void node_send_report(struct noctuad *node);
-/* If this node leads and its last report names a target that it can't reach, sends the report to
- * the followers, so that they test their own reach to that target. */
+/* If this node is the leader and its last report names a target that it can't reach, sends that
+ * report to the followers. The followers then test whether they can reach the target. */
 void node_spread_reach_failures(struct noctuad *node);
-/* On the leader, answers a report that asks for leases. */
+/* On the leader, grants the leases that a node asks for in its report. Does nothing on a
+ * follower. */
 void node_grant_leases(struct noctuad *node, const struct report *report);
 
 /* --- facts.c; `context` is the node --- */
 
 void node_facts(void *context, struct facts *ret);
-/* Gathers the facts for a state that was read from the disk and may not be committed. */
+/* Like node_facts, but for the state `on_disk`, which was built from the whole log on this node's
+ * disk and may include uncommitted entries. */
 void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret);
-/* The member `look_at_latch` of struct operator_calls. */
+/* Reads the service's latch afresh for `noctuactl dns prepare`, and passes the result to
+ * `callback`. This is the member `look_at_latch` of struct operator_calls. */
 void node_read_latch(void *context, uint32_t service, operator_latch_cb callback,
                      void *callback_context);
 
@@ -178,8 +192,9 @@ void node_log_applied(struct noctuad *node, uint64_t index, const struct command
 /* Makes the data directory, for a new group if `bootstrap` is set, else for joining a group. */
 enum error_code node_make_directory(const struct noctuad *node, bool bootstrap,
                                     struct error *error);
-/* Does what the key `first_start` says, and returns when the node may open its data directory. The
- * errors are those of replica/first_start.h. */
+/* Does what the configuration's key `first_start` says: if the data directory is empty, it may make
+ * one for a new group or for joining a group. Returns when the node may open its data directory.
+ * The errors are those of replica/first_start.h. */
 enum error_code node_first_start(const struct noctuad *node, struct error *error);
 
 /* --- reload.c --- */
@@ -196,7 +211,8 @@ void node_on_reload_signal(uv_signal_t *signal, int number);
 void supervisor_notify(const char *state);
 /* Tells systemd that the node is ready, and starts the watchdog's timer. */
 void node_notify_ready(struct noctuad *node);
-/* Sends the node's role to systemd, if the role has changed. */
+/* Tells systemd whether this node leads or whom it follows, if that has changed since the last
+ * call. */
 void node_notify_status(struct noctuad *node);
 
 /* --- shutdown.c, shutdown_deadline.c --- */

@@ -74,8 +74,8 @@ void node_on_reload_signal(uv_signal_t *signal, int number) {
     (void)number;
     supervisor_notify("RELOADING=1");
     bool good = next != NULL && read_config(node, next, &error);
-    /* The certificates are read from the old directory, because changing the directory needs a
-     * restart. */
+    /* The certificates are read from the directory that the running configuration names
+     * (node->config, not `next`), because changing that directory needs a restart. */
     if (good && node_load_identity(&node->config, &identity, &error) == ERROR_OK) {
         apply_reloaded_config(node, next, identity);
     } else {

@@ -1,8 +1,8 @@
 /* The report that every node sends to the leader. This file collects its parts from the modules,
  * and on the leader it answers the reports that ask for leases.
  *
- * An older leader refuses a report with a field that it doesn't know, so newer fields stay empty
- * until the group has reached their feature level. */
+ * A leader of an older version refuses a report with a field that it doesn't know, so newer fields
+ * stay empty until the group has reached their feature level. */
 #include "node.h"
 
 #include <stdlib.h>
@@ -12,8 +12,9 @@
 #include "base/text.h"
 #include "yaml/control.h"
 
-/* Adds the links that are down to the report. If a node is missing from the key `peers`, its link
- * counts as down since this process started. */
+/* Adds to the report this node's links to other nodes that are down. If another node is missing
+ * from the configuration's key `peers`, the link to it counts as down since this process
+ * started. */
 static void report_links(struct noctuad *node, const struct replica_status *status,
                          struct report *report) {
     const struct state *state = node->state;
@@ -58,9 +59,10 @@ static void begin_report(struct noctuad *node, const struct replica_status *stat
     report->node_id = status->id;
     report->boot = status->boot;
     report->sequence = sequence;
-    /* Computing the digest of a large state takes milliseconds, and the leader can compare digests
-     * only at equal indexes. So the digest is computed only if no entry was applied since the last
-     * report, which avoids the work in the middle of a move. */
+    /* Add the digest of the state only if no log entry was applied since the last report. Computing
+     * the digest of a large state takes milliseconds, and the leader can compare two nodes' digests
+     * only if they are of the same log index. This condition avoids the work in the middle of a
+     * move, when entries follow each other quickly. */
     if (report->applied_index == state->applied_index) {
         replica_digest(node->replica, &report->digest_index, report->digest);
     }
@@ -119,11 +121,13 @@ void node_spread_reach_failures(struct noctuad *node) {
 struct lease_request {
     struct noctuad *node;
     uint64_t from, boot, number;
-    uint64_t services, spec_index; /* the services are bits, indexed by that spec */
+    /* `services` has one bit for each service, by its index in the spec that spec_index names. */
+    uint64_t services, spec_index;
 };
 
-/* Grants the requested leases if the barrier has proved that this node still led after the request
- * arrived. If nothing is granted, the requesting node asks again. */
+/* Called with the result of replica_barrier, which checks that this node was still the leader after
+ * the request for leases arrived. If it was, this function grants the leases. If nothing is
+ * granted, the requesting node asks again. */
 static void on_lease_barrier(void *context, enum error_code error) {
     const struct lease_request request = *(struct lease_request *)context;
     struct noctuad *node = request.node;

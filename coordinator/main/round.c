@@ -16,7 +16,9 @@
 #include "base/text.h"
 
 #define PUBLISH_EVERY_MS 1000
-#define PUBLISH_AGAIN_MS 10 /* while a change waits for this node's disk */
+/* How soon publish tries again while a change can't be shown on the HTTP port, because its log
+ * entry isn't on this node's disk yet. */
+#define PUBLISH_AGAIN_MS 10
 #define PREPARE_EVERY_MS 60000
 #define TELL_EVERY_MS 500
 
@@ -27,19 +29,21 @@ void node_begin_pollers(struct noctuad *node) {
         struct poller *poller;
         struct poller_schedule schedule;
     } table[] = {
-        /* The fences and records of zones, replica sets and latches. */
+        /* Reads the fences of zones, replica sets and latches, and the zones' DNS records. */
         {POLLER(node->inspector), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
-        /* How many copies of each service run in each region. */
+        /* Reads how many copies (such as pods) of each service run in each region. */
         {POLLER(node->capacity_watch), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
-        /* The right to write each latch, and on the leader the latch's health checks. */
+        /* Tests that this node may write each latch. On the leader, also reads the latch's Route 53
+         * health checks. */
         {POLLER(node->latch_watch),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED, .first_ms = 2000}},
-        /* The answers of name servers, and the health checks of record sets. */
+        /* Reads what name servers answer, and the Route 53 health checks of the DNS records. */
         {POLLER(node->dns_watch), {.where = POLL_ON_LEADER, .pace = POLL_TICKING, .tick_ms = 500}},
         /* The CloudWatch alarms that the spec uses as checks. */
         {POLLER(node->observer.cloudwatch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED}},
-        /* This node's reach to targets and to receivers. Below feature level 3, a report can't
-         * carry the results. */
+        /* These two test whether this node can reach the spec's targets, and the receivers of
+         * notifications. They run only from feature level 3 on, because below that level a node's
+         * report can't carry the results. */
         {POLLER(node->reach_watch),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .least_feature_level = 3}},
         {POLLER(node->receiver_reach),
@@ -64,10 +68,10 @@ static void run_pollers_without_timer(struct noctuad *node) {
 
 /* --- the leader --- */
 
-/* Each worker derives its work from the committed state, so no worker calls another. A worker
- * proposes an entry with its result, and applying that entry begins the next round. The workers
- * start in the order below. A worker that has to wait (for `confirm`, a target or a back-off) has
- * its own timer. On a follower, all workers are idle. */
+/* Wakes the leader's four workers, in the order below. Each worker derives its work from the
+ * committed state, so no worker calls another. A worker proposes a log entry with its result, and
+ * applying that entry calls this function again. A worker that has to wait (for `confirm`, a target
+ * or a back-off) has its own timer. On a follower, all workers are idle. */
 static void lead(struct noctuad *node) {
     /* 1. Judge: commit opinions, suspect a region, decide a move (core/verdict/policy.c). */
     leader_poke(node->leader);
@@ -97,16 +101,18 @@ static void act_and_report(struct noctuad *node) {
     if (node->stopping) {
         return;
     }
-    /* 1. Start the programs that the log assigns to this node, and stop the programs that were
-     * given up. This must precede every report, because a report gives the state of each such
-     * program. */
+    /* 1. Start the runbook programs that the log assigns to this node, and stop those whose steps
+     * were given up. This must precede every report to the leader, because a report gives the state
+     * of each such program. */
     local_programs_run(&node->programs);
-    /* 2. Send the opinions, the state of the programs and the results of the pollers. */
+    /* 2. Report to the leader: this node's opinions, the state of its runbook programs, and the
+     * results of its pollers. */
     node_send_report(node);
 }
 
-/* Tells the inspector the config version of each replica set, so that the inspector reads the fence
- * of a new config at once. */
+/* Tells the inspector (the poller that reads fences) the config version of each replica set, as
+ * this node's probes have seen it. If the version is new, the inspector reads the set's fence at
+ * once. */
 static void pass_on_set_configs(struct noctuad *node) {
     if (!observer_has_current_spec(&node->observer)) {
         return;
@@ -139,8 +145,9 @@ static void tell_people(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
     struct facts facts;
     node_facts(node, &facts);
-    /* A node that finds no quorum uses the whole log on its disk, because its snapshot may name an
-     * active region that the service has left since. */
+    /* If this node has not caught up with a leader since it started, its applied state is only its
+     * last snapshot. That snapshot may name an active region that the service has since left. So
+     * judge alarms by a state that is built from the whole log on this node's disk. */
     if (!facts.was_caught_up && facts.now_ms - node->began_ms >= ALARMS_HEARS_LEADER_MS) {
         restart_shown_facts(node->publisher.restart, &facts);
         if (facts.leader_id == 0 && facts.state != node->state) {
@@ -221,10 +228,12 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     operator_server_on_applied(node->server);
     lead(node);
     if (command->kind == COMMAND_LEADER) {
-        node_report_soon(node); /* a new leader knows nothing of this node yet */
+        /* A new leader has no report from this node yet. */
+        node_report_soon(node);
     }
     if (command->kind == COMMAND_TICK && observer_has_open_window(&node->observer)) {
-        node_report_soon(node); /* only evidence from after this entry counts */
+        /* A failover can be decided only on reports that are newer than the last TICK entry. */
+        node_report_soon(node);
     }
     if (command->kind == COMMAND_SWITCH && lease_asks_renew(&node->lease_asks, true)) {
         act_and_report(node);
@@ -242,7 +251,8 @@ void node_on_restored(void *context) {
     if (node->observer.engine != NULL && !node->stopping) {
         observer_note_rejoining(&node->observer, NULL, node->report.node_id);
         update_observer(node);
-        node_publish_soon(node); /* the snapshot may contain another move */
+        /* The restored snapshot may contain a move that the HTTP port doesn't show yet. */
+        node_publish_soon(node);
     }
 }
 
@@ -270,7 +280,7 @@ void node_on_report(void *context, const struct report *report) {
 }
 
 /* The leader sends its report to the followers when it fails to reach a target. This node then
- * tests its own reach to the same target. */
+ * tests whether it can reach that target. */
 void node_on_leader_report(void *context, const struct report *report) {
     struct noctuad *node = context;
     if (!node->stopping) {
@@ -288,7 +298,8 @@ void node_on_lease_polled(uv_async_t *async) {
 
 void node_on_lease(void *context, const struct lease_answer *answer) {
     struct noctuad *node = context;
-    /* An answer with another boot number was meant for an earlier process of this node. */
+    /* The boot number rises with each start of the daemon. Ignore an answer with another boot
+     * number, because it was meant for an earlier process of this node. */
     if (!node->stopping && answer->boot == node->boot &&
         lease_asks_take_answer(&node->lease_asks, answer)) {
         node_publish_soon(node);

@@ -94,8 +94,8 @@ void node_on_end_signal(uv_signal_t *signal, int number) {
     replica_read_status(node->replica, &status);
     node_facts(node, &facts);
     uint32_t heir = status.leads ? heir_choose(&facts) : NONE_INDEX;
-    /* A request that was already sent still reaches its target, and the next leader reads the
-     * result. */
+    /* Stop the leader's work now, even in the middle of a step. A request that was already sent
+     * still reaches its target, and the next leader reads the result there. */
     node_lead(node, false, status.term);
     if (status.leads && status.peer_count > 1) {
         handover_at_shutdown(&node->handover, heir);

@@ -20,7 +20,8 @@ static void (*loop_handler)(int number);
 static void on_end_signal(int number) {
     unsigned left_s = alarm(END_MAX_S);
     if (left_s != 0) {
-        (void)alarm(left_s); /* a later signal doesn't extend the deadline */
+        /* An earlier signal has already set the deadline. Restore it, so that it isn't extended. */
+        (void)alarm(left_s);
     }
     loop_handler(number);
 }

@@ -33,12 +33,14 @@ void supervisor_notify(const char *state) {
     }
     memcpy(address.sun_path, path, length);
     if (path[0] == '@') {
-        address.sun_path[0] = '\0'; /* the abstract namespace */
+        /* A leading '@' stands for a socket in Linux's abstract namespace. */
+        address.sun_path[0] = '\0';
     }
     struct timespec now;
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     uint64_t now_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-    /* systemd needs the time with RELOADING=1 (Type=notify-reload), and ignores it otherwise. */
+    /* systemd needs MONOTONIC_USEC in a message that says RELOADING=1 (Type=notify-reload). It
+     * ignores the field in other messages, so it is always sent. */
     (void)snprintf(text, sizeof text, "%s\nMONOTONIC_USEC=%" PRIu64 "\n", state, now_us);
     (void)sendto(fd, text, strlen(text), MSG_NOSIGNAL, (const struct sockaddr *)&address,
                  (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length));

@@ -169,9 +169,9 @@ void node_log_and_page_failure(const struct noctuad *node, const struct error *e
 static void on_failed(void *context, const struct error *error) {
     node_log_and_page_failure(context, error);
     log_flush();
-    /* This process can't be trusted to shut down in order. exit(3) isn't safe either: libuv's
-     * destructor waits for its thread pool, and the failure may be a disk write that hangs in that
-     * pool. */
+    /* Exit at once, because after this failure an orderly shutdown can't be trusted to work. Use
+     * _exit, not exit(3): exit runs libuv's destructor, which waits for libuv's thread pool, and
+     * the failure may be a disk write that hangs in that pool. */
     _exit(EXIT_FAILURE);
 }
 
@@ -189,7 +189,9 @@ static void on_probe_result(void *context, const struct probe_check_view *check)
     const struct probe_result *last = &check->debounce->last;
     if (node->observer.is_from_disk || target->service >= state->spec.service_count ||
         target->region >= state->spec.region_count) {
-        return; /* the probe may belong to another spec than the applied one */
+        /* The probe may belong to another spec than the applied one, so its indexes can't be
+         * used. */
+        return;
     }
     metrics_count_probe(node->publisher.metrics, state->spec.services[target->service].name,
                         state->spec.regions[target->region].name, probe_result_text(last->code),
@@ -380,8 +382,9 @@ static enum error_code start_workers(struct noctuad *node, struct error *error) 
         .dns_answers = dns_answers,
         .context = node,
     };
-    /* The drivers are wrapped by the route watch, which tests this node's reach to a target as soon
-     * as a request to that target fails. */
+    /* The executor and the runs get wrapped drivers. When a request through such a driver fails,
+     * the poller reach_watch at once tests whether this node can still reach the request's
+     * target. */
     reach_watch_drivers(node->reach_watch, executor.drivers);
     reach_watch_drivers(node->reach_watch, runs.drivers);
     node->programs = (struct local_programs){.config = &node->config,
@@ -476,8 +479,9 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
 }
 
 static enum error_code join_group(struct noctuad *node, struct error *error) {
-    /* A group of one node applies its whole log inside replica_start. All of these entries count as
-     * replayed (event_log.c). */
+    /* A group of one node applies its whole log inside replica_start, before the real value of
+     * replay_end_log_index is set. The maximum makes event_log.c mark the events of all those
+     * entries as replayed (already logged by an earlier process). */
     node->replay_end_log_index = UINT64_MAX;
     return replica_start(node->replica, error);
 }
@@ -551,7 +555,8 @@ int node_run(struct noctuad *node) {
     struct error error = {ERROR_OK, ""};
     init_handles(node);
     if (create_modules(node, &error) != ERROR_OK) {
-        /* The modules that did start hold only locks and files, which end with the process. */
+        /* The modules that did start needn't be closed. They hold only locks and files, which the
+         * kernel releases when the process exits. */
         node_log_and_page_failure(node, &error);
         return EXIT_FAILURE;
     }

@@ -1,6 +1,7 @@
-/* state_apply, through which every node applies each committed log entry. This file makes the
- * checks that all entries share: the term and, for a person's command, the role and whether the
- * command was applied before. It then calls the entry's own function from core/commands.def.
+/* Defines state_apply, through which every node applies each committed log entry. This file makes
+ * the checks that all entries share. It checks the entry's Raft term. For a person's command, it
+ * also checks the person's role, and that the command wasn't applied before. It then calls the
+ * function that core/commands.def lists for the entry's kind.
  *
  * The helpers that record events and the history of moves are here too. */
 #include <assert.h>
@@ -42,9 +43,10 @@ void history_add_step_name(struct move *move, const char *name) {
     }
 }
 
-/* Returns true if the execution may have given the replica set a new primary: a step that promotes
- * has sent a request, or has found its work done. A forced config counts too, because the surviving
- * members then elect a primary by themselves. */
+/* Returns true if the execution may have given the replica set a new primary. That is the case if a
+ * step that promotes a member has sent a request, or has found its work already done. A forced
+ * reconfiguration counts as such a step, because the surviving members then elect a primary by
+ * themselves. */
 static bool may_have_promoted(const struct execution *execution) {
     bool may = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -56,9 +58,10 @@ static bool may_have_promoted(const struct execution *execution) {
     return may;
 }
 
-/* Records in the history how the replica set was promoted, and which acknowledged writes may be
- * lost. Only a forced config can lose such writes. An ordinary election is won only by a member
- * that has every write that a majority acknowledged. */
+/* Records in `move`, a row of the history of moves, how the replica set got its new primary, and
+ * how many acknowledged writes may be lost. Only a forced reconfiguration can lose such writes,
+ * because an ordinary election is won only by a member that has every write that a majority
+ * acknowledged. */
 static void record_promotion_loss(const struct state *state, uint32_t service, struct move *move) {
     const struct execution *execution = &state->services[service].execution;
     struct mongo_verdict verdict;
@@ -147,9 +150,10 @@ static enum core_error apply_by_kind(struct apply *a) {
     return command_kinds[a->command->kind].apply(a);
 }
 
-/* Returns the slot that remembers the result of this client's last command. A new client gets a
- * free slot, or else the oldest one. Reusing a slot raises client_floor, so that commands that may
- * be as old as the forgotten one are refused: we can no longer tell whether they were applied. */
+/* Returns the slot of state->clients that remembers the result of the last command of the client
+ * `id`. A new client gets a free slot, or else the slot with the oldest command. That command is
+ * then forgotten, so client_floor is raised to its log index. From then on, commands that may be
+ * equally old are refused, because we can no longer tell whether they were applied. */
 static struct client *client_slot(struct state *state, const uint8_t id[16]) {
     struct client *oldest = &state->clients[0];
     for (uint32_t i = 0; i < CLIENT_MAX; i++) {
@@ -187,8 +191,9 @@ static enum core_error check_duplicate(const struct state *state,
 /* Applies a person's command at most once, and remembers the result for a client that retries. */
 static enum core_error apply_by_person(struct apply *a) {
     const struct command_origin *origin = &a->command->origin;
-    /* A client can't have seen an entry that follows its own command. With such a known_index, the
-     * command would never be refused as too old. */
+    /* known_index is a log index that the client knew when it first sent the command, so it must be
+     * lower than the command's own index. Any other value is refused, because it would defeat the
+     * test for commands that are too old (check_duplicate). */
     if (origin->sequence == 0 || origin->known_index >= a->index ||
         (unsigned)origin->role >= ROLE_COUNT) {
         return CORE_MALFORMED;
@@ -207,9 +212,10 @@ static enum core_error apply_by_person(struct apply *a) {
     return error;
 }
 
-/* An entry is valid only in the term of the last LEADER. So a deposed leader's entries have no
- * effect if they follow its successor's LEADER in the log. The first NODES precedes every LEADER,
- * and is exempt. */
+/* Returns true if the entry's Raft term is valid. A LEADER entry must have a higher term than the
+ * last LEADER entry, and any other entry must have the same term. So a deposed leader's entries
+ * have no effect if they follow its successor's LEADER entry in the log. The group's first NODES
+ * entry is exempt, because it precedes every LEADER entry. */
 static bool term_is_current(const struct state *state, const struct command *command) {
     if (command->kind == COMMAND_LEADER) {
         return command->term > state->leader_term;
@@ -242,8 +248,9 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
     }
     state->applied_index = index;
     if (error == CORE_OK && state_broken_invariant(state) != NULL) {
-        /* The rules of apply should make this impossible. If it happens anyway, stop automation
-         * instead of crashing: data must never take a node down. */
+        /* The entry has broken an invariant of the state, which the checks of each entry should
+         * make impossible. Stop automation instead of crashing, because data must never take a node
+         * down. */
         state->halted = true;
         error = CORE_INVARIANT;
     }

@@ -30,11 +30,12 @@ enum core_error apply_suspect(struct apply *a);
 enum core_error apply_note(struct apply *a);
 enum core_error apply_halt(struct apply *a);
 enum core_error apply_roster(struct apply *a);
-/* Stops automation, and lapses the automatic moves that are decided but have not begun. Does
- * nothing if automation is stopped already. */
+/* Stops automation for all services. Automatic moves that are decided but have not begun end as
+ * lapsed (dropped before anything was sent). Does nothing if automation is stopped already. */
 void automation_halt(struct apply *a);
-/* Closes the service's confirm window, and lapses its execution if that has not begun. `why`
- * becomes the detail of the event. Does nothing if no window is open. */
+/* Ends the suspicion of the service's active region, and so closes its confirm window. If the
+ * service's execution is decided but has not begun, it ends as lapsed. `why` becomes the detail of
+ * the event in the history. Does nothing if no window is open. */
 void unsuspect(struct apply *a, uint32_t service, const char *why);
 
 /* decide.c */
@@ -44,12 +45,14 @@ enum core_error apply_move(struct apply *a);
 enum core_error move_open(struct apply *a, const struct command_move *c,
                           const struct command_origin *by);
 enum core_error apply_lapse(struct apply *a);
-/* Replaces the service's last execution with a new one, and raises the service's epoch. An
- * execution that is still open gives way first. The caller must have checked the request. */
+/* Replaces the service's last execution with a new one, and raises the service's epoch. If the last
+ * execution is still open, it is ended first (execution_give_way). The caller must have checked
+ * that the new execution is allowed. */
 struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
                                  enum execution_kind kind, uint64_t epoch, const struct plan *plan);
-/* Ends the service's execution as lapsed if it is decided but has not begun, and closes the confirm
- * window with it. Does nothing in any other phase. */
+/* If the service's execution is decided but has not begun, ends it with the result "lapsed"
+ * (dropped before anything was sent), and closes the service's confirm window. Does nothing if the
+ * execution is in any other phase. */
 void lapse(struct apply *a, uint32_t service, const char *why);
 
 /* Returns an error if a veto, a pause, or maintenance of the region `to` forbids a move. `skip` has
@@ -57,12 +60,14 @@ void lapse(struct apply *a, uint32_t service, const char *why);
 enum core_error check_overrides(const struct state *state, uint32_t service, uint32_t to,
                                 uint32_t skip);
 
-/* Returns true if all gate readings in a DECIDE or TURN pass, and the entry's view of the replica
- * set allows an automatic promotion. */
+/* Checks what the leader has put into a DECIDE entry (a failover) or a TURN entry (an undo or
+ * redirection of a move). Returns true if all of the entry's gate readings pass, and the entry's
+ * view of the replica set (the nodes' merged observations) allows an automatic promotion. */
 bool leaders_gates_pass(const struct state *state, const struct command_decide *c);
 
-/* Checks the gates target_healthy, target_ready (room only) and debts, which also apply to an
- * operator's move unless they are in `skip`. See check_overrides for vetoes and pauses. */
+/* Returns true if three gates pass that also apply to an operator's move: target_healthy, debts,
+ * and the part of target_ready that limits the services in a region (`max_active`). Gates whose
+ * bits are in `skip` are ignored. See check_overrides for vetoes and pauses. */
 bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip);
 
 /* step.c */
@@ -72,7 +77,8 @@ enum core_error apply_accepted(struct apply *a);
 enum core_error apply_closing(struct apply *a);
 enum core_error apply_outcome(struct apply *a);
 enum core_error apply_switch(struct apply *a);
-/* Puts the step into its final phase, and frees its blobs. */
+/* Puts the step into its final phase, and frees its blobs (the stored state of its target before
+ * and after the step). */
 void step_end(struct apply *a, struct step *step, enum step_phase phase);
 /* Call this after a step has ended or the execution was cancelled. It ends the steps that can no
  * longer start, and ends the execution once all its steps have ended. */
@@ -82,47 +88,51 @@ void execution_settle(struct apply *a, uint32_t service);
  * nothing if no execution is open. */
 void execution_give_way(struct apply *a, uint32_t service, enum move_ending ending);
 
-/* Marks the open execution as given up by Noctua, and records the event. The phase doesn't
- * change. */
+/* Marks the open execution as given up by Noctua itself, and records an event about that. The
+ * execution's phase doesn't change. */
 void execution_note_withdrawal(struct apply *a, uint32_t service, const char *why);
 /* Calls execution_note_withdrawal, and then cancels the execution, which must be running. */
 void execution_withdraw(struct apply *a, uint32_t service, const char *why);
 
 /* repair.c */
 enum core_error apply_repair(struct apply *a);
-/* Called after each accepted entry. Withdraws the automatic repairs whose conditions no longer
- * hold. */
+/* Called after each accepted entry. Cancels each automatic repair of DNS records whose conditions
+ * no longer hold. */
 void repairs_withdraw(struct apply *a);
 
 /* turn.c */
 enum core_error apply_turn(struct apply *a);
 /* Records a person's approval to undo or redirect the open move to the region `to`. */
 enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to);
-/* Called at each TICK. Ends the service's open move if core/move.h says so (WAY_END), and drops the
- * approval of a TURN once the move's destination is alive again. */
+/* Called at each TICK entry. Ends the service's open move if move_way_out_of (core/move.h) returns
+ * WAY_END, for example because the destination is dead. If the destination is alive again, this
+ * function also drops a person's approval to undo or redirect the move. */
 void move_end_if_due(struct apply *a, uint32_t service);
 
 /* capacity.c */
 enum core_error apply_peak(struct apply *a);
 
 /* verdict/standing.c */
-/* Updates the region's standing after opinions about the region, or the nodes, have changed. */
+/* Updates the region's standing (its recent health, such as failing or dead). Called when a node's
+ * opinion of the region has changed, or when the list of nodes has changed. */
 void standing_note_votes(struct state *state, uint32_t service, uint32_t region);
-/* Called when a move with stages was opened. A cold standby that is its destination starts as
- * down. */
+/* Called when a move was opened at feature level 4 or higher. If the destination is a cold standby
+ * (a region scaled to zero copies), its standing is set to down, unless the votes already say that
+ * it is alive. */
 void standing_note_move(struct state *state, uint32_t service);
-/* Called at each TICK. `clocks_ms` is the time that the clocks of a majority have reached. */
+/* Called at each TICK entry, to update the standings that change with time, such as from failing to
+ * dead. `clocks_ms` is the time that the clocks of a majority of the nodes have reached. */
 void standing_note_time(struct state *state, uint32_t service, uint64_t clocks_ms);
 
-/* Returns true if the step may have made the destination writable, or may still do so. A request to
- * step up or a forced config may still be under way, a replica set whose config prefers the
- * destination moves its primary there by itself, and `before_switch` may promote any store. Defined
- * in end.c. */
+/* Returns true if the step may have made a database in the destination writable, or may still do
+ * so. That can happen in three ways. A request to promote a member, or a forced reconfiguration,
+ * may still be under way. A replica set whose config prefers the destination moves its primary
+ * there by itself. The runbook `before_switch` may promote any database. Defined in end.c. */
 bool step_may_promote(const struct step *step);
 
 /* ledger.c */
-/* Updates the ledger after an accepted entry. `known_events` is the value that state->event_count
- * had before the entry. */
+/* Updates the ledger (the record of outages, backups and drills) after an accepted entry.
+ * `known_events` is the value that state->event_count had before the entry. */
 void ledger_follow(struct apply *a, uint64_t known_events);
 
 /* message.c */
@@ -135,8 +145,8 @@ enum core_error apply_told(struct apply *a);
 uint32_t run_find_place(const struct state *state, const struct spec_runbook *runbook,
                         bool by_schedule);
 
-/* Like run_find_place, for a run of `before_switch`. Such a run always gets a slot, if necessary
- * the slot of a run that is still working. */
+/* Like run_find_place, for a run of the runbook `before_switch`. Such a run always gets a slot in
+ * state->runs, if necessary by displacing a run that is still working. */
 uint32_t run_find_place_for_move(const struct state *state, const struct spec_runbook *runbook);
 
 /* runs.c */
@@ -147,41 +157,48 @@ enum core_error apply_run_step(struct apply *a);
  * more conditions than a person's run. */
 enum core_error run_refusal(const struct state *state, uint32_t service, uint32_t runbook,
                             bool by_schedule);
-/* Called when the service has switched to another region, or was released. Its open runs that
- * people started now ask whether to go on, and its scheduled runs stop. */
+/* Called when the service has switched to another region, or when Noctua has stopped managing it.
+ * This interrupts the service's open runs of runbooks: a scheduled run stops, and a run that a
+ * person started asks whether to go on. */
 void runs_note_move(struct apply *a, uint32_t service);
-/* Called when the service's execution has ended. If a step of a run opened the execution, that step
- * ends too. */
+/* Called when the service's execution has ended. If a step of a runbook opened that execution, the
+ * runbook's step ends too. */
 void runs_note_end(struct apply *a, uint32_t service);
-/* Called before a new spec takes effect. Stops the runs whose remaining steps name a region or a
- * capacity that the new spec removes or changes. */
+/* Called before a new spec takes effect. Stops each run of a runbook whose remaining steps name a
+ * region or a capacity that the new spec removes or changes. */
 void runs_note_spec(struct apply *a, const struct spec *spec);
 
 /* run_slots.c */
 enum core_error apply_slot(struct apply *a);
-/* Called after a switch that changed the active region or released the service. Marks the runbooks
- * that are now due because of their key `after`. */
+/* Called after a switch that changed the active region or released the service. A runbook can ask,
+ * with its key `after`, to be run after a move. This function marks such runbooks as due. */
 void slots_note_move(struct apply *a, uint32_t service);
 
 /* before_switch.c */
-/* Begins the run of the step `before_switch`, while the step's INTENT is applied. */
+/* Starts the runbook that belongs to the move's step `before_switch`. Called while the INTENT
+ * entry, which begins that step, is applied. */
 void before_switch_begin(struct apply *a, uint32_t service, struct step *step);
-/* Aborts the run of `before_switch` if the move's step has ended without it. */
+/* If the move's step `before_switch` has ended while the step's runbook is still running, aborts
+ * that run. */
 void before_switch_note_step(struct apply *a, uint32_t service);
-/* Called when any run has ended. If the run belongs to a move, the move's step ends too, unless it
- * has ended already. */
+/* Called when any run of a runbook has ended. If a move's step `before_switch` started the run,
+ * that step ends too, unless it has ended already. */
 void before_switch_note_run(struct apply *a, const struct run *run);
-/* Called when the current step of any run has started, and when the step's node has reported the
- * end of its program, respectively. */
+/* These two functions are called for every run of a runbook. The first is called when the run's
+ * current step has started. The second is called when the node that runs the step's program has
+ * reported the end of the program. */
 void before_switch_note_start(struct apply *a, const struct run *run);
 void before_switch_note_report(struct apply *a, const struct run *run);
 /* Called while SWITCH is applied, just before the active region changes. */
 void before_switch_note_switch(struct apply *a, uint32_t service);
-/* Called after each accepted entry. Suspends the timeout of each run of `before_switch` that a
- * pause holds, and resumes the timeout when the pause is over. */
+/* Called after each accepted entry. While a pause holds up a run of the runbook `before_switch`,
+ * the run's timeout must not advance. This function suspends the timeout, and resumes it when the
+ * pause is over. */
 void before_switch_follow_pauses(struct apply *a);
-/* Returns the region for NOCTUA_FROM in a run that prepares the region `to`. Returns NONE_INDEX if
- * the state lists no other region whose store may be writable. */
+/* Returns the region whose database the runbook `before_switch` is to make read-only when it
+ * prepares the region `to`. The runbook's programs get that region in the variable NOCTUA_FROM.
+ * Returns NONE_INDEX if the state lists no region other than `to` whose database may be
+ * writable. */
 uint32_t before_switch_from(const struct service *service, uint32_t to);
 
 /* operator_commands.c */
@@ -196,10 +213,12 @@ enum core_error apply_resume_automation(struct apply *a);
 /* Records a debt for a step that is given up while its request may still take effect. Returns
  * CORE_LIMIT if the service has no room for another debt. */
 enum core_error debt_add(struct apply *a, uint32_t service, uint32_t step_index);
-/* Adds a veto, pause or maintenance, and lapses the operations that it covers. The caller must have
- * validated the override, and checked that the table has room. */
+/* Adds an override (a veto, pause or maintenance). Operations that the override covers and that
+ * have not begun end as lapsed. The caller must have validated the override, and checked that
+ * state->overrides has room. */
 struct override *override_add(struct apply *a, const struct command_override *c);
-/* Ends the override that the log entry `index` added. Does nothing if that override has ended. */
+/* Ends the override (a veto, pause or maintenance) that the log entry `index` added. Does nothing
+ * if that override has ended already. */
 void override_drop(struct apply *a, uint64_t index);
 
 /* spec.c */
@@ -208,15 +227,15 @@ void override_drop(struct apply *a, uint64_t index);
 void state_install_spec(struct state *state, const struct spec *spec);
 
 /* apply.c */
-/* Appends an event to the ring, with the entry's index, times, actor and reason. The caller fills
- * in the other members. */
+/* Appends an event to the ring buffer state->events, with the current entry's index, times, actor
+ * and reason. The caller fills in the event's other members. */
 struct event *event_add(struct apply *a, enum event_kind kind);
 /* Like event_add, and also fills in the service's name and epoch. */
 struct event *event_add_service(struct apply *a, enum event_kind kind, uint32_t service);
 /* Appends a row to the history of moves, made from the service's execution. */
 void history_add_move(struct apply *a, uint32_t service);
-/* Appends a step's name to the plan in a row of the history. A name that doesn't fit is left
- * out. */
+/* Appends a step's name to move->plan, the list of steps in a row of the history of moves. A name
+ * that doesn't fit is left out. */
 void history_add_step_name(struct move *move, const char *name);
 
 /* Looks up the service that a person's command names. Returns CORE_NO_SERVICE if there is no such
@@ -229,12 +248,14 @@ enum core_error find_service_owned_by(const struct state *state, const struct co
 /* Returns "" if `region` is out of range, for example NONE_INDEX. */
 const char *region_name(const struct state *state, uint32_t region);
 
-/* The value of last_move_end_ms after a person's move during which no TICK was committed (feature
- * level 1 only). The next TICK replaces the value with its own time. Until then the cooldown
- * holds. */
+/* A placeholder for a service's last_move_end_ms, used at feature level 1 only. It means that a
+ * person's move has ended, but its time is unknown because no TICK entry was committed during the
+ * move. The next TICK replaces the placeholder with its own time. Until then, the cooldown blocks
+ * automatic moves. */
 #define MOVE_END_UNTIMED_MS TIME_MAX_MS
 
-/* Returns committed time, but at least 1, because a stored time of 0 means "never". */
+/* Returns committed time (the time that the TICK entries in the log have reached). The result is at
+ * least 1, because a stored time of 0 means "never". */
 static inline uint64_t committed_time_nonzero(const struct state *state) {
     return state->time_ms > 0 ? state->time_ms : 1;
 }

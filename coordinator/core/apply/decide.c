@@ -1,6 +1,7 @@
-/* Opens executions: an automatic failover (DECIDE), or an operation that a person asks for (MOVE,
- * ADOPT). Besides REPAIR and TURN, only these entries raise a service's epoch. LAPSE ends a decided
- * move that did not begin in time.
+/* Applies the log entries that open an execution: DECIDE for an automatic failover, and MOVE or
+ * ADOPT for an operation that a person asks for. Besides REPAIR and TURN, only these entries raise
+ * a service's epoch. This file also applies LAPSE, which ends a decided move that did not begin in
+ * time.
  *
  * The leader's policy (verdict/policy.c) is not trusted: its evidence, gates and plan are checked
  * here against committed state. Its gate readings are stored with the execution as evidence. */
@@ -36,7 +37,8 @@ void lapse(struct apply *a, uint32_t service, const char *why) {
     history_add_move(a, service);
     runs_note_end(a, service);
     if (s->suspect.open) {
-        /* A confirm window allows only one DECIDE. The next decision needs a new window. */
+        /* Close the confirm window too. A window allows only one DECIDE entry, so the next decision
+         * needs a new window. */
         memset(&s->suspect, 0, sizeof s->suspect);
     }
 }
@@ -55,11 +57,16 @@ enum core_error apply_lapse(struct apply *a) {
     return CORE_OK;
 }
 
-/* Checks one report that a DECIDE cites. The report must not be older than what is committed about
- * its node. A report that is cited for "down" must meet three more conditions. No alive opinion of
- * the node was committed since SUSPECT (errors_may_cite has the rule for errors). All its probes
- * started after the node had applied SUSPECT. The last probe started after LEADER and the last
- * TICK, or its failure still stood after that TICK (see struct report_opinion). */
+/* Checks one node's report that a DECIDE entry cites as evidence. The report must be at least as
+ * new as the node's last committed report. If it is cited for the opinion "down", three more
+ * conditions apply.
+ *
+ * First, no opinion of this node that calls the region alive was committed since the SUSPECT entry.
+ * (errors_may_cite has the rule for a region that is suspected because of errors.) Second, all of
+ * the report's failed probes started after the node had applied SUSPECT. Third, the last probe
+ * started after the last LEADER entry, and is fresh. It is fresh if it started after the last TICK
+ * entry, or if its failure was still the current result after that TICK (see struct
+ * report_opinion). */
 static enum core_error check_citation(const struct apply *a, const struct cited_report *cited,
                                       const struct suspect *suspect, uint32_t service) {
     const struct state *state = a->state;
@@ -81,7 +88,8 @@ static enum core_error check_citation(const struct apply *a, const struct cited_
     return down_since && fresh ? CORE_OK : CORE_EVIDENCE;
 }
 
-/* Counts the regions that vote down, using only the cited reports. */
+/* Counts the other regions that vote the active region down, using only the nodes' reports that the
+ * DECIDE entry cites. */
 static uint32_t cited_votes(const struct state *state, const struct command_decide *c) {
     uint32_t down = 0;
     for (uint32_t i = 0; i < c->cited_count; i++) {
@@ -142,8 +150,10 @@ enum core_error check_overrides(const struct state *state, uint32_t service, uin
     return CORE_OK;
 }
 
-/* Recomputes the replica set's gates from the view in the entry. They apply to every move, whoever
- * asked for it. See invariants 6 and 37 (docs/internals/protocol.md). */
+/* Recomputes the gates about the replica set from `view` (the nodes' merged observations of the
+ * set, as the log entry carries them). Returns true if each gate passes or is skipped. These gates
+ * apply to every move, whoever asked for it. See invariants 6 and 37
+ * (docs/internals/protocol.md). */
 static bool replica_set_gates_pass(const struct state *state, uint32_t service, uint32_t to,
                                    uint32_t skip, const struct mongo_view *view) {
     struct gate_reading gates[GATE_COUNT];
@@ -206,8 +216,10 @@ static enum core_error check_automatic_gates(const struct apply *a) {
     return leaders_gates_pass(state, c) ? check_overrides(state, c->service, c->to, 0) : CORE_GATE;
 }
 
-/* Returns the number of copies that a step `scale` or `lower` asks for, and 0 for other steps. The
- * number is fixed when the execution opens, because the recorded peak may fall during the move. */
+/* Returns the number of copies of the service (such as pods) that a step `scale` or `lower` asks
+ * for, and 0 for other steps. This number is fixed when the execution opens. It can depend on the
+ * recorded peak (the most copies that lately ran in the active region), and that peak may fall
+ * during the move. */
 static uint32_t copies_for_step(const struct state *state, uint32_t service,
                                 const struct step *step) {
     if (step_kinds[step->kind].target != TARGET_COPIES) {
@@ -271,7 +283,8 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
     return execution;
 }
 
-/* Checks that the DECIDE was made for the current spec, epoch, confirm window and TICK. */
+/* Checks that the DECIDE entry isn't out of date: it must name the current spec, the service's next
+ * epoch, the open confirm window and the latest TICK entry. */
 static enum core_error check_decide(const struct apply *a) {
     const struct command_decide *c = &a->command->decide;
     const struct state *state = a->state;
@@ -303,7 +316,7 @@ static enum core_error check_decide(const struct apply *a) {
 
 /* Returns the event in which a person approved this failover in mode `advise`. From feature level 2
  * on, the move carries that person's name and reason. Returns NULL if no approval was needed, or if
- * the event has already left the ring of events. */
+ * the event has already left the ring buffer state->events. */
 static const struct event *find_approval(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     if (state->feature_level < 2 || !s->suspect.approved ||
@@ -371,9 +384,10 @@ bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t t
     return (failing & ~skip) == 0;
 }
 
-/* An operation must take the next epoch. Only an adoption may skip epochs: after the group's disks
- * were restored from older copies, the fences at the targets have epochs that the group doesn't
- * know. */
+/* Returns true if the command names a valid epoch for its operation. That is normally the service's
+ * epoch plus one. Only an adoption may skip epochs. It needs to after the nodes' disks were
+ * restored from older copies, because the fences at the targets then have higher epochs than the
+ * group knows. */
 static bool epoch_is_right(const struct state *state, const struct service *service,
                            const struct command_move *c) {
     bool may_jump = c->kind == EXECUTION_ADOPT && state->feature_level >= 2;
@@ -381,8 +395,10 @@ static bool epoch_is_right(const struct state *state, const struct service *serv
            c->epoch - service->epoch <= (may_jump ? ADOPT_EPOCHS_MAX : 1);
 }
 
-/* Returns true if the open operation prevents a new one of this kind. Only a failover may replace a
- * move, namely a move that gives way (core/move.h) or a switchover that is still preparing. */
+/* Returns true if the service's open operation prevents a new operation of this kind. An open move
+ * blocks every kind except a failover. A failover may replace a move that core/move.h lets give way
+ * (for example because its destination is dead), or a switchover that still waits for its
+ * capacity. */
 static bool is_blocked_by_open_operation(const struct service *service, enum execution_kind kind) {
     const struct execution *execution = &service->execution;
     return kind == EXECUTION_FAILOVER
@@ -390,8 +406,9 @@ static bool is_blocked_by_open_operation(const struct service *service, enum exe
                : execution_is_moving(execution) || execution_is_preparing(execution);
 }
 
-/* A standby's capacity may be lowered only while the service is at rest: not suspected, not
- * half-moved, without an open operation, and past its cooldown. */
+/* Returns true if the service's standby may be scaled down now. That requires that the active
+ * region isn't suspected, the service isn't half-moved, no operation is open, and the cooldown
+ * after the last move is over. */
 static bool may_lower_standby(const struct state *state, uint32_t service) {
     uint64_t end_ms = service_last_move_ms(state, service);
     uint64_t cooldown_ms = state->spec.services[service].policy.cooldown_ms;
@@ -425,8 +442,10 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
         !execution_kind_may_name(c->kind, to, s->active, s->half_moved)) {
         return CORE_NO_REGION;
     }
-    /* Members may be declared dead only for a move that needs a forced config without exactly those
-     * members. A member to readmit must be named in a readmission, and nowhere else. */
+    /* Check what the command says about members of the replica set. It may declare members dead
+     * only if it is a move that needs a forced reconfiguration, and only if they are exactly the
+     * members that don't answer. A readmission must name the member to readmit, and no other
+     * operation may name one. */
     struct mongo_verdict verdict;
     mongo_judge(&state->spec.services[service].mongo, &c->mongo, to, &verdict);
     if ((c->mongo.dead != 0 && !(verdict.declared && execution_kind_moves(c->kind))) ||

@@ -13,7 +13,7 @@
 #include "plan_rules.h"
 #include "words.h"
 
-/* Returns true if a step that this step depends on has failed for good. */
+/* Returns true if `step` can never start, because a step that it depends on has failed for good. */
 static bool can_never_start(const struct execution *execution, uint32_t step) {
     for (uint32_t i = 0; i < step; i++) {
         const struct step *need = &execution->steps[i];
@@ -39,10 +39,11 @@ static enum execution_result compute_execution_result(const struct execution *ex
         const struct step *step = &execution->steps[i];
         bool is_done = step->phase == STEP_DONE;
         released += step->phase == STEP_RELEASED;
-        /* The failure of a step with continue_on_failure normally doesn't spoil the result. After a
-         * cancel it does, because the step may never have been tried. The exceptions are `scale`,
-         * whose copies were merely still to come, and the latch, which has no effect once the
-         * records have changed. */
+        /* The failure of a step with continue_on_failure normally doesn't count against the
+         * execution's result. After a cancel it does count, because the step may never have been
+         * tried. Two kinds of steps are exempt even then. A cancelled `scale` only means that some
+         * copies were still to start. A step at the latch makes no difference once the DNS records
+         * have changed. */
         bool counts = !step->continue_on_failure ||
                       (execution->cancelled && step->kind != STEP_SCALE && !step_is_latch(step));
         failed += counts && (step->phase == STEP_REFUSED || step->phase == STEP_UNKNOWN);
@@ -56,8 +57,8 @@ static enum execution_result compute_execution_result(const struct execution *ex
     if (has_effect && execution_kind_moves(execution->kind)) {
         return RESULT_HALF_MOVED;
     }
-    /* The result "stopped" calls for a person. A failed automatic repair leaves things as they
-     * were, so it counts as cancelled instead. */
+    /* The result "stopped" means that a person must look at the service. A failed automatic repair
+     * leaves things as they were and needs no person, so it gets the result "cancelled". */
     bool needs_nobody =
         execution->cancelled || execution->gave_way || execution_is_own_repair(execution);
     return needs_nobody ? RESULT_CANCELLED : RESULT_STOPPED;
@@ -79,8 +80,8 @@ static bool promotes_away(const struct service *service) {
     return move_has_promoted(&service->execution) && service->execution.to != service->active;
 }
 
-/* Returns true if the execution is a `dns prepare` whose `dns` steps are all done. The latch can
- * move traffic from then on. */
+/* Returns true if the execution is a `noctuactl dns prepare` whose `dns` steps are all done. The
+ * latch is then armed: the DNS records are set up so that it can move traffic. */
 static bool has_armed(const struct execution *execution) {
     bool any = false;
     bool all = true;
@@ -102,12 +103,14 @@ static void execution_end(struct apply *a, uint32_t service) {
     s->promoted_away = s->promoted_away || promotes_away(s);
     s->armed = s->armed || has_armed(execution);
     if (execution->has_stages && has_succeeded) {
-        /* A person who releases a step `dns` takes responsibility for the records. */
+        /* Users no longer count as being left in the old region. That also holds if a person has
+         * released (given up) a step `dns`, because that person takes responsibility for the DNS
+         * records. */
         s->users_behind = 0;
     }
     if (s->active == execution->to && lease_was_outlasted(execution)) {
-        /* All older leases have run out, so every lease from now on has the current spec's
-         * length. */
+        /* The execution has waited until all earlier leases ran out. So the longest lease that a
+         * region can still hold has the length that the current spec sets. */
         s->longest_lease_ms = a->state->spec.services[service].policy.lease_ms;
     }
     if (execution->kind == EXECUTION_READMIT) {
@@ -122,7 +125,8 @@ static void execution_end(struct apply *a, uint32_t service) {
     if (!execution->has_stages && execution_kind_moves(execution->kind)) {
         old_move_count(a, service);
     }
-    /* Repairing the records doesn't bring back a primary that may be in another region. */
+    /* If the primary may be outside the active region, the service stays half-moved. A repair of
+     * the DNS records doesn't bring that primary back. */
     s->half_moved = s->half_moved || s->promoted_away;
     struct event *event = event_add_service(a, EVENT_MOVE_ENDED, service);
     (void)TEXT_COPY(event->region, region_name(a->state, execution->from));
@@ -132,9 +136,10 @@ static void execution_end(struct apply *a, uint32_t service) {
     runs_note_end(a, service);
 }
 
-/* Ends all open steps, or only those of capacity. A step that has sent a request ends as unknown,
- * because the request may still take effect. For a step of capacity that is harmless: it leaves
- * more copies than are needed. */
+/* Ends all open steps of the execution. If `of_capacity_only` is set, ends only the steps that
+ * scale the service or wait for its copies. A step that has sent a request ends as unknown, because
+ * the request may still take effect. A late request to scale is harmless: it only leaves more
+ * copies running than are needed. */
 static void end_steps(struct apply *a, struct execution *execution, bool of_capacity_only,
                       const char *why) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -227,9 +232,10 @@ void execution_settle(struct apply *a, uint32_t service) {
     }
     if (capacity_only_continues(execution) && execution->kind != EXECUTION_READMIT &&
         compute_execution_result(execution) == RESULT_DONE) {
-        /* The operation has done its own work, and only waits for copies. Update half_moved now, as
-         * execution_end will, so that missing copies don't keep a repaired service from failing
-         * over. */
+        /* The operation has done its own work, and is open only for `scale` steps that it took over
+         * from a move. Update half_moved now, as execution_end will do later. Otherwise a repaired
+         * service would count as half-moved, and couldn't fail over, for as long as some of its
+         * copies are missing. */
         struct service *s = &a->state->services[service];
         s->half_moved = s->promoted_away;
     }

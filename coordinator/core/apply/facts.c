@@ -1,6 +1,6 @@
 /* Applies the entries that record facts about the group and the regions: NODES, LEADER, FEATURE,
- * OPINION, EXPIRE, TICK, SUSPECT, NOTE, HALT and ROSTER. The end of a suspicion has no entry of its
- * own; it is derived here from the others.
+ * OPINION, EXPIRE, TICK, SUSPECT, NOTE, HALT and ROSTER. No entry says that a suspicion has ended.
+ * Instead, this file ends a suspicion while it applies the entry that removes the grounds for it.
  *
  * See "From a failure to a move" in docs/internals/protocol.md, and tests/model/decide.pml. */
 #include <assert.h>
@@ -36,8 +36,9 @@ static bool bytes_are_zero(const uint8_t *bytes, size_t size) {
     return true;
 }
 
-/* Once a node's region and data directory are known, they must not change. Another region would
- * silently move the node's vote there, and a node with a wiped directory is not the same node. */
+/* Refuses a change of a node's region, or of the ID of its data directory (`storage`), once these
+ * are known. A new region would silently move the node's vote to that region. A new ID means that
+ * the directory was wiped, and such a node is no longer the same node. */
 static enum core_error check_node_kept(const struct node *old, const char *region,
                                        const uint8_t storage[16]) {
     if (old->region[0] != '\0' && !text_equal(old->region, region)) {
@@ -63,9 +64,9 @@ static enum core_error check_nodes(const struct apply *a) {
         (c->incarnation != state->incarnation || !text_equal(c->cluster, state->cluster))) {
         return CORE_CHANGED;
     }
-    /* Both the policy (verdict/policy.c) and changes of membership (replica/members.c) propose
-     * NODES. Refuse an entry that was made from an older list, because it would undo the other's
-     * change. */
+    /* Both the leader's policy (verdict/policy.c) and the code that adds or removes nodes
+     * (replica/members.c) propose NODES entries. Refuse an entry that was made from an outdated
+     * list of nodes, because it would undo the change that was committed in between. */
     if (c->nodes_index != state->nodes_index) {
         return CORE_CHANGED;
     }
@@ -141,11 +142,13 @@ enum core_error apply_nodes(struct apply *a) {
     event_add(a, EVENT_NODES)->value = c->count;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         for (uint32_t r = 0; state->feature_level >= 4 && r < state->spec.region_count; r++) {
-            /* With other nodes, the same opinions may add up to a different majority. */
+            /* The list of nodes has changed, so the same opinions may now add up to a different
+             * majority. Recompute the region's standing. */
             standing_note_votes(state, s, r);
         }
         unsuspect(a, s, WORDS_NODES);
-        /* Only an automatic move rests on the nodes' votes, so a person's move stays. */
+        /* An automatic move that has not begun is dropped, because it rests on the votes of the old
+         * list of nodes. A person's move doesn't rest on votes, and stays. */
         if (state->services[s].execution.automatic) {
             lapse(a, s, WORDS_NODES);
         }
@@ -173,8 +176,9 @@ enum core_error apply_leader(struct apply *a) {
     return CORE_OK;
 }
 
-/* From feature level 2 on, only automatic moves start the cooldown. Recompute its start from
- * recent_move_ms, which holds only automatic moves. */
+/* Called when the group reaches feature level 2. From that level on, only automatic moves start a
+ * service's cooldown. So recompute the start of the cooldown (last_move_end_ms) from
+ * recent_move_ms, which lists only automatic moves. */
 static void forget_moves_by_people(struct state *state) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         struct service *service = &state->services[s];
@@ -207,8 +211,10 @@ static bool opinion_value_is_alive(enum opinion_value value) {
     return value == OPINION_UP || value == OPINION_DEGRADED;
 }
 
-/* last_alive_index is also set by the entry that ends an alive opinion. A node that saw the region
- * alive until now must not count as having seen it down since an earlier SUSPECT. */
+/* Stores a node's new opinion. last_alive_index is set to this entry if the new opinion or the old
+ * one says that the region is alive. The old one matters because the node saw the region alive
+ * until this entry. Such a node must not count as having seen the region down ever since an earlier
+ * SUSPECT entry. */
 static void set_opinion(struct apply *a, struct opinion *opinion, enum opinion_value value) {
     if (opinion_value_is_alive(opinion->value) || opinion_value_is_alive(value)) {
         opinion->last_alive_index = a->index;
@@ -235,13 +241,15 @@ static void forget_opinions(struct apply *a, uint32_t node) {
     }
 }
 
-/* Closes the confirm windows that the votes no longer support. A window closes when too few regions
- * vote down and another region sees the suspected region alive. Missing votes alone only delay the
- * decision. This happens within the entry that changed the votes, because the model shows that a
- * DECIDE could slip in before a separate entry.
+/* Closes each confirm window that the votes no longer support. A window closes when too few regions
+ * vote down and another region sees the suspected region alive. If votes are merely missing, the
+ * window stays open and the decision waits. The window is closed by the same log entry that changed
+ * the votes. With a separate entry, a DECIDE could slip in between the two, as the model in
+ * tests/model shows.
  *
- * A window also closes if its majority depends on regions that began to vote down after SUSPECT.
- * DECIDE can't cite those votes in this window, but can in the next one. */
+ * A window also closes if the majority for "down" needs regions that began to vote down only after
+ * the SUSPECT entry. A DECIDE may not cite those votes in this window, but may cite them in the
+ * next window. */
 static void derive_unsuspect(struct apply *a) {
     struct state *state = a->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -257,7 +265,8 @@ static void derive_unsuspect(struct apply *a) {
         } else if (is_alive_again && service->suspect.of_errors) {
             unsuspect(a, s, WORDS_ERRORS_OVER);
         } else if (is_alive_again) {
-            /* Record a false alarm. In this ring, a time of 0 marks an unused element. */
+            /* Record the time of this false alarm in the ring buffer unsuspect_ms. Store at least
+             * 1, because 0 marks an unused element. */
             service->unsuspect_ms[service->unsuspect_next] =
                 state->time_ms > 0 ? state->time_ms : 1;
             service->unsuspect_next = (service->unsuspect_next + 1) % RECENT_MOVE_MAX;
@@ -268,8 +277,9 @@ static void derive_unsuspect(struct apply *a) {
     }
 }
 
-/* Returns true if the report is older than the node's last committed report, or is the very report
- * after which the node was expired. */
+/* Returns true if the node's report with this boot number and sequence number is out of date. That
+ * is the case if it is older than the node's last committed report. It is also the case if it is
+ * that same report, and the node has since been expired (marked as silent). */
 static bool report_is_stale(const struct node *node, uint64_t boot, uint64_t sequence) {
     return boot < node->boot ||
            (boot == node->boot &&
@@ -284,7 +294,8 @@ enum core_error apply_opinion(struct apply *a) {
         return CORE_NO_NODE;
     }
     if (c->spec_index != state->spec_index) {
-        /* Under another spec, the entry's indexes may name other services and regions. */
+        /* The entry names its service and region by their indexes in another spec. In the current
+         * spec, those indexes may mean something else. */
         return CORE_CHANGED;
     }
     if (c->service >= state->spec.service_count) {
@@ -346,7 +357,8 @@ enum core_error apply_expire(struct apply *a) {
     return CORE_OK;
 }
 
-/* Removes the vetoes, pauses and maintenances whose end committed time has reached. */
+/* Removes each override (a veto, pause or maintenance) that has expired. An override expires when
+ * committed time, the time in the log's TICK entries, reaches its until_ms. */
 static void end_expired_overrides(struct apply *a) {
     struct state *state = a->state;
     for (uint32_t i = 0; i < state->override_count;) {
@@ -366,8 +378,9 @@ static void end_expired_overrides(struct apply *a) {
     }
 }
 
-/* Committed time may have stood still for days when a person orders a move, so the first TICK after
- * the order says when the move started. */
+/* Corrects the start time of each move that a person has ordered since the previous TICK entry.
+ * Committed time advances only with TICKs, so it may have been days out of date when the move was
+ * opened. The first TICK after the order gives the real start time. */
 static void date_ordered_moves(struct state *state) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         struct execution *execution = &state->services[s].execution;
@@ -378,9 +391,10 @@ static void date_ordered_moves(struct state *state) {
     }
 }
 
-/* Advances committed time to the latest time that the clocks of a majority of all configured nodes
- * have reached. Committed time never goes back, and a minority of wrong clocks can't move it in
- * either direction. */
+/* Applies a TICK entry, which carries the nodes' clocks. It advances committed time
+ * (state->time_ms) to the latest time that the clocks of a majority of all configured nodes have
+ * reached. Committed time never goes back, and a minority of wrong clocks can't move it in either
+ * direction. */
 enum core_error apply_tick(struct apply *a) {
     const struct command_tick *c = &a->command->tick;
     struct state *state = a->state;
@@ -462,8 +476,9 @@ enum core_error apply_suspect(struct apply *a) {
     return CORE_OK;
 }
 
-/* The history gets at most one "would have moved" row for each confirm window. Returns true if the
- * window that began at suspect_index has its row already. */
+/* Returns true if the history of moves already has a "would have moved" row for the confirm window
+ * that began at the log entry suspect_index. Such a row records a failover that mode `observe`
+ * didn't carry out, and each window gets at most one. */
 static bool has_would_have_row(const struct state *state, const char *service,
                                uint64_t suspect_index) {
     uint64_t kept = state->move_count < MOVE_MAX ? state->move_count : MOVE_MAX;
@@ -476,7 +491,8 @@ static bool has_would_have_row(const struct state *state, const char *service,
     return false;
 }
 
-/* Adds a row to the history for the failover that mode `observe` has not carried out. */
+/* Adds a "would have moved" row to the history of moves. The row shows the failover that Noctua
+ * would have made if the service weren't in mode `observe`. */
 static void add_would_have_row(struct apply *a, const struct event *event) {
     const struct command_note *c = &a->command->note;
     struct state *state = a->state;
@@ -561,7 +577,8 @@ enum core_error apply_roster(struct apply *a) {
     const struct command_roster *c = &a->command->roster;
     static const struct roster_member none[MONGO_MEMBER_MAX];
     struct state *state = a->state;
-    /* A roster needs feature level 3, and level 4 if it has details about the members. */
+    /* A roster (the recorded list of a replica set's members) needs feature level 3. It needs level
+     * 4 if it also has details about the members, such as their region tags. */
     if (state->feature_level < (memcmp(c->roster.members, none, sizeof none) == 0 ? 3 : 4)) {
         return CORE_NOT_SUPPORTED;
     }

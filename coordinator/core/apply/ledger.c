@@ -15,7 +15,7 @@
 
 /* --- outages --- */
 
-/* Returns when the service's last outage ended, or 0 if the ledger has no outage of the service. */
+/* Returns when the service's last outage ended, or 0 if no outage of the service is recorded. */
 static uint64_t last_outage_end_wall_ms(const struct state *state, const char *service) {
     for (uint64_t i = 0; i < state->outage_count && i < OUTAGE_MAX; i++) {
         const struct outage_record *old =
@@ -31,9 +31,11 @@ static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
-/* Opens an outage. It is dated back to the first failed probe of the node whose opinion completed
- * the majority. So neither `fall` nor an election shortens the outage, and a single node with a
- * broken network path doesn't lengthen it. */
+/* Records the beginning of an outage. The beginning is dated back to the first failed probe of the
+ * node whose opinion completed the majority for "down". So the recorded outage includes the time
+ * that it took to detect the failure (`fall` probes, and perhaps an election). And a single node
+ * that saw failures earlier, because of its own broken network path, doesn't lengthen the
+ * outage. */
 static void begin_outage(struct apply *a, uint32_t service, bool of_errors) {
     struct service *s = &a->state->services[service];
     const struct command *c = a->command;
@@ -48,15 +50,17 @@ static void begin_outage(struct apply *a, uint32_t service, bool of_errors) {
 }
 
 static void end_outage(struct apply *a, struct outage_record *outage) {
-    /* The outage may have begun under another leader, whose clock was ahead of this leader's. */
+    /* Never let an outage end before it began. Its beginning may have been dated by another leader,
+     * whose clock was ahead of this leader's. */
     outage->ended_wall_ms = later_of(a->command->wall_ms, outage->began_wall_ms);
     a->state->outages[a->state->outage_count++ % OUTAGE_MAX] = *outage;
     memset(outage, 0, sizeof *outage);
 }
 
-/* Clears awaits_traffic once users are sent to the active region, either by the records of every
- * zone or by the latch. After an adoption, or after a step `dns` was released, a person is
- * responsible for the records, and they count as changed. */
+/* Clears outage->awaits_traffic once users are sent to the active region, either by the DNS records
+ * of every zone or by the latch. The records also count as changed after an adoption, and after a
+ * person has released (given up) a step `dns`. In both cases a person is responsible for the
+ * records. */
 static void note_traffic(const struct service *s, struct outage_record *outage) {
     const struct execution *execution = &s->execution;
     bool by_latch = false;
@@ -89,8 +93,9 @@ static void note_switch(const struct state *state, uint32_t service, struct outa
     }
 }
 
-/* Returns true if the outage is over. A region with errors is voted alive all the time, so its
- * outage lasts for as long as it is suspected or a move is leaving it. */
+/* Returns true if the service's outage is over. Votes alone can't show that for an outage caused by
+ * errors, because a region that fails only some probes is voted alive all the time. Such an outage
+ * lasts for as long as the region is suspected, or a move out of it is under way. */
 static bool are_users_served(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool is_leaving =
@@ -133,7 +138,8 @@ static void update_outage(struct apply *a, uint32_t service) {
 
 /* --- backups and drills --- */
 
-/* Returns the service's row for the day of this entry, and creates the row if necessary. */
+/* Returns the row of state->run_days that counts the service's backups and drills on the day of
+ * this log entry. Creates the row if necessary. */
 static struct run_day *find_or_add_run_day(struct apply *a, const char *service) {
     struct state *state = a->state;
     uint64_t today = a->command->wall_ms / DAY_MS;
@@ -149,8 +155,9 @@ static struct run_day *find_or_add_run_day(struct apply *a, const char *service)
     return row;
 }
 
-/* Returns what the event's runbook counts as. A runbook that this entry has removed from the spec
- * counts as an ordinary run. */
+/* Returns whether the runbook that the event names counts as a backup, a drill or an ordinary run
+ * (its key `counts_as`). If the current log entry has removed the runbook from the spec, it counts
+ * as an ordinary run. */
 static enum run_purpose purpose_of_run_event(const struct spec *spec, const struct event *event) {
     uint32_t service = spec_find_service(spec, event->service);
     uint32_t runbook = service == NONE_INDEX
@@ -160,8 +167,9 @@ static enum run_purpose purpose_of_run_event(const struct spec *spec, const stru
                                  : spec->services[service].runbooks[runbook].counts_as;
 }
 
-/* Returns true if Noctua stopped the run for another reason than a failure. A run whose slot went
- * to another run is no longer in the table, so only its event has the reason. */
+/* Returns true if Noctua stopped a run of a runbook for a reason other than a failure of the run.
+ * If the run's slot in state->runs has gone to another run, the reason is taken from `ended`, the
+ * event about the run's end. */
 static bool has_given_way(const struct state *state, const struct event *ended) {
     const struct run *run = state_find_run(state, ended->value);
     if (run == NULL) {
@@ -192,8 +200,8 @@ static void count_run(struct apply *a, const struct event *event) {
 void ledger_follow(struct apply *a, uint64_t known_events) {
     const struct state *state = a->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        /* An OPINION changes the votes about one service only. These entries come in bursts, so
-         * skip the other services. */
+        /* An OPINION entry changes the votes about one service only. Such entries come in bursts,
+         * so save time by skipping the other services. */
         if (a->command->kind != COMMAND_OPINION || a->command->opinion.service == s) {
             update_outage(a, s);
         }

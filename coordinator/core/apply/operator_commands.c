@@ -1,7 +1,7 @@
 /* Applies people's commands, other than moves and runs: a new spec, vetoes, pauses and maintenance
  * (together called overrides), approve, reject, cancel, release, and resuming automation. apply.c
- * has already checked the person's role, and that the command is no duplicate. The functions here
- * check ownership and the command's own conditions. */
+ * has already checked the person's role, and that the command wasn't applied before. The functions
+ * here check that the person may act on the service, and the command's own conditions. */
 #include <assert.h>
 #include <string.h>
 
@@ -28,8 +28,8 @@ static enum core_error check_kept_service(const struct state *state, uint32_t ol
     const struct service *service = &state->services[old];
     bool unchanged = spec_service_is_unchanged(&state->spec, old, spec, new);
     /* A service's spec can't change during an operation that has begun, or that a person asked for.
-     * An automatic move that has not begun is no obstacle: it lapses when the new spec closes its
-     * confirm window. */
+     * It may change during an automatic move that has not begun: the new spec closes the service's
+     * confirm window, and that drops the move. */
     bool lapses = service->execution.phase == EXECUTION_DECIDED && service->execution.automatic;
     if (execution_is_open(&service->execution) && !unchanged && !lapses) {
         return CORE_SPEC_IN_USE;
@@ -38,8 +38,8 @@ static enum core_error check_kept_service(const struct state *state, uint32_t ol
         return CORE_OK;
     }
     if (service->armed && !service->released && !latch_is_kept(&state->spec, old, spec, new)) {
-        /* The old latch's object would still move traffic, but Noctua would no longer maintain
-         * it. */
+        /* The new spec changes the latch while the DNS records still follow the old one. The old
+         * latch's S3 object could still move traffic, but Noctua would no longer maintain it. */
         return CORE_SPEC_IN_USE;
     }
     const char *home = region_name(state, state->spec.services[old].home);
@@ -72,8 +72,9 @@ enum core_error state_check_spec(const struct state *state, const struct command
         uint32_t new = spec_find_service(c->spec, service->name);
         if (new == NONE_INDEX) {
             changes_indexes = true;
-            /* The service can't be removed yet, because its fences, and the requests that an open
-             * move or a debt has sent, would be left without an owner. */
+            /* The service can't be removed from the spec yet. Its fences are still at the targets,
+             * or requests of an open move or of a debt may still take effect. No service would be
+             * responsible for them any more. */
             if (execution_is_open(&service->execution) || service_is_managed(service) ||
                 service->debt_count > 0) {
                 return CORE_SPEC_IN_USE;
@@ -87,12 +88,13 @@ enum core_error state_check_spec(const struct state *state, const struct command
         changes_indexes = changes_indexes || new != old;
         open = open || execution_is_open(&service->execution);
     }
-    /* Entries about steps name their service by its index. If the indexes changed during an
-     * operation, an entry that is already proposed could hit another service's step. */
+    /* Refuse a spec that changes the indexes of services while an operation is open. Log entries
+     * about steps name their service by its index, so an entry that is already proposed could be
+     * applied to another service's step. */
     return changes_indexes && open ? CORE_SPEC_IN_USE : CORE_OK;
 }
 
-/* Stores the spec's text in the ring of revisions. */
+/* Stores the new spec's text in state->revisions, the ring buffer of recent specs. */
 static void store_spec_revision(struct apply *a) {
     struct state *state = a->state;
     const struct command_spec *c = &a->command->spec;
@@ -139,9 +141,9 @@ enum core_error apply_spec(struct apply *a) {
     return CORE_OK;
 }
 
-/* Validates an override, and checks that the person may set or end it. An override of one service
- * needs the right to act on that service. An override of all services needs an admin, or an
- * operator who isn't restricted to one owner. */
+/* Validates an override (a veto, pause or maintenance), and checks that the person may set or end
+ * it. An override of one service needs the right to act on that service. An override of all
+ * services needs an admin, or an operator who isn't restricted to the services of one owner. */
 static enum core_error check_override_scope(const struct apply *a) {
     const struct command_override *c = &a->command->override;
     const struct command_origin *origin = &a->command->origin;
@@ -167,8 +169,9 @@ static enum core_error check_override_scope(const struct apply *a) {
     return find_owned_service(a, c->service, &service);
 }
 
-/* Lapses the operations that the new override covers and that have not begun, so a veto wins a race
- * with a decision. Maintenance of a suspected region also closes the confirm window. */
+/* Called for a new override (a veto, pause or maintenance). Each operation that the override covers
+ * and that has not begun ends as lapsed. So a veto still stops a failover that was decided just
+ * before it. Maintenance of a suspected region also closes the confirm window. */
 static void lapse_covered(struct apply *a, const struct command_override *c) {
     struct state *state = a->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -218,7 +221,9 @@ enum core_error apply_override(struct apply *a) {
     if (c->until_ms != 0 && c->until_ms <= state->time_ms) {
         return CORE_MALFORMED;
     }
-#ifdef NOCTUA_NEXT /* a rule of the next version, which applies only from its feature level on */
+/* Only the test build of the next version has this rule: an override needs a reason of at least 8
+ * characters. It applies from that version's feature level on. */
+#ifdef NOCTUA_NEXT
     if (state->feature_level >= FEATURE_LEVEL_NEWEST &&
         strnlen(a->command->origin.reason, REASON_SIZE) < 8) {
         return CORE_MALFORMED;
@@ -276,8 +281,8 @@ enum core_error apply_override_end(struct apply *a) {
     }
     for (uint32_t i = 0; i < count; i++) {
         struct override *held = &state->overrides[i];
-        /* The veto that a run has set for itself ends only if no person's veto matches the
-         * command. */
+        /* A run of a runbook can set a veto for itself. If the command matches both such a veto and
+         * a person's veto, only the person's veto ends. */
         if (!override_matches(held, c) || (any_of_people && override_is_of_run(state, held))) {
             if (kept != i) {
                 state->overrides[kept] = *held;
@@ -343,7 +348,8 @@ enum core_error apply_reject(struct apply *a) {
     }
     uint64_t index = s->suspect.index;
     lapse(a, service, WORDS_REJECTED);
-    /* If a move has lapsed, the window has closed with it, and there is nothing left to mark. */
+    /* Mark the suspicion as rejected if it is still open. If lapse() has just ended a decided move,
+     * it has also closed the suspicion, and there is nothing to mark. */
     if (s->suspect.index == index) {
         s->suspect.rejected = true;
         s->suspect.approved = false;
@@ -378,8 +384,9 @@ enum core_error apply_cancel(struct apply *a) {
         return CORE_PHASE;
     }
     event_add_service(a, EVENT_CANCEL, service);
-    /* Close the confirm window that led to this move. If the move doesn't prevent failovers, an
-     * open window is about another failure, and stays open. */
+    /* If the cancelled move is one that blocks failovers, an open confirm window is the one that
+     * led to this move, so close it. Otherwise an open window is about another failure, and stays
+     * open. */
     if (move_holds_failover(&a->state->services[service], true)) {
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }

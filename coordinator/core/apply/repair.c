@@ -1,7 +1,7 @@
 /* Automatic repairs of DNS records that somebody has pointed to a dead region (core/repair.h). The
- * leader proposes REPAIR. Apply trusts the leader about what the records say, and checks every
- * other condition. After each later entry, repairs_withdraw checks that the repair is still
- * justified. */
+ * leader proposes a REPAIR entry. This file trusts the leader about what the records say, and
+ * checks every other condition. After each later entry, repairs_withdraw checks that the repair is
+ * still justified. */
 #include "core/repair.h"
 
 #include <assert.h>
@@ -50,8 +50,9 @@ static bool is_open_raise(const struct step *step) {
     return step->kind == STEP_SCALE && !step_is_ended(step->phase);
 }
 
-/* Returns true if the execution has an open step other than `scale`. A repair takes over the open
- * `scale` steps of the last move, but must wait for all other steps. */
+/* Returns true if the execution has an open step other than `scale`. Such a step keeps a repair
+ * from beginning. Open `scale` steps don't, because the repair takes them over from the last
+ * move. */
 static bool has_other_work(const struct execution *execution) {
     bool has = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -121,8 +122,9 @@ static enum core_error check_repair(const struct state *state, const struct comm
     if (c->zones == 0 || c->zones >> state->spec.services[c->service].zone_count != 0) {
         return CORE_MALFORMED;
     }
-    /* The limit on repairs is measured in committed time, which stands still between TICKs. So the
-     * entry must cite the latest TICK, and that TICK must be of this leader. */
+    /* The limit on repairs per hour is measured in committed time, which advances only with TICK
+     * entries. To be sure that this time is current, the REPAIR entry must cite the latest TICK,
+     * and the present leader must have committed that TICK. */
     if (state->tick_index < state->leader_index || c->tick_index != state->tick_index) {
         return CORE_NO_TICK;
     }
@@ -167,8 +169,9 @@ enum core_error apply_repair(struct apply *a) {
     plan_repair(&s->execution, c->zones, &plan);
     struct execution *execution =
         open_execution(a, c->service, s->active, EXECUTION_REPAIR, c->epoch, &plan);
-    /* A repair begins at once. It has no confirm window with which it could lapse; instead,
-     * repairs_withdraw checks its conditions after every entry. */
+    /* A repair begins at once, without waiting in the phase DECIDED. It has no confirm window whose
+     * closing could drop it. Instead, repairs_withdraw checks its conditions again after every log
+     * entry. */
     execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
     execution->begun_index = a->index;
     execution->tick_index = c->tick_index;
@@ -189,8 +192,9 @@ enum core_error apply_repair(struct apply *a) {
 
 /* --- withdrawing a repair --- */
 
-/* Returns true if a step `dns` may still send a request. Once Route 53 has accepted all changes,
- * there is nothing to withdraw, and the repair only waits for them. */
+/* Returns true if a step `dns` of the repair may still send a request. If none may, Route 53 has
+ * accepted all changes. It is then too late to withdraw the repair, which only waits for the
+ * changes to take effect. */
 static bool may_still_send(const struct execution *execution) {
     bool may = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {

@@ -11,8 +11,9 @@
 #include "base/text.h"
 #include "spec_rules.h"
 
-/* Copies the used elements of a list, and zeroes the elements that are no longer used. The lists
- * are large, and most of their memory is never touched. */
+/* Copies the used elements of a list, and zeroes the elements that are no longer used. The rest of
+ * the array is left alone: the arrays are large, and memory that is never written needn't be
+ * resident. */
 static void copy_array(void *to, uint32_t *to_count, const void *from, uint32_t count,
                        size_t size) {
     memcpy(to, from, count * size);
@@ -22,7 +23,8 @@ static void copy_array(void *to, uint32_t *to_count, const void *from, uint32_t 
     *to_count = count;
 }
 
-/* Copies the large lists with copy_array, and all members between them as they are. */
+/* Copies one service of a spec. Its large arrays are copied with copy_array, which skips their
+ * unused elements. All other members of the struct are copied byte for byte. */
 static void copy_service(struct spec_service *to, const struct spec_service *from) {
     size_t done = 0; /* the offset up to which the service is copied */
 #define COPY_THROUGH(list, count)                                                                  \
@@ -116,8 +118,9 @@ static void reindex_regions(struct service *service, const struct spec *from,
     }
 }
 
-/* A capacity that has the same name in the new spec keeps its recorded peak, and the numbers that
- * the last move asked for. */
+/* Moves what is stored about each capacity to the capacity's index in the new spec. A capacity that
+ * keeps its name keeps its recorded peak (the most copies that lately ran in the active region),
+ * and the numbers of copies that the last move asked for. */
 static void reindex_peaks(struct service *service, const struct spec *from, const struct spec *to) {
     const struct spec_service *old = &from->services[spec_find_service(from, service->name)];
     const struct spec_service *new = &to->services[spec_find_service(to, service->name)];
@@ -136,8 +139,9 @@ static void reindex_peaks(struct service *service, const struct spec *from, cons
     service->raise = raise;
 }
 
-/* A runbook that has the same name in the new spec keeps its record. If its schedule has changed,
- * the schedule counts from now. */
+/* Moves each runbook's record (the history of its runs and scheduled times) to the runbook's index
+ * in the new spec. A runbook that keeps its name keeps its record. If its schedule has changed, the
+ * past scheduled times are forgotten, and the new schedule counts from now. */
 static void reindex_runbook_records(struct service *service, const struct spec *from,
                                     const struct spec *to) {
     const struct spec_service *old = &from->services[spec_find_service(from, service->name)];
@@ -163,8 +167,9 @@ static void reindex_runbook_records(struct service *service, const struct spec *
     memcpy(service->records, kept, sizeof kept);
 }
 
-/* Forgets the known members if the `uri` has changed. The new `uri` may lead to another replica
- * set, even if the set's name is the same. */
+/* Forgets the roster (the recorded members of the service's replica set) if the new spec changes
+ * the set's `uri`. The new `uri` may lead to another replica set, even if the set's name is the
+ * same. */
 static void reset_roster_if_changed(struct service *service, const struct spec *from,
                                     const struct spec *to) {
     const struct spec_mongo *old = &from->services[spec_find_service(from, service->name)].mongo;
@@ -174,8 +179,8 @@ static void reset_roster_if_changed(struct service *service, const struct spec *
     }
 }
 
-/* Drops the debts at the replica set. Settling them would write the set's config, which the new
- * spec forbids. */
+/* Drops the service's debts whose target is the replica set. Settling them would write the set's
+ * config, which the new spec forbids because its `steer` isn't `config`. */
 static void drop_debts_of_set(struct service *service) {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < service->debt_count; i++) {
@@ -187,8 +192,8 @@ static void drop_debts_of_set(struct service *service) {
     service->debt_count = kept;
 }
 
-/* After a change of `uri` or `steer`, the replica set counts as one that has not been adopted
- * yet. */
+/* If the new spec changes the replica set's `uri` or `steer` (how much a move does to the set), the
+ * set counts as one that has not been adopted yet. */
 static void reset_set_fence_if_changed(struct service *service, const struct spec *from,
                                        const struct spec *to) {
     const struct spec_mongo *old = &from->services[spec_find_service(from, service->name)].mongo;
@@ -221,8 +226,8 @@ static uint32_t drop_removed(struct state *state, const struct spec *spec) {
     }
     for (uint32_t i = kept; i < state->spec.service_count; i++) {
         if (state->services[i].epoch > state->epoch_floor) {
-            /* New services start above this epoch, so that no step's ID (eid) is ever used
-             * again. */
+            /* Remember the highest epoch of any removed service. New services start above it, so
+             * that a step's ID (eid), which contains the epoch, is never used twice. */
             state->epoch_floor = state->services[i].epoch;
         }
         memset(&state->services[i], 0, sizeof state->services[i]);
@@ -250,8 +255,8 @@ void state_install_spec(struct state *state, const struct spec *spec) {
             at++;
         }
         if (at == count) {
-            /* The service is new. There is room for it, because all `count` services so far are
-             * also in the new spec. */
+            /* The service is new, so append it. The array has room, because the `count` services in
+             * it are all in the new spec too, and that spec has at most SERVICE_MAX services. */
             memset(&state->services[count], 0, sizeof state->services[count]);
             memcpy(state->services[count].name, name, sizeof state->services[count].name);
             state->services[count].active = NONE_INDEX;

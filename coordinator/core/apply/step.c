@@ -1,6 +1,7 @@
 /* Applies the entries that take a step of the open execution through its phases: INTENT, ATTEMPT,
- * ACCEPTED, CLOSING, OUTCOME and SWITCH. The leader's executor proposes them. The allowed
- * transitions are the table in core/execution.c; this file adds the checks of fences and evidence.
+ * ACCEPTED, CLOSING, OUTCOME and SWITCH. The leader's executor proposes them. A table in
+ * core/execution.c says which entry may follow which phase of a step; this file adds the checks of
+ * fences and evidence.
  *
  * See "Exactly once at a target" in docs/internals/protocol.md, and tests/model/move.pml. */
 #include <assert.h>
@@ -36,12 +37,14 @@ static enum core_error find_step(const struct apply *a, struct service **ret_ser
     return CORE_OK;
 }
 
-/* Checks the fence that the leader has read at the target for an INTENT.
+/* Checks the fence in an INTENT entry, which begins a step. The leader has read that fence at the
+ * step's target.
  *
- * Only a fence makes a target refuse a late request. So a move continues only from this service's
- * own fence of an earlier epoch, and the fences at a target never go back. An adoption may create a
- * fence or replace a foreign one. But it never replaces a later fence of this group, which shows
- * that another incarnation owns the target. */
+ * Only a fence makes a target refuse a late request. So a move may continue only if the target
+ * holds this service's own fence of an earlier epoch. This ensures that the fence at a target is
+ * never replaced by an older one. An adoption may also create a fence, or replace somebody else's.
+ * But it never replaces a fence of a later incarnation (a group that was made anew under the same
+ * name), because that group owns the target now. */
 static enum core_error check_fence(const struct apply *a, const struct service *service,
                                    const struct step *step) {
     struct fence fence;
@@ -63,16 +66,18 @@ static enum core_error check_fence(const struct apply *a, const struct service *
         (ours && fence.incarnation > incarnation)) {
         return CORE_CHANGED;
     }
-    /* The members that a forced config left out may form a replica set of their own, the "old
-     * side". No step may change that set, but a person may adopt it. */
+    /* The members that a forced reconfiguration left out may go on as a separate replica set, the
+     * "old side". If the fence shows that the leader has read that set, refuse the step, unless it
+     * is a person's adoption. */
     bool old_side = same_service && step->zone == TARGET_NUMBER_OF_SET &&
                     step->kind != STEP_ADOPT && fence_is_of_old_side(&fence, service->forced_epoch);
     return old_side ? CORE_CHANGED : CORE_OK;
 }
 
-/* Checks that the execution may begin with its first step. The evidence for an automatic move must
- * still be fresh by the stopwatch of the leader that decided. That leader measures begin_age_ms
- * from the last TICK, so no TICK may have followed the one that DECIDE cited. */
+/* Checks that the execution may begin with its first step. An automatic move may begin only under
+ * the leader that decided it, and only while its evidence is fresh: begin_age_ms must be at most
+ * BEGIN_WITHIN_MS. The leader measures begin_age_ms from the last TICK entry. So that TICK must
+ * still be the one that the DECIDE entry cited. */
 static enum core_error check_execution_begin(const struct apply *a, const struct service *service) {
     const struct execution *execution = &service->execution;
     const struct state *state = a->state;
@@ -161,8 +166,8 @@ static void blob_drop(struct state *state, uint32_t *index) {
     *index = NONE_INDEX;
 }
 
-/* A step needs one blob for the target's state as read, and one for the state that it will
- * write. */
+/* Returns true if two blobs (buffers in the state) are free. A step needs one for its target's
+ * content as it was read, and one for the content that the step will write. */
 static bool has_two_blobs_free(const struct state *state) {
     uint32_t most = state->feature_level >= 2 ? BLOB_MAX : BLOB_LEVEL_1_MAX;
     uint32_t count = 0;
@@ -192,16 +197,18 @@ static bool is_left_out(const struct command_step *c, const char *host) {
     return found;
 }
 
-/* Checks the list of members that a forced config leaves out. The list must name exactly the
- * members that were declared dead, each with its config document of a valid size. The INTENT of any
- * other kind of step must have no such list. */
+/* Checks the INTENT entry's list of the members that a forced reconfiguration leaves out of the
+ * replica set. The list must name exactly the members that were declared dead. Each must come with
+ * its part of the set's config, in a valid size. For any step other than `force`, the list must be
+ * empty. */
 static enum core_error check_left_out(const struct service *service, const struct step *step,
                                       const struct command_step *c) {
     if (step->kind != STEP_FORCE) {
         return c->left_out_count == 0 && c->forced_version == 0 ? CORE_OK : CORE_MALFORMED;
     }
-    /* MongoDB adds a random number to the version of a forced config. The new version must exceed
-     * the highest version that an earlier forced config can have received. */
+    /* MongoDB adds a random number to the version of a forced config. That number is below
+     * MONGO_FORCE_JUMP. The version requested now must exceed the highest version that the previous
+     * forced config can have received in this way. */
     uint64_t earlier = service->forced_version;
     if (c->forced_version <= (earlier == 0 ? 0 : earlier + MONGO_FORCE_JUMP)) {
         return CORE_MALFORMED;
@@ -225,9 +232,10 @@ static enum core_error check_left_out(const struct service *service, const struc
     return dead == c->left_out_count ? CORE_OK : CORE_MALFORMED;
 }
 
-/* Returns the lowest term in which the surviving members can elect a primary. An election counts up
- * from the term that the survivors know, although the members that are left out may have used
- * higher terms already. The voter with the lowest term may be the first to be elected. */
+/* Returns the lowest MongoDB election term in which the members that survive a forced
+ * reconfiguration can elect a primary. A candidate uses the term that it knows plus one, even if
+ * the members that were left out have already used higher terms. Any surviving voter may be elected
+ * first, so the voter with the lowest term counts. */
 static uint64_t first_term_without(const struct mongo_view *view) {
     uint64_t known = UINT64_MAX;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
@@ -250,9 +258,10 @@ static uint64_t newest_known_term(const struct mongo_facts *facts) {
     return known;
 }
 
-/* Remembers the members that this forced config leaves out. An earlier record about a member of the
- * current config is dropped first: that member either stays in the config, or gets a new record. If
- * the list is full, the oldest records make room. */
+/* Adds the members that this forced reconfiguration leaves out to service->left_out, so that they
+ * can be readmitted later. Older records about members of the current config are dropped first,
+ * because each such member either stays in the config or gets a new record now. If the list is
+ * full, the oldest records are dropped. */
 static void remember_left_out(struct service *service, const struct command_step *c) {
     const struct mongo_facts *facts = &service->execution.mongo.facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {
@@ -272,7 +281,9 @@ static void remember_left_out(struct service *service, const struct command_step
 static enum core_error check_intent(const struct apply *a, const struct service *service,
                                     const struct step *step) {
     const struct command_step *c = &a->command->step;
-    /* A step gets a second INTENT only if a debt's request has reached the latch before its own. */
+    /* A step normally gets one INTENT entry, which records what was read at its target. It gets a
+     * second one only if the late request of a debt has changed the latch before the step's own
+     * request arrived. */
     bool is_first = step->phase == STEP_WAITING;
     if (step_transition_find(step, ON_INTENT) == NULL ||
         (!is_first && !step_has_lost_to_debt(a->state, c->service, c->step, c->fence))) {
@@ -331,8 +342,9 @@ enum core_error apply_intent(struct apply *a) {
         step->state_after = blob_store(a->state, &c->after);
     }
     if (adopts_set(a->state, step) && !service_is_managed(service)) {
-        /* Note this at INTENT, because the adoption's switch may make the service managed before
-         * this step is done. */
+        /* Mark the replica set as not adopted before. This can't wait for the step's outcome,
+         * because the adoption's step `switch` may make the service managed before then, and the
+         * condition above would no longer hold. */
         service->set_is_new = true;
     }
     if (step->kind == STEP_FORCE) {
@@ -361,7 +373,8 @@ enum core_error apply_attempt(struct apply *a) {
         return CORE_PHASE;
     }
     if (step->kind == STEP_LOWER && service->suspect.open) {
-        /* The active region is suspected, so the standby may need its capacity in a moment. */
+        /* Don't scale the standby down while the active region is suspected, because the standby
+         * may need its copies in a moment. */
         return CORE_GATE;
     }
     if (attempt_is_held(a->state, c->service, step)) {
@@ -460,9 +473,10 @@ static bool outcome_is_proved(const struct state *state, uint32_t service_index,
         if (step->kind == STEP_UNMARK) {
             return gone;
         }
-        /* Apply has to trust the leader about a step without a fence. Only the leader's stopwatch
-         * shows whether a lease has run out (core/lease.h), and only a read of the replica set
-         * shows which member is primary and which writes a majority has. */
+        /* A step without a fence is done if the leader says so, because the other nodes can't check
+         * it. Only the leader's own clock shows whether a lease has run out (core/lease.h). Only a
+         * read of the replica set shows which member is primary, and which writes a majority
+         * has. */
         return landed || !step_has_fence(step->kind) ||
                (step_is(step->kind, CLASS_BURN) &&
                 (is_burnt || overtaken || (only_changes_fences && (gone || obscured))));
@@ -484,17 +498,19 @@ void step_end(struct apply *a, struct step *step, enum step_phase phase) {
     blob_drop(a->state, &step->state_after);
 }
 
-/* Returns true if the fence was written by a later incarnation of the group. A newer fence of the
- * same incarnation means instead that the nodes' disks were restored from older copies. An adoption
- * recovers from that by continuing above the fence's epoch. */
+/* Returns true if the fence was written by a later incarnation of the group (a group that was made
+ * anew under the same name). Returns false for a newer fence of the same incarnation. Such a fence
+ * only means that the nodes' disks were restored from older copies, and an adoption recovers from
+ * that by continuing above the fence's epoch. */
 static bool is_of_later_incarnation(const struct state *state, const char *text) {
     struct fence fence;
     return fence_parse(text, state->cluster, &fence) && fence.incarnation > state->incarnation;
 }
 
-/* Returns true if this readmission has given the member its vote, which is the case if the member
- * was in the config already. Otherwise the member has only been added without a vote, and its
- * left_out record must stay until the second readmission. */
+/* Returns true if this readmission has given the member its vote back. A member that was left out
+ * needs two readmissions: the first adds it to the config without a vote, and the second gives it
+ * the vote. So this returns true if the member was in the config already. The member's record in
+ * service->left_out must stay until then. */
 static bool readmission_gives_vote(const struct execution *execution) {
     const struct mongo_facts *facts = &execution->mongo.facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {
@@ -505,8 +521,8 @@ static bool readmission_gives_vote(const struct execution *execution) {
     return false;
 }
 
-/* Called when an adoption has put its fence into the replica set. If the set had no fence although
- * it is not new, the earlier fence had vanished, and the service remembers that. */
+/* Called when an adoption has put its fence into the replica set. If the set was adopted before but
+ * had no fence now, the earlier fence must have vanished. set_fence_restored records that. */
 static void note_set_fence(struct service *service, const struct step *step) {
     if (step->fence_before[0] == '\0') {
         service->set_fence_restored = !service->set_is_new;
@@ -526,15 +542,17 @@ enum core_error apply_outcome(struct apply *a) {
                          : c->outcome == STEP_REFUSED ? ON_REFUSED
                                                       : ON_UNKNOWN;
     const struct step_transition *row = step_transition_find(step, on);
-    /* An automatic move that has not begun can't get an outcome for a waiting step, because that
-     * would begin the move without check_begin. If the step can't start, the move must lapse. */
+    /* Refuse an outcome for a waiting step of an automatic move that has not begun. The outcome
+     * would begin the move without the checks of check_execution_begin. If the step can't start,
+     * the move must lapse (be dropped) instead. */
     if (row == NULL || row->to != c->outcome ||
         (step->phase == STEP_WAITING && service->execution.begun_index == 0 &&
          service->execution.automatic)) {
         return CORE_PHASE;
     }
     if (step->kind == STEP_BEFORE_SWITCH) {
-        return CORE_PHASE; /* only the end of its run ends this step */
+        /* This step takes no OUTCOME entry. It ends when the run of its runbook ends. */
+        return CORE_PHASE;
     }
     if (!outcome_is_proved(a->state, c->service, c->step, c)) {
         return CORE_EVIDENCE;
@@ -554,7 +572,9 @@ enum core_error apply_outcome(struct apply *a) {
                                             : EVENT_STEP_UNKNOWN,
                step);
     if (a->state->feature_level >= 3 && step->kind == STEP_CAPACITY && row->to == STEP_REFUSED) {
-        /* The move can't switch any more, so users have stayed at the origin. */
+        /* The step that waits for the destination's copies has failed, so the move can never
+         * switch, and users stay in the old region. An automatic move then counts as given up by
+         * Noctua. */
         service->execution.withdrawn = service->execution.automatic;
     }
     if (step->kind == STEP_FORCE && row->to == STEP_DONE) {
@@ -571,7 +591,8 @@ enum core_error apply_outcome(struct apply *a) {
         move_note_redirect(a->state, c->service);
     }
     if (step->kind == STEP_DNS && row->to == STEP_DONE && step->zone != TARGET_NUMBER_OF_LATCH) {
-        /* Both records of each pair now name the active region, so the latch moves no traffic. */
+        /* The step has pointed both records of each Route 53 failover pair to the active region.
+         * The latch only chooses between those two records, so it can no longer move traffic. */
         service->armed = false;
     }
     if (step->kind == STEP_READMIT && row->to == STEP_DONE &&

@@ -1,7 +1,7 @@
-/* Gives up an open move whose destination is down. Either a TICK simply ends the move, or the
- * leader's entry TURN replaces it with a failover: back to the active region (an undo), or to a
- * third region (a redirection). core/move.c decides which of these is due. See "When the
- * destination is dead" in docs/internals/protocol.md. */
+/* Gives up an open move whose destination is down. There are two ways to do that. A TICK entry may
+ * simply end the move. Or the leader's TURN entry replaces the move with a failover, either back to
+ * the active region (an undo) or to a third region (a redirection). core/move.c decides which of
+ * these is due. See "When the destination is dead" in docs/internals/protocol.md. */
 #include <assert.h>
 #include <string.h>
 
@@ -13,8 +13,9 @@
 #include "plan_rules.h"
 #include "words.h"
 
-/* If the move that is being given up leads to a cold standby, remember that the standby failed to
- * start. Otherwise errors in the active region would scale the same standby up again and again. */
+/* If the move that is being given up leads to a cold standby (a region that was scaled to zero
+ * copies), remember that the standby failed to start. Otherwise errors in the active region would
+ * scale the same standby up again and again. */
 static void note_failed_start(struct state *state, uint32_t service) {
     uint32_t cold = capacity_warming_region(state, service);
     if (cold != NONE_INDEX) {
@@ -27,7 +28,8 @@ void move_end_if_due(struct apply *a, uint32_t service) {
     struct execution *execution = &a->state->services[service].execution;
     if (execution->approved_by[0] != '\0' &&
         standing_is_alive(standing_of(a->state, service, execution->to))) {
-        /* The destination has recovered, and the approval was only for its last failure. */
+        /* A person has approved undoing or redirecting the move because its destination was down.
+         * The destination has recovered since, so drop the approval. */
         memset(execution->approved_by, 0, sizeof execution->approved_by);
         execution->approved_to = 0;
     }
@@ -81,8 +83,9 @@ enum core_error apply_turn(struct apply *a) {
     /* This points to the old move until open_execution, and to the new move afterwards. */
     struct execution *execution = &s->execution;
     bool undoes = c->to == s->active;
-    /* For `max_moves`, an undo or a first redirection counts as part of the old move, and a further
-     * redirection as a new move. People's moves never count. */
+    /* Work out whether the new move has already been counted towards the limit `max_moves`. An
+     * undo, or a first redirection, counts as part of the move that it replaces. A further
+     * redirection counts as a new move. People's moves never count. */
     bool was_counted = !execution->automatic || execution->is_counted;
     bool is_counted = was_counted && (undoes || execution->turn != TURN_REDIRECT);
     bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == c->to;
@@ -92,8 +95,9 @@ enum core_error apply_turn(struct apply *a) {
     note_failed_start(a->state, c->service);
     execution_give_way(a, c->service, undoes ? ENDING_UNDONE : ENDING_REDIRECTED);
     (void)open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
-    /* The new move begins at once: the old move is gone, so the new one must not lapse.
-     * move_hold_of still checks the regions' standings before its steps start. */
+    /* The new move begins at once. It must not wait in the phase DECIDED, where it could still be
+     * dropped (lapse), because the old move has already ended. Before the new move's steps start,
+     * move_hold_of still checks the health of both regions. */
     execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
     execution->begun_index = a->index;
     execution->automatic = true;
@@ -101,8 +105,9 @@ enum core_error apply_turn(struct apply *a) {
     execution->is_counted = is_counted;
     for (uint32_t i = 0; undoes && i < execution->step_count; i++) {
         if (execution->steps[i].kind == STEP_BEFORE_SWITCH) {
-            /* The old move may have made the active region read-only, so an undo must not switch
-             * unless the runbook succeeds. */
+            /* The old move's runbook `before_switch` may have made the active region's database
+             * read-only. So the undo may switch back only if its own run of that runbook
+             * succeeds. */
             execution->steps[i].continue_on_failure = false;
         }
     }

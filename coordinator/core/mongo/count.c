@@ -1,5 +1,5 @@
 /* Counts a replica set's voters, and the members that a majority write needs, by the same rules as
- * the MongoDB server. The gates, `ready` and the driver all use these counts. See
+ * the MongoDB server. The gates, `noctuactl ready` and the MongoDB driver all use these counts. See
  * core/mongo_count.h. */
 #include "core/mongo_count.h"
 

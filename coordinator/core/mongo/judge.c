@@ -1,7 +1,8 @@
-/* Judges a view of a replica set (view.c) for a move: which member to promote and by which method,
- * whether the set's gates pass, and whether a member may be readmitted. The leader calls these
- * functions with its current view. Apply calls them again with the view in the log entry, so their
- * results must depend only on their arguments. */
+/* Judges a view of a replica set (the nodes' merged observations, see view.c) for a move. It finds
+ * which member to promote and by which method, whether the gates about the set pass, and whether a
+ * member may be readmitted. The leader calls these functions with its current view. Every node
+ * calls them again with the view in the log entry when it applies that entry, so their results must
+ * depend only on their arguments. */
 #include "judge.h"
 
 #include <assert.h>
@@ -10,8 +11,8 @@
 #include "base/text.h"
 #include "core/mongo_count.h"
 
-/* From MongoDB 4.4 on, configs are ordered by term and then by version, and a new config may change
- * only one voter. */
+/* The number that stands for MongoDB 4.4. From that release on, a replica set's configs are ordered
+ * by election term and then by config version, and a new config may change only one voter. */
 #define SAFE_RECONFIG_VERSION 404
 
 const char *mongo_case_text(enum mongo_case kind) {
@@ -21,8 +22,9 @@ const char *mongo_case_text(enum mongo_case kind) {
     return (unsigned)kind < MONGO_CASE_COUNT ? texts[kind] : "?";
 }
 
-/* The bounds of the hold. A step-down must last longer than its wait for the secondaries, and both
- * times are whole seconds, so the hold is at least 2 s. */
+/* The bounds of the hold: the time for which a promotion keeps other members out of elections.
+ * MongoDB requires a primary's step-down to last longer than its wait for the secondaries to catch
+ * up. Both times are whole seconds, so the hold is at least 2 s. */
 #define HOLD_LEAST_S 2
 #define HOLD_MOST_S 10
 
@@ -45,8 +47,9 @@ uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime
     return (seconds + 1) * 1000;
 }
 
-/* Returns true if `a` is the better member to promote. The newer optime wins, then the higher
- * priority, then the lower ID. */
+/* Returns true if `a` is a better member to promote than `b`. The member with the newer optime
+ * (position in the oplog) wins, then the one with the higher priority, then the one with the lower
+ * ID. */
 static bool is_better_candidate(const struct mongo_member *a, const struct mongo_member *b) {
     int order = mongo_optime_compare(&a->optime, &b->optime);
     if (order == 0 && a->priority_milli != b->priority_milli) {
@@ -55,9 +58,9 @@ static bool is_better_candidate(const struct mongo_member *a, const struct mongo
     return order != 0 ? order > 0 : a->id < b->id;
 }
 
-/* Returns true if a person has declared exactly the silent members dead, and the spec allows a
- * forced config. The view must contain every member of the set, because the forced config has to
- * name all survivors. */
+/* Returns true if a person has declared dead exactly those members that don't answer, and the spec
+ * allows a forced reconfiguration. It also requires that `view` lists every member of the set,
+ * because the forced config has to name all surviving members. */
 static bool declaration_holds(const struct spec_mongo *mongo, const struct mongo_view *view) {
     const struct mongo_facts *facts = &view->facts;
     if (view->dead == 0 || spec_forbids_force(mongo) != NULL ||
@@ -71,7 +74,8 @@ static bool declaration_holds(const struct spec_mongo *mongo, const struct mongo
     return silent == view->dead;
 }
 
-/* Adds one member to the verdict's counts, its range of server versions, and its worst lag. */
+/* Adds one member to the summary of the replica set in *ret: the counts of members that are silent
+ * or rolling back, the range of server versions, and the worst replication lag. */
 static void add_member_to_verdict(const struct mongo_view *view, const struct mongo_member *member,
                                   struct mongo_verdict *ret) {
     ret->silent += !member->answers;
@@ -145,8 +149,9 @@ void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, 
     ret->kind = find_promotion_case(view, to, ret);
     if (ret->kind == MONGO_CASE_FORCED && declaration_holds(mongo, view)) {
         count_members(view, to, view->dead, ret);
-        /* The counts are now those of the survivors, but the case is still that of the whole
-         * set. */
+        /* count_members has just recounted without the members that were declared dead, and has
+         * reset `kind`. Set it again, because the set as a whole still needs a forced
+         * reconfiguration. */
         ret->kind = MONGO_CASE_FORCED;
         ret->declared = true;
     }
@@ -197,8 +202,9 @@ static struct gate_reading read_lag(const struct spec_mongo *mongo,
                                  .age_limit_ms = mongo->max_lag_age_ms};
 }
 
-/* Returns the bits of the gates that don't apply, because the service's `steer` rules out the steps
- * that they guard. */
+/* Returns the bits of the gates that don't apply to this service. Its key `steer` may forbid Noctua
+ * to write the replica set's config, or to promote a member. The gates that guard those steps are
+ * then not needed. */
 static uint32_t inapplicable_gates(const struct spec_mongo *mongo) {
     const uint32_t of_config = GATE_BIT(GATE_MONGO_CONFIG) | GATE_BIT(GATE_MONGO_VERSIONS);
     const uint32_t of_promotion = GATE_BIT(GATE_REPLICATION_LAG) | GATE_BIT(GATE_MONGO_MEMBER) |
@@ -235,7 +241,9 @@ void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *v
             at_most(verdict.worst_lag_ms, UINT64_C(1000) * view->facts.oplog_window_s);
     }
     if (verdict.voters_alive >= verdict.need) {
-        if (!verdict.declared) { /* a forced config replaces any config, committed or not */
+        /* A forced reconfiguration doesn't need this gate, because it replaces the current config
+         * whether or not that config is committed. */
+        if (!verdict.declared) {
             gates[GATE_MONGO_CONFIG] = at_least(view->facts.config_committed, 1);
         }
         /* A set without a primary holds an election by itself. Noctua intervenes only after twice
@@ -270,7 +278,8 @@ static bool writes_go_on_with_vote(const struct mongo_view *view, uint32_t index
     return count.data_alive >= count.data_need;
 }
 
-/* Returns the reason why the member can't get its vote back yet, or NULL if it can. */
+/* Returns the reason why the readmitted member at `index` can't get its vote back yet, or NULL if
+ * it can. */
 static const char *vote_refusal(const struct spec_mongo *mongo, const struct mongo_view *view,
                                 uint32_t index) {
     assert(index < MONGO_MEMBER_MAX);
@@ -316,8 +325,8 @@ const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
         return "the set has no primary, or no majority: nothing can be changed now";
     }
     if (member == NULL) {
-        /* The member is not in the config, so the view doesn't show it. The driver checks whether
-         * it answers. */
+        /* The member was left out of the config, so the nodes' observations in `view` don't include
+         * it. Allow the readmission; the MongoDB driver will check whether the member answers. */
         return NULL;
     }
     return vote_refusal(mongo, view, (uint32_t)(member - facts->members));

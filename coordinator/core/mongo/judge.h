@@ -1,6 +1,6 @@
-/* The functions of core/mongo/ that only the rest of core uses: apply and the policy read the gates
- * of a replica set with them. The public functions are declared in core/policy.h and
- * core/mongo.h. */
+/* The functions of core/mongo/ that only the rest of core uses: core/apply/ and the leader's policy
+ * evaluate the gates about a replica set with them. The public functions are declared in
+ * core/policy.h and core/mongo.h. */
 #ifndef CORE_MONGO_JUDGE_H
 #define CORE_MONGO_JUDGE_H
 

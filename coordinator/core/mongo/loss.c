@@ -2,13 +2,14 @@
  * returns. The estimate is shown to people and kept in the history of moves. See core/mongo.h. */
 #include "core/mongo.h"
 
-/* Returns the number of writes in `ms` milliseconds, rounded up, or UINT64_MAX if that is unknown.
- * The rate is in thousandths of a write per second. */
+/* Returns the number of writes in `ms` milliseconds, rounded up, or UINT64_MAX if that number is
+ * unknown. `rate_milli` is the write rate, in thousandths of a write per second. */
 static uint64_t writes_in(uint32_t rate_milli, uint64_t ms) {
     const uint64_t unit = UINT64_C(1000) * 1000;
     if (rate_milli == MONGO_RATE_UNKNOWN || ms > UINT32_MAX) {
-        /* The rate is unknown, or the lag is unknown or over seven weeks, for which the current
-         * rate says nothing. */
+        /* There is no estimate if the write rate or the lag (`ms`) is unknown. Nor is there one for
+         * a lag of over seven weeks, because the current rate says nothing about such a long
+         * time. */
         return UINT64_MAX;
     }
     return (rate_milli * ms + unit - 1) / unit;

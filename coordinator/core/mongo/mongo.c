@@ -1,5 +1,5 @@
 /* Small helpers for the types in core/mongo.h: the texts for members' states and for servers that
- * are not members of the set, and the order of optimes. */
+ * are not members of the set, and the order of optimes (positions in the oplog). */
 #include "core/mongo.h"
 
 #include "base/text.h"

@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 
-/* For example, us-east-1 becomes US_EAST_1. */
+/* Writes a region's name as MongoDB Atlas spells it. For example, us-east-1 becomes US_EAST_1. */
 static void spell_as_atlas(const char *name, char ret[NAME_SIZE]) {
     (void)text_copy(ret, NAME_SIZE, name);
     for (char *at = ret; *at != '\0'; at++) {
@@ -24,7 +24,8 @@ struct mongo_region mongo_region_at(const char *const *names, uint32_t count, ui
         char other[NAME_SIZE];
         spell_as_atlas(names[r], other);
         if (r != place && text_equal(other, region.atlas)) {
-            /* The spelling would match two regions, so it must match neither. */
+            /* Another region has the same Atlas spelling. A tag with that spelling would be
+             * ambiguous, so it must match neither region. */
             region.atlas[0] = '\0';
         }
     }

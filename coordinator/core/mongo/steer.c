@@ -1,5 +1,6 @@
-/* Finds out what else has a say in a service's replica set: another service that keeps its fence
- * there, or member priorities that would move the primary away. See core/mongo_steer.h. */
+/* Finds out whether anything besides the service itself controls the service's replica set. Another
+ * service may keep its fence in the same set, or the members' priorities may make MongoDB move the
+ * primary to another region. See core/mongo_steer.h. */
 #include "core/mongo_steer.h"
 
 #include <assert.h>
@@ -11,8 +12,9 @@ static bool is_known(const struct roster *roster) {
     return roster->hosts[0][0] != '\0';
 }
 
-/* Sets are compared by their hosts, since a host is a member of at most one set. Their names don't
- * tell sets apart: many are called rs0. */
+/* Two services share a replica set if their recorded lists of members have a host in common, since
+ * a host is a member of at most one set. Comparing the sets' names would not work, because many
+ * sets are called rs0. */
 bool mongo_is_shared(const struct state *state, uint32_t service, uint32_t other) {
     assert(service < SERVICE_MAX);
     assert(other < SERVICE_MAX);

@@ -2,8 +2,8 @@
  * core/policy.h). The view has the newest config that any node has read, and for each member the
  * newest answer that any node has received. judge.c then judges the view.
  *
- * Reports carry ages instead of times. `late_ms`, the time since a report reached the leader, is
- * added to each age in that report. */
+ * A report doesn't say at what time something was observed, but how long ago (an age). `late_ms`,
+ * the time since a report reached the leader, is added to each age in that report. */
 #include <assert.h>
 #include <string.h>
 
@@ -21,8 +21,10 @@ static uint32_t add_to_age(uint32_t age_ms, uint64_t by_ms) {
                : age_ms + (uint32_t)by_ms;
 }
 
-/* Orders configs as the server does: by term and then by version. The version alone decides if
- * either config has no term, because it was forced or comes from a server older than 4.4. */
+/* Returns true if `a` has a newer replica set config than `b`. Configs are ordered as MongoDB
+ * orders them: by election term, and then by config version. If either config has no term, the
+ * version alone decides. A config has no term if it was forced, or comes from a server older than
+ * 4.4. */
 static bool config_is_newer(const struct mongo_facts *a, const struct mongo_facts *b) {
     if (a->member_total == 0 || b->member_total == 0) {
         return a->member_total > b->member_total;
@@ -59,9 +61,10 @@ static const struct mongo_member *find_member(const struct mongo_facts *facts,
     return NULL;
 }
 
-/* Returns true if `a` is newer knowledge of a member than `b`. The more recent answer from the
- * member wins. If the member has never answered either node, the more recent optime that other
- * members have told wins. */
+/* `a` and `b` are two nodes' observations of the same member. Returns true if `a` is the newer one,
+ * which is the one with the more recent answer from the member. If the member has never answered
+ * either node, the nodes know its position in the oplog only from other members. The observation
+ * with the more recent such information is then the newer one. */
 static bool is_newer_observation(const struct mongo_member *a, uint64_t a_late_ms,
                                  const struct mongo_member *b) {
     uint32_t age = add_to_age(a->age_ms, a_late_ms);
@@ -71,15 +74,17 @@ static bool is_newer_observation(const struct mongo_member *a, uint64_t a_late_m
     return age == MONGO_AGE_NEVER && add_to_age(a->optime_age_ms, a_late_ms) < b->optime_age_ms;
 }
 
-/* Keeps the most recent rollback of the member that either node has seen. */
+/* `to` and `from` are two nodes' observations of the same member. Keeps in `to` the most recent
+ * time at which either node saw the member rolling back writes. */
 static void merge_rollback_age(struct mongo_member *to, const struct mongo_member *from,
                                uint64_t late_ms) {
     uint32_t age_ms = add_to_age(from->rollback_age_ms, late_ms);
     to->rollback_age_ms = age_ms < to->rollback_age_ms ? age_ms : to->rollback_age_ms;
 }
 
-/* Copies what a node has observed of the member, but keeps the member's settings from the newest
- * config, and the rollback age that is already merged. */
+/* Replaces the observation of a member in `to` with another node's observation, `from`. Two things
+ * in `to` are kept: the member's settings (region, priority, vote and so on), which come from the
+ * newest config, and rollback_age_ms, which is already merged. */
 static void copy_member_observation(struct mongo_member *to, const struct mongo_member *from,
                                     uint64_t late_ms) {
     struct mongo_member configured = *to;
@@ -96,8 +101,9 @@ static void copy_member_observation(struct mongo_member *to, const struct mongo_
     to->optime_age_ms = add_to_age(from->optime_age_ms, late_ms);
 }
 
-/* Takes the primary from the node that saw one most recently. If that node has not measured the
- * primary's write rate, the rate comes from another node that saw the same primary. */
+/* Merges what two nodes know about the primary. The node that saw a primary more recently wins. If
+ * that node has not measured the primary's write rate, the rate is taken from the other node,
+ * provided that both saw the same primary. */
 static void merge_primary(struct mongo_facts *into, const struct mongo_facts *from,
                           uint64_t late_ms) {
     bool same = from->primary == into->primary && from->primary_term == into->primary_term;
@@ -114,7 +120,8 @@ static void merge_primary(struct mongo_facts *into, const struct mongo_facts *fr
     }
 }
 
-/* Merges one more node's facts into `into`, which has the newest config. */
+/* Merges what one more node has reported about the replica set (`from`) into `into`. `into` already
+ * has the newest config that any node has read. */
 static void merge_set_facts(struct mongo_facts *into, const struct mongo_facts *from,
                             uint64_t late_ms) {
     for (uint32_t i = 0; i < into->member_count; i++) {
@@ -142,14 +149,15 @@ static void merge_set_facts(struct mongo_facts *into, const struct mongo_facts *
     }
 }
 
-/* Marks a member as silent if a recent report says so, and only reports that are overdue by
- * comparison say that the member answers. When a region dies, its node dies too, and that node's
- * last report describes the time before the failure. */
+/* Marks a member as silent if a recent report says that it is silent, and all reports that say it
+ * answers are clearly older (by over one and a half report intervals). This matters when a region
+ * dies together with its node: that node's last report still says that the region's members
+ * answer. */
 static void discount_overdue_answers(const struct state *state, const struct policy_input *input,
                                      uint32_t service, struct mongo_facts *facts) {
     for (uint32_t i = 0; i < facts->member_count; i++) {
-        /* The least delay of a report in which the member is silent [false], and in which the
-         * member answers [true]. */
+        /* least_ms[false] is the age of the newest report that calls this member silent.
+         * least_ms[true] is the age of the newest report that says the member answers. */
         uint64_t least_ms[2] = {REPORT_EXPIRE_MS, REPORT_EXPIRE_MS};
         uint64_t late_ms = 0;
         for (uint32_t n = 0; n < state->node_count; n++) {
@@ -172,7 +180,7 @@ static bool is_fresh(const struct mongo_member *member, uint64_t fresh_ms) {
 
 /* Returns the index of the writable primary, or NONE_INDEX. A primary that was cut off or suspended
  * may still claim the role, so the claim is ignored if another answering member knows a newer
- * term. */
+ * MongoDB election term. */
 static uint32_t find_primary(const struct mongo_facts *facts) {
     uint32_t primary = NONE_INDEX;
     uint64_t term = 0;
@@ -187,8 +195,8 @@ static uint32_t find_primary(const struct mongo_facts *facts) {
     return primary != NONE_INDEX && facts->members[primary].term < term ? NONE_INDEX : primary;
 }
 
-/* Finds the newest known position in the oplog: the primary's, or without a primary the newest of
- * any member. */
+/* Sets view->head to the newest known position in the replica set's oplog. That is the primary's
+ * position or, if there is no primary, the newest position of any member. */
 static void find_head(struct mongo_view *view) {
     const struct mongo_facts *facts = &view->facts;
     view->head_age_ms = MONGO_AGE_NEVER;
@@ -200,8 +208,8 @@ static void find_head(struct mongo_view *view) {
         const struct mongo_optime *optime = &facts->members[i].optime;
         if (view->primary == NONE_INDEX && mongo_optime_compare(optime, &view->head) > 0) {
             view->head = *optime;
-            /* The old primary may have taken more writes after it last answered, so the head is
-             * only as fresh as that answer. */
+            /* The last primary may have accepted more writes after it last answered a node. So this
+             * position counts as being as old as that answer. */
             view->head_age_ms = facts->primary_age_ms;
         }
     }
@@ -249,8 +257,8 @@ void policy_merge_set_view(const struct state *state, const struct policy_input 
             newest_late_ms = late_ms;
         }
     }
-    /* No node has read a config. The view's member_total stays 0, which means that nothing is
-     * known. */
+    /* If no node has read the replica set's config, return with member_total still 0, which means
+     * that nothing is known about the set. */
     if (newest == NULL) {
         return;
     }
@@ -275,7 +283,9 @@ void policy_merge_set_view(const struct state *state, const struct policy_input 
     }
     discount_overdue_answers(state, input, service, facts);
     if (!spec_writes_config(&state->spec.services[service].mongo)) {
-        facts->fence_epoch = 0; /* the fence may be another service's, with other epochs */
+        /* This service keeps no fence in the set. A fence that is there may be another service's,
+         * whose epochs are unrelated, so ignore it. */
+        facts->fence_epoch = 0;
     }
     struct mongo_facts together = *facts;
     mongo_view_of(&together, mongo_fresh_ms(&state->spec.services[service].mongo), ret);

@@ -1,6 +1,6 @@
 /* Counts the regions' votes about errors, that is, about a region that answers but fails too many
- * probes. The policy and apply both use these counts to open, keep and decide a confirm window
- * because of errors. See core/errors.h. */
+ * probes. Such errors can open a confirm window and lead to a failover. The leader's policy and the
+ * checks in core/apply/ both use these counts. See core/errors.h. */
 #include "core/errors.h"
 
 #include <assert.h>
@@ -11,8 +11,8 @@
 #include "core/policy.h"
 #include "plan_rules.h"
 
-/* A condition on one node's opinion. The tests named "since" require that the condition has held
- * since before the log entry `index`; the others ignore `index`. */
+/* A condition on one node's opinion. The tests whose names end in "_since" require that the
+ * condition has held since before the log entry `index`. The other tests ignore `index`. */
 typedef bool opinion_test(const struct opinion *opinion, uint64_t index);
 
 static bool has_errors(const struct opinion *opinion, uint64_t index) {
@@ -47,8 +47,9 @@ static bool is_majority(struct vote_tally tally) {
     return tally.others + tally.own >= majority(tally.regions);
 }
 
-/* Applies the rule of the verdict "down": a majority without the judged region's own vote, in a
- * group that has nodes in at least three regions. */
+/* Returns true if the tally meets the same rule as the verdict "down". A majority of the regions
+ * must agree, without the vote of the region that is being judged, and the group must have nodes in
+ * at least three regions. */
 static bool is_verdict(struct vote_tally tally) {
     return tally.regions >= VERDICT_REGIONS_MIN && tally.others >= majority(tally.regions);
 }
@@ -79,8 +80,8 @@ uint32_t errors_votes(const struct state *state, uint32_t service, uint64_t befo
 bool errors_call_for_move(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     uint32_t active = state->services[service].active;
-    /* An open move to the active region gives way if that region is down, but not if it merely has
-     * errors. */
+    /* While a move to the active region is still open, errors in that region don't call for another
+     * move. Such a move gives way to a failover only if the region is down. */
     bool is_arriving =
         execution->has_stages && execution_is_moving(execution) && execution->to == active;
     if (is_arriving ||

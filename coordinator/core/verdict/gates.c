@@ -1,8 +1,8 @@
-/* Reads the gates of a move (core/gate.h), and chooses the destination of a failover or a TURN. The
- * leader's policy decides with these functions, and previews and `status` use them to explain a
- * decision. Apply recomputes the gates that depend only on committed state, with the helpers that
- * plan_rules.h declares. As in the gates' names, "target" in a function's name is the
- * destination. */
+/* Evaluates the gates of a move (core/gate.h), and chooses the destination of a failover or of a
+ * turn (an undo or redirection of an open move). The leader's policy decides with these functions,
+ * and previews and `noctuactl status` use them to explain a decision. core/apply/ recomputes the
+ * gates that depend only on committed state, with the helpers that plan_rules.h declares. In the
+ * names of gates and functions here, "target" means the destination. */
 #include <assert.h>
 #include <string.h>
 
@@ -36,7 +36,8 @@ uint32_t services_at_region(const struct state *state, uint32_t service, uint32_
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *other = &state->services[s];
-        /* A switchover that still waits for capacity doesn't count until its cut-over can begin. */
+        /* A switchover to this region doesn't count while it still waits for its copies to start.
+         * It counts once its cut-over can begin. */
         bool moving = execution_is_open(&other->execution) && other->execution.to == region &&
                       other->execution.kind != EXECUTION_STANDBY &&
                       !execution_is_preparing(&other->execution);
@@ -50,9 +51,10 @@ bool destination_has_room(const struct state *state, uint32_t service, uint32_t 
     return room == 0 || services_at_region(state, service, region) < room;
 }
 
-/* A cold standby passes target_healthy without votes, because its checks can pass only after a move
- * has scaled it up. The exception is a cold standby that the open move has left: it is still
- * probed, so it passes only while it is alive. */
+/* Returns true if the region passes the gate target_healthy because it is a cold standby (a region
+ * scaled to zero copies). Such a region needs no votes, because its checks can succeed only after a
+ * move has scaled it up. There is one exception. If the open move leads out of the cold standby,
+ * the nodes still probe that region, so it passes only while they see it alive. */
 static bool passes_as_cold(const struct state *state, uint32_t service, uint32_t region) {
     bool is_left = region != state->services[service].execution.to && region < REGION_MAX &&
                    (capacity_probed_regions(state, service) >> region & 1) != 0;
@@ -104,8 +106,9 @@ static bool shares_risk(const struct spec *spec, uint32_t a, uint32_t b) {
            text_equal(spec->regions[a].risk_group, spec->regions[b].risk_group);
 }
 
-/* Returns true if the region has nodes and all of them are silent. No check shows whether a cold
- * standby works, but silent nodes suggest that its region is down. */
+/* Returns true if the region has nodes and all of them have stopped reporting. This is used for a
+ * cold standby (a region scaled to zero copies). No check can show whether such a standby works,
+ * but silent nodes suggest that its region is down. */
 static bool has_fallen_silent(const struct state *state, uint32_t region) {
     uint32_t nodes = 0;
     uint32_t silent = 0;
@@ -148,8 +151,8 @@ uint32_t policy_choose_destination(const struct state *state, const struct polic
         if (why_not[region] != GATE_COUNT) {
             continue;
         }
-        /* A risky region is chosen only if a person has approved it, or if no other region
-         * passes. */
+        /* A region that passes the gates is still risky in the four cases below. It is then chosen
+         * only if a person has approved it, or if every region that passes is risky. */
         bool risky = active < state->spec.region_count && shares_risk(&state->spec, region, active);
         risky = risky || !region_is_steady(state, service, region);
         risky = risky || errors_are_seen(state, service, region);
@@ -186,8 +189,9 @@ uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service) {
     return end_ms == 0 ? 0 : end_ms + state->spec.services[service].policy.cooldown_ms;
 }
 
-/* Returns the time from which fewer than `limit` of the times are still within the window. Returns
- * 0 if fewer than `limit` times are recorded. */
+/* `times_ms` holds the times of recent moves, and at most `limit` moves are allowed within
+ * `window_ms`. Returns the time from which the window contains fewer than `limit` of these moves,
+ * so that another move is allowed. Returns 0 if fewer than `limit` times are recorded. */
 static uint64_t limit_reached_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX], uint32_t limit,
                                        uint64_t window_ms) {
     uint64_t end_ms = 0;
@@ -216,8 +220,9 @@ static struct gate_reading read_flapping(const struct state *state, uint32_t ser
     return make_gate_reading(moves < limit, moves, limit);
 }
 
-/* Reads the gate `clock`. Its value is the spread among a majority's clocks, or this leader's
- * distance from them, whichever is larger. */
+/* Evaluates the gate `clock`. The gate's value is the larger of two durations: how far the clocks
+ * of a majority of the nodes differ from each other, and how far this leader's clock differs from
+ * those clocks. */
 static struct gate_reading read_clock(const struct state *state, const struct policy_input *input) {
     struct clocks clocks;
     clocks_read(state, input, &clocks);
@@ -310,8 +315,9 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     gates[GATE_COOLDOWN] = read_cooldown(state, service);
     gates[GATE_FLAPPING] = read_flapping(state, service);
     read_destination_gates(state, input, service, to, gates);
-    /* The destination must be steady only while a confirm window is open. Before that, it still has
-     * the whole next window in which to become steady. */
+    /* A destination that was recently down must be alive for `confirm` before it counts as steady.
+     * This is required only while a confirm window is open. If none is open yet, the destination
+     * can still become steady during the next window. */
     if (automatic && s->suspect.open && gates[GATE_TARGET_HEALTHY].result == GATE_PASS &&
         !region_is_steady(state, service, to)) {
         gates[GATE_TARGET_HEALTHY].result = GATE_FAIL;
@@ -325,15 +331,17 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     mongo_read_gates(&spec->mongo, view, to, gates);
     if (mongo_is_old_side(s, view)) {
         gates[GATE_MONGO_CONFIG] = make_gate_reading(false, GATE_CONFIG_OF_OLD_SIDE, 1);
-        /* The gate can't be skipped, because no step may change the members that a forced config
-         * left out. */
+        /* The nodes see the "old side": the members that a forced reconfiguration left out, running
+         * as a separate replica set. No step may change that set, so a person can't skip this
+         * gate. */
         skip &= ~GATE_BIT(GATE_MONGO_CONFIG);
     }
     gates[GATE_DEBTS] = make_gate_reading(s->debt_count < DEBT_MAX, s->debt_count, DEBT_MAX - 1);
     gates[GATE_CLOCK] = read_clock(state, input);
     if (policy_lacks_history(state, input, service)) {
-        /* The gate can't be skipped: the targets would refuse the move's requests, and the service
-         * would end up half-moved. */
+        /* The fences at the targets have a later epoch than the group knows. A person can't skip
+         * this gate, because the targets would refuse the move's requests, and the service would
+         * end up half-moved. */
         skip &= ~GATE_BIT(GATE_TARGET_READY);
     }
     uint32_t failing = 0;
@@ -350,8 +358,9 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     return failing;
 }
 
-/* Reads the gates of a TURN, which are those of a person's move except in_progress. Returns the
- * gate that holds the TURN, or GATE_COUNT. GATE_MODE is returned only if no other gate fails. */
+/* Evaluates the gates of a turn (an undo or redirection of the open move) to the region `to`. These
+ * are the gates of a person's move, except in_progress. Returns the gate that blocks the turn, or
+ * GATE_COUNT if none does. GATE_MODE is returned only if no other gate fails. */
 static enum gate read_turn_gates(const struct state *state, const struct policy_input *input,
                                  uint32_t service, uint32_t to,
                                  struct gate_reading gates[GATE_COUNT]) {

@@ -1,13 +1,15 @@
-/* Computes from a service's checks how long the group may need to decide a failover. People are
- * shown these times as a promise. See core/pace.h. */
+/* Computes from a service's checks how long the group may need to decide a failover. `noctuactl
+ * status` shows these times as upper bounds. See core/pace.h. */
 #include "core/pace.h"
 
 #include "core/steady.h"
 
-/* The allowance for an election, since the leader may die with the active region. It is enough for
- * the default `raft.election`. */
+/* The time allowed for the nodes to elect a new leader, since the leader may die with the active
+ * region. It is enough for the default value of `raft.election`. */
 #define ELECTION_MS 5000
-#define ENTRIES_MS 2000 /* for the entries from OPINION to DECIDE, and one report */
+/* The time allowed for committing the log entries from OPINION to DECIDE, and for one report to
+ * reach the leader. */
+#define ENTRIES_MS 2000
 #define ROUNDING_MS 5000
 
 static uint64_t larger(uint64_t a, uint64_t b) {
@@ -19,9 +21,10 @@ uint64_t pace_results_ms(uint32_t interval_ms, uint32_t timeout_ms, uint32_t cou
     return count * larger(longest_interval_ms, timeout_ms) + timeout_ms;
 }
 
-/* Returns the longest time until `fall` new probes have failed. The slowest check counts, because a
- * region that hangs may still pass a quicker one, such as a TCP check. Checks that query Prometheus
- * or CloudWatch don't count, because their data lags by an unknown time. */
+/* Returns the longest time that a node needs to see `fall` new probes fail in a row, which makes
+ * its opinion "down". The service's slowest check sets this time, because a region that hangs may
+ * still pass a quicker check, such as a TCP check. Checks that query Prometheus or CloudWatch are
+ * ignored, because their data lags by an unknown time. */
 static uint64_t fall_ms(const struct spec_service *spec) {
     const struct spec_mongo *mongo = &spec->mongo;
     uint64_t slowest_ms =

@@ -1,7 +1,7 @@
 /* The leader's policy (core/policy.h). policy_next compares committed state with the nodes' latest
- * reports, and lists the entries that the leader should propose: changed opinions, TICKs,
- * suspicions, decisions, repairs and scheduled runs. It is a pure function, and core/apply/ checks
- * every proposal again.
+ * reports, and lists the entries that the leader should propose: changed opinions, TICKs (which
+ * advance committed time), suspicions, decisions, repairs and scheduled runs. It is a pure
+ * function, and core/apply/ checks every proposal again.
  *
  * Among the indexes in this file, `s` is a service, `g` a region, and `n` a node. */
 #include "core/policy.h"
@@ -19,14 +19,17 @@
 #include "plan_rules.h"
 #include "policy_private.h"
 
-#define TICK_FRESH_MS 2000 /* the greatest age of the last TICK at a SUSPECT or REPAIR */
-/* The greatest age of the last TICK at a DECIDE, from feature level 4 on. The rest of
- * BEGIN_WITHIN_MS is enough to wait once for a hanging member of a replica set. */
+/* SUSPECT and REPAIR entries are proposed only if the last TICK entry is at most this old. */
+#define TICK_FRESH_MS 2000
+/* From feature level 4 on, a DECIDE entry is proposed only if the last TICK entry is at most this
+ * old. The move must begin within BEGIN_WITHIN_MS of that TICK. The time that remains is enough to
+ * wait once for a member of a replica set that hangs. */
 #define TICK_FOR_DECISION_MS 4000
-/* The intervals between TICKs. */
+/* The intervals between TICK entries, which advance committed time. */
 #define TICK_IN_EXECUTION_MS 1000 /* while a move is under way */
 #define TICK_FOR_EXPIRY_MS 10000  /* while something, such as a veto, is due to end later */
-#define TICK_AT_END_MS 1000       /* from that end on, until committed time has reached it */
+/* From the time at which such an end is due, until committed time has reached it. */
+#define TICK_AT_END_MS 1000
 
 #define AGAIN_MS 250 /* the longest time between two calls of policy_next */
 
@@ -58,8 +61,8 @@ static bool report_is_usable(const struct policy_round *r, uint32_t node) {
            report->spec_index == r->state->spec_index;
 }
 
-/* Proposes NODES when a node whose region was unknown has reported its region. The entry also fills
- * in the IDs of data directories that were unknown. */
+/* Proposes a NODES entry (the list of the group's nodes) when a node whose region was unknown has
+ * reported its region. The entry also fills in the IDs of data directories that were unknown. */
 static void propose_nodes(struct policy_round *r) {
     static const uint8_t zero[16];
     bool has_new_region = false;
@@ -107,8 +110,8 @@ static void propose_feature(struct policy_round *r) {
     }
 }
 
-/* Proposes HALT if two nodes report different digests of their state after the same entry, which
- * means corruption or a bug. */
+/* Proposes a HALT entry, which stops automation, if two nodes report different digests of their
+ * state after the same log entry. Such a difference means corruption or a bug. */
 static void propose_halt(struct policy_round *r) {
     if (r->state->halted) {
         return;
@@ -151,9 +154,10 @@ static uint32_t failing_ms_of(const struct policy_round *r, uint32_t n,
     return is_recorded && ms <= UINT32_MAX ? (uint32_t)ms : 0;
 }
 
-/* Proposes an OPINION wherever the node's report differs from its committed opinion. It would not
- * be enough to react to changes between reports: an entry may have been lost with a dead leader, or
- * an EXPIRE may have reset the opinion. */
+/* Proposes an OPINION entry for each service and region about which node `n` reports another
+ * opinion than the committed one. Comparing a report with the node's previous report would not be
+ * enough. An earlier OPINION entry may have been lost when a leader died, or an EXPIRE entry may
+ * have reset the committed opinion. */
 static void propose_opinions_of(struct policy_round *r, uint32_t n) {
     const struct report *report = r->input->reports[n];
     const struct node *node = &r->state->nodes[n];
@@ -186,8 +190,9 @@ static void propose_opinions_of(struct policy_round *r, uint32_t n) {
         }
     }
     if (!proposed && (new_boot || node->expired) && r->state->spec.service_count > 0) {
-        /* No opinion differs. Propose "unknown" anyway, so that apply drops the opinions of the
-         * node's previous boot, and no longer counts the node as expired. */
+        /* No opinion differs, but the node has restarted or was marked as silent (expired). Propose
+         * the opinion "unknown" anyway. Applying that entry drops the opinions from before the
+         * node's restart, and removes the mark. */
         struct command *command = add_proposal(r, COMMAND_OPINION);
         if (command != NULL) {
             command->opinion = (struct command_opinion){.node_id = node->id,
@@ -198,7 +203,8 @@ static void propose_opinions_of(struct policy_round *r, uint32_t n) {
     }
 }
 
-/* Proposes EXPIRE for each node that has fallen silent, and the changed opinions of the others. */
+/* Proposes an EXPIRE entry, which resets a node's opinions to unknown, for each node that has
+ * stopped reporting. For the other nodes, proposes the opinions that have changed. */
 static void propose_opinions(struct policy_round *r) {
     for (uint32_t n = 0; n < r->state->node_count; n++) {
         const struct node *node = &r->state->nodes[n];
@@ -268,8 +274,8 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
     }
     ret->votes = votes_tally(state, region, down).others;
     ret->votes_ignoring_tick = votes_tally(state, region, nodes_down_ignoring_tick).others;
-    /* Sort the ages in descending order, to find the age that a majority of the nodes has
-     * reached. */
+    /* Each age says how long a node has known of the suspicion. Sort the ages in descending order,
+     * to find the age that a majority of the nodes has reached. */
     for (uint32_t i = 1; i < state->node_count; i++) {
         uint64_t age = ages[i];
         uint32_t at = i;
@@ -285,8 +291,8 @@ static bool tick_is_of_term(const struct policy_round *r) {
     return r->state->tick_index > r->state->leader_index;
 }
 
-/* Returns the time since this leader proposed the last TICK, or UINT64_MAX if the last TICK is not
- * of this term. */
+/* Returns the time since this leader proposed the last TICK entry. Returns UINT64_MAX if no TICK
+ * has been committed in this leader's Raft term. */
 static uint64_t tick_age_ms(const struct policy_round *r) {
     return tick_is_of_term(r) && r->input->tick_proposed_ms != 0
                ? r->input->now_ms - r->input->tick_proposed_ms
@@ -298,9 +304,10 @@ static bool tick_is_too_old_to_decide(const struct policy_round *r) {
            (r->state->feature_level >= 4 ? TICK_FOR_DECISION_MS : TICK_IN_WINDOW_MS);
 }
 
-/* Returns true while an automatic move is decided, or about to be, and has not begun. A new TICK
- * would invalidate the move's evidence, so that the move could no longer begin. The TICK waits
- * until the move begins or lapses, which takes at most BEGIN_WITHIN_MS. */
+/* Returns true if no TICK entry may be proposed now, because an automatic move is decided (or is
+ * being proposed) and has not begun. The move's evidence is dated by the last TICK, so after a new
+ * TICK the move could no longer begin. The wait ends when the move begins or is dropped, which
+ * takes at most BEGIN_WITHIN_MS. */
 static bool tick_must_wait(const struct policy_round *r) {
     for (uint32_t i = 0; i < r->out->count; i++) {
         if (r->out->commands[i].kind == COMMAND_DECIDE) {
@@ -341,9 +348,10 @@ static uint32_t longest_interval_ms(const struct spec_service *spec) {
     return longest;
 }
 
-/* Returns true if the confirm window is about to end, and the evidence for a decision lacks nothing
- * except, perhaps, reports that are newer than the last TICK. Getting those takes one report
- * interval, or one probe interval below feature level 4. */
+/* Returns true if the confirm window is about to end and enough regions vote down. The votes count
+ * here even if their reports are older than the last TICK entry. "About to end" means within the
+ * time that it takes to get newer reports: one report interval, or one probe interval below feature
+ * level 4. */
 static bool window_is_about_to_end(const struct state *state, uint32_t service,
                                    const struct citations *citations) {
     uint64_t ahead_ms = state->feature_level >= 4
@@ -355,9 +363,10 @@ static bool window_is_about_to_end(const struct state *state, uint32_t service,
            citations->votes_ignoring_tick >= votes.need;
 }
 
-/* Returns the next time at which the standing of one of the service's regions changes, or at which
- * errors may again start a cold standby that has failed. Returns UINT64_MAX if there is no such
- * time. */
+/* Returns the next time at which one of the service's regions changes merely because time passes.
+ * Either its standing changes (for example from failing to dead), or it is a cold standby (scaled
+ * to zero copies) that failed to start and may now be tried again for a failover because of errors.
+ * Returns UINT64_MAX if there is no such time. */
 static uint64_t next_standing_change_ms(const struct state *state, uint32_t s) {
     uint64_t next_ms = UINT64_MAX;
     for (uint32_t g = 0; g < state->spec.region_count; g++) {
@@ -369,8 +378,8 @@ static uint64_t next_standing_change_ms(const struct state *state, uint32_t s) {
     return next_ms;
 }
 
-/* Returns true if a region has gone down or come back since the last TICK. Only the next TICK gives
- * that change a time. */
+/* Returns true if a region has gone down or come back since the last TICK entry. The state has no
+ * time for that change yet; the next TICK will record one. */
 static bool has_undated_region(const struct state *state) {
     bool has = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -381,8 +390,9 @@ static bool has_undated_region(const struct state *state) {
     return has;
 }
 
-/* Returns the next committed time at which something ends merely because time passes: an override,
- * a cooldown, the limit `max_moves`, or a standing. Returns UINT64_MAX if nothing is due to end. */
+/* Returns the next committed time at which something ends merely because time passes. That may be a
+ * veto, pause or maintenance, a cooldown, a block by the limit `max_moves`, or a region's standing
+ * (such as failing, which turns into dead). Returns UINT64_MAX if nothing is due to end. */
 static uint64_t next_end_ms(const struct state *state) {
     uint64_t next_ms = UINT64_MAX;
     for (uint32_t i = 0; i < state->override_count; i++) {
@@ -400,8 +410,8 @@ static uint64_t next_end_ms(const struct state *state) {
     return next_ms;
 }
 
-/* Returns true if the clocks of a majority have reached end_ms, so that a TICK proposed now, or in
- * a moment, advances committed time that far. */
+/* Returns true if the clocks of a majority of the nodes have reached end_ms. A TICK entry that is
+ * proposed now, or in a moment, then advances committed time to end_ms. */
 static bool clocks_have_reached(const struct policy_round *r, uint64_t end_ms) {
     struct clocks clocks;
     if (end_ms == UINT64_MAX) {
@@ -411,12 +421,13 @@ static bool clocks_have_reached(const struct policy_round *r, uint64_t end_ms) {
     return clocks.agree && clocks.wall_ms >= end_ms;
 }
 
-/* Asks for a TICK if something in committed state is waiting for time to pass. An idle group needs
- * no TICKs.
+/* Asks for a TICK entry, which advances committed time, if something in committed state is waiting
+ * for time to pass. An idle group needs no TICKs.
  *
- * While a confirm window is about to end, routine TICKs come only as often as that window needs
- * them. Every TICK calls for newer evidence, so with one TICK a second, the second service of a
- * dead region might never get its decision. */
+ * While a confirm window is about to end, routine TICKs are held back until the last TICK is too
+ * old for a decision. The reason is that a decision needs reports that are newer than the last
+ * TICK. If a region with two services died and a TICK came every second, the second service might
+ * never get its decision. */
 static void want_due_tick(struct policy_round *r) {
     const struct state *state = r->state;
     uint64_t age_ms = tick_age_ms(r);
@@ -464,8 +475,9 @@ static void propose_suspect(struct policy_round *r, uint32_t s) {
     }
 }
 
-/* Returns the first region to which wrong records point and for which a repair may begin, either
- * now or after the next TICK. Returns NONE_INDEX if there is no such region. */
+/* Looks for a region to which the service's DNS records wrongly point. Returns the first such
+ * region for which an automatic repair may begin, either now or after the next TICK entry. Returns
+ * NONE_INDEX if there is no such region. */
 static uint32_t find_region_to_repair(const struct policy_round *r, uint32_t s) {
     for (uint32_t g = 0; g < r->state->spec.region_count; g++) {
         const char *why;
@@ -503,8 +515,9 @@ static void propose_repair(struct policy_round *r, uint32_t s) {
     }
 }
 
-/* Proposes a NOTE about why a confirmed failure leads to no move, unless the window has such a note
- * already. A blocked move gets another note only if a new gate fails. */
+/* Proposes a NOTE entry, which records why a confirmed failure leads to no move. Proposes nothing
+ * if the same note was already recorded in this confirm window. If gates block the move, another
+ * note is proposed only when a gate fails that no earlier note named. */
 static void propose_note(struct policy_round *r, uint32_t s, enum suspect_note note, uint32_t to,
                          uint32_t failing, const struct gate_reading gates[GATE_COUNT]) {
     const struct suspect *suspect = &r->state->services[s].suspect;
@@ -522,8 +535,9 @@ static void propose_note(struct policy_round *r, uint32_t s, enum suspect_note n
     }
 }
 
-/* Appends a DECIDE or a TURN, with its plan. Returns NULL, and appends nothing, if the output is
- * full or no plan can be made. */
+/* Appends to the output a DECIDE entry (a failover) or a TURN entry (an undo or redirection of the
+ * open move), with the plan of its steps. Returns NULL, and appends nothing, if the output is full
+ * or no plan can be made. */
 static struct command_decide *propose_move(struct policy_round *r, enum command_kind kind,
                                            uint32_t s, uint32_t to,
                                            const struct gate_reading gates[GATE_COUNT]) {
@@ -559,9 +573,10 @@ static void propose_decide(struct policy_round *r, uint32_t s, uint32_t to,
     }
 }
 
-/* Handles an open confirm window. Shortly before the window ends, it asks for a TICK, which dates
- * the evidence. Then it proposes DECIDE, or a NOTE if the mode or another gate prevents the
- * move. */
+/* Handles a service whose confirm window is open. Shortly before the window ends, this function
+ * asks for a TICK entry; only reports that are newer than that TICK count as evidence. It then
+ * proposes a DECIDE entry for the failover, or a NOTE entry if the service's mode or another gate
+ * prevents the move. */
 static void propose_in_window(struct policy_round *r, uint32_t s) {
     const struct state *state = r->state;
     const struct spec_service *spec = &state->spec.services[s];
@@ -584,8 +599,8 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
     }
     if (others == GATE_BIT(GATE_TARGET_HEALTHY) &&
         gates[GATE_TARGET_HEALTHY].value == GATE_TARGET_WAS_DOWN) {
-        /* The destination has just come back. The gate will pass by itself within `confirm`, so no
-         * person is needed. */
+        /* The only obstacle is that the destination was down until recently. That gate will pass by
+         * itself within `confirm`, so don't propose a note that would call for a person. */
         return;
     }
     bool confirmed = citations.majority_age_ms >= steady_confirm_ms(state, s);
@@ -593,8 +608,9 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
         propose_decide(r, s, to, &citations, gates);
     } else if (state->feature_level >= 4 && others == GATE_BIT(GATE_MODE) &&
                (failing & evidence) != 0) {
-        /* A TICK has just made the evidence too old. Wait for the next reports, so that the note
-         * contains their evidence. */
+        /* The service's mode prevents the move, which calls for a NOTE entry. But a TICK entry has
+         * just made the nodes' reports too old to count as evidence. Wait for their next reports,
+         * so that the note shows the evidence for the failure. */
         return;
     } else if (confirmed && others == GATE_BIT(GATE_MODE)) {
         propose_note(r, s, spec->mode == MODE_ADVISE ? NOTE_ASKED : NOTE_WOULD_HAVE, to, others,
@@ -612,7 +628,8 @@ static void propose_turn(struct policy_round *r, uint32_t s) {
     }
 }
 
-/* Proposes LAPSE for an automatic move that has not begun within BEGIN_WITHIN_MS of its TICK. */
+/* Proposes a LAPSE entry, which drops an automatic move, if the move has not begun within
+ * BEGIN_WITHIN_MS of the TICK entry that its decision cited. */
 static void propose_lapse(struct policy_round *r, uint32_t s) {
     const struct execution *execution = &r->state->services[s].execution;
     if (execution->phase != EXECUTION_DECIDED || !execution->automatic ||
@@ -635,14 +652,16 @@ void policy_next(const struct state *state, const struct policy_input *input,
     out->again_ms = AGAIN_MS;
     propose_nodes(&r);
     if (out->count > 0) {
-        /* NODES may change the indexes of the nodes */
+        /* Propose nothing else, because the NODES entry may change the indexes of the nodes. */
+
         return;
     }
     propose_feature(&r);
     propose_halt(&r);
     propose_opinions(&r);
     if (out->count > 0) {
-        return; /* these facts must be committed before anything is decided */
+        /* The entries proposed above must be committed before anything is decided. */
+        return;
     }
     want_due_tick(&r);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

@@ -1,5 +1,5 @@
-/* The evidence for a decision. policy.c collects it from the nodes' reports and puts it into
- * DECIDE, and gates.c reads the gates `verdict` and `confirmed` from it. */
+/* The evidence for the decision to fail over. policy.c collects it from the nodes' reports and puts
+ * it into the DECIDE entry. gates.c evaluates the gates `verdict` and `confirmed` from it. */
 #ifndef CORE_VERDICT_POLICY_PRIVATE_H
 #define CORE_VERDICT_POLICY_PRIVATE_H
 
@@ -8,9 +8,13 @@
 struct citations {
     struct cited_report cited[NODE_MAX];
     uint32_t count;
-    uint32_t votes; /* regions that vote down, by the reports that apply would accept */
-    uint32_t votes_ignoring_tick; /* the same, if evidence needn't be newer than the last TICK */
-    /* A majority of all nodes applied SUSPECT at least this long ago, each by its own stopwatch. */
+    /* The regions that vote down, counting only reports that state_apply would accept as
+     * evidence. */
+    uint32_t votes;
+    /* Like `votes`, but also counting reports that are older than the last TICK entry. */
+    uint32_t votes_ignoring_tick;
+    /* A majority of all nodes has known of the suspicion for at least this long. Each node measures
+     * that time by its own clock, from when it applied the SUSPECT entry. */
     uint64_t majority_age_ms;
 };
 

@@ -1,6 +1,7 @@
 /* Records and counts a service's recent automatic moves, for the gates `cooldown` and `flapping`
- * (`max_moves`), and counts its recent false alarms. Apply calls move_note_*() as a move proceeds.
- * The functions are declared in plan_rules.h; old_moves.c has the rules below feature level 4. */
+ * (`max_moves`), and counts its recent false alarms. core/apply/ calls move_note_*() as a move
+ * proceeds. The functions are declared in plan_rules.h; old_moves.c has the rules below feature
+ * level 4. */
 #include <assert.h>
 
 #include "apply/apply.h"
@@ -20,9 +21,10 @@ static bool may_start_cooldown(const struct execution *execution) {
            execution->turn != TURN_UNDO;
 }
 
-/* A move is counted when its cut-over starts, and its cooldown starts when it redirects users.
- * Waiting for the move's end would be wrong: a move may stay open indefinitely, and must not block
- * the next failover for that long. */
+/* Counts an automatic move towards the limit `max_moves` as soon as its cut-over starts. Likewise,
+ * move_note_redirect starts the cooldown as soon as users are sent to the new region. Neither waits
+ * for the move's end, because a move may stay open indefinitely, and it must not block the next
+ * failover for that long. */
 void move_note_step(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     struct execution *execution = &s->execution;

@@ -1,9 +1,12 @@
-/* Maintains and reads the standings of regions (core/standing.h). Apply calls standing_note_*()
- * when votes change, when a move opens, and at each TICK. A standing follows from two times:
+/* Maintains and reads the standing of each region: well, sick, returned, failing or dead
+ * (core/standing.h). core/apply/ calls standing_note_*() when votes change, when a move opens, and
+ * at each TICK entry. A standing follows from two times that are stored for the region.
  *
- * `back_ms` is STEADY_DOWN while the region is down, then the time at which the region came back,
- * and 0 once it has been alive for `confirm`. `down_ms` is the time at which the region went down,
- * and DOWN_FOR_LONG once that was `confirm` ago. */
+ * `back_ms` is STEADY_DOWN while the region is down. It then holds the time at which the region
+ * came back, and becomes 0 once the region has been alive for `confirm`.
+ *
+ * `down_ms` holds the time at which the region went down, and becomes DOWN_FOR_LONG once the region
+ * has been down for `confirm`. */
 #include "core/standing.h"
 
 #include <assert.h>
@@ -70,8 +73,10 @@ void standing_note_votes(struct state *state, uint32_t service, uint32_t region)
     }
 }
 
-/* No node probes a cold standby at rest, so it starts as down. It counts as dead unless it answers
- * before the step `capacity` ends. */
+/* If the new move's destination is a cold standby (a region scaled to zero copies), marks that
+ * region as down, unless the votes say that it is alive. No node probes such a region between
+ * moves. It counts as failing while the step `capacity` waits for its copies, and as dead if it
+ * hasn't answered when that step ends. */
 void standing_note_move(struct state *state, uint32_t service) {
     uint32_t cold = capacity_warming_region(state, service);
     if (cold != NONE_INDEX && !votes_say_alive(state, service, cold)) {
@@ -80,9 +85,12 @@ void standing_note_move(struct state *state, uint32_t service) {
     }
 }
 
-/* Standings use the majority's clocks, not committed time: after the clocks were ahead, committed
- * time stands still, perhaps for hours. A stored time that lies in the future is replaced by the
- * present. It is either STEADY_UNDATED, or from before the clocks went back. */
+/* Updates the times from which the regions' standings follow. It uses `clocks_ms`, the time on the
+ * clocks of a majority of the nodes, instead of committed time. Committed time never goes back, so
+ * it may stand still for hours after clocks that were ahead have been corrected.
+ *
+ * A stored time that is later than clocks_ms is replaced by clocks_ms. Such a time is either the
+ * placeholder STEADY_UNDATED, or was stored before the clocks were set back. */
 void standing_note_time(struct state *state, uint32_t service, uint64_t clocks_ms) {
     struct service *s = &state->services[service];
     uint64_t confirm_ms = state->spec.services[service].policy.confirm_ms;

@@ -1,18 +1,22 @@
 /* Turns the nodes' committed opinions into one vote for each region, and the votes into a verdict.
- * The policy, apply and `status` all count here, so they always agree. The functions are declared
- * in core/policy.h. See "From a failure to a move" in docs/internals/protocol.md. */
+ * The leader's policy, core/apply/ and `noctuactl status` all use these functions, so they always
+ * agree. The functions are declared in core/policy.h. See "From a failure to a move" in
+ * docs/internals/protocol.md. */
 #include <assert.h>
 
 #include "apply/apply.h"
 #include "base/text.h"
 #include "core/policy.h"
 
-/* The regions that have nodes. Each of them is a voter, with one vote. */
+/* The regions that have nodes. In this file, "voter" means such a region. Each has one vote. */
 struct voters {
-    /* Each voter's nodes, as a bit set. 0 stands for a node whose region isn't known. */
+    /* For each voting region, its nodes as a bit set. A node whose region isn't known yet gets an
+     * element of its own, which is 0. */
     uint32_t nodes[NODE_MAX];
     uint32_t count;
-    uint32_t own; /* the voter that is the judged region; NONE_INDEX if that region has no node */
+    /* The index in `nodes` of the region that is being judged, or NONE_INDEX if that region has no
+     * node. */
+    uint32_t own;
 };
 
 /* Groups the nodes by region. A node whose region isn't known yet counts as a region of its own
@@ -71,8 +75,8 @@ void votes_count_without(const struct state *state, uint32_t service, uint32_t r
     struct voters voters = find_voters(state, region);
     struct vote_tally up = tally_voters(&voters, saying[OPINION_UP]);
     struct vote_tally down = tally_voters(&voters, saying[OPINION_DOWN]);
-    /* A region votes degraded if it has a majority only with its "up" and "degraded" nodes
-     * together, or with the "degraded" nodes alone. */
+    /* A region votes alive if most of its nodes say "up" or "degraded". If it votes alive although
+     * the nodes that say "up" are no majority by themselves, its vote is "degraded". */
     struct vote_tally alive = tally_voters(&voters, saying[OPINION_UP] | saying[OPINION_DEGRADED]);
     *ret = (struct votes){
         .regions = voters.count,
