@@ -653,7 +653,6 @@ void policy_next(const struct state *state, const struct policy_input *input,
     propose_nodes(&r);
     if (out->count > 0) {
         /* Propose nothing else, because the NODES entry may change the indexes of the nodes. */
-
         return;
     }
     propose_feature(&r);
