@@ -1,5 +1,5 @@
-/* Proposes ATTEMPT, and sends the request once, after that entry is applied in this term (see
- * attempt.h). */
+/* Proposes the log entry ATTEMPT for a step. Once that entry is applied, sends the step's request
+ * once, provided that this node still leads in the same Raft term (see attempt.h). */
 #include "attempt.h"
 
 #include <stdio.h>
@@ -19,9 +19,10 @@ static void on_attempt_proposed(void *context, enum error_code error, enum core_
         task_on_proposed(context, error, answer, index);
         return;
     }
-    /* The entry is applied. Send only if this node still leads in the same term, the step is still
-     * attempted, and the stopwatch shows no long stall. Otherwise the next round, or the next
-     * leader, reads the target first. */
+    /* The entry ATTEMPT is applied. Send the request only if this node still leads in the same Raft
+     * term, the step is still in the phase ATTEMPTED, and the commit took at most SEND_DEADLINE_MS.
+     * Otherwise send nothing: the task's next round, or the next leader, begins by reading the
+     * target. */
     bool late = executor_now(task->executor) > task->proposed_ms + SEND_DEADLINE_MS;
     if (!task_locate(task, &service) || task_step(task, service)->phase != STEP_ATTEMPTED) {
         task_end(task, 0);
@@ -89,7 +90,9 @@ void task_attempt(struct task *task, uint32_t service, task_send_cb send) {
     if (!task->busy) {
         task_begin(task);
     }
-    /* The request can replace only the records that INTENT has recorded. */
+    /* The request can replace only the DNS records that the step's INTENT entry has recorded
+     * (`state_before`). So those are the records to check: if they must stay for now, make no
+     * attempt. */
     if (step->state_before < BLOB_MAX &&
         task_keeps_records(task, service, &blobs[step->state_before])) {
         return;

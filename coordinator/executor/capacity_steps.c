@@ -1,7 +1,9 @@
-/* Scales replicas up and down, and waits for them (see capacity_steps.h). Nothing here delays a
- * failover for longer than the spec allows: if the replicas can't be scaled up, the step records
- * why, and the users are moved anyway. A cold standby is the exception. It must also pass its
- * checks, and the move waits for it even when its API doesn't answer. */
+/* Scales a service's replicas up and down, and waits for them (see capacity_steps.h). Nothing here
+ * delays a failover for longer than the spec allows: if the replicas can't be scaled up, the step
+ * records why, and the users are moved anyway.
+ *
+ * The exception is a cold standby (a region scaled to zero replicas). It must also pass its checks,
+ * and the move waits for it even when the API that scales it doesn't answer. */
 #include "capacity_steps.h"
 
 #include <assert.h>
@@ -18,25 +20,41 @@
 #include "target.h"
 #include "test_point.h"
 
-/* Read every LOOK_SOON_MS for the first SOON_MS, because most replicas start within seconds. */
+/* For the first SOON_MS of a step, the replicas are counted every LOOK_SOON_MS, because most of
+ * them start within seconds. After that they are counted every LOOK_LATER_MS. */
 #define LOOK_SOON_MS 250
 #define LOOK_LATER_MS 1000
 #define SOON_MS 10000
-#define TROUBLE_AGAIN_MS 2000 /* the shortest back-off; jitter may halve it */
-#define SILENT_MS 10000       /* a failover stops waiting for an API that is silent for this long */
-/* Replicas count as stuck only after this time, because a platform shows a refused replica before
- * it counts the replicas that do start. */
+
+/* The shortest back-off after a failed request. Jitter may halve it. */
+#define TROUBLE_AGAIN_MS 2000
+
+/* A failover stops waiting for replicas if their platform's API hasn't answered for this long. */
+#define SILENT_MS 10000
+
+/* Scaling up counts as stuck only when the platform has reported it as stuck for this long. The
+ * reason is that a platform may report that it refused one replica before it counts the other
+ * replicas, which do start. */
 #define STUCK_MS 5000
-#define UNDONE_AGAIN_MS                                                                            \
-    30000                     /* if somebody set the number back, raise it again after this time   \
-                               */
-#define RAISE_AGAIN_MAX 3     /* how often the number is raised again */
-#define FAILED_AGAIN_MS 30000 /* the longest pause after failures; each attempt is a log entry */
-/* This long after `ready_within`, the step gives up and leaves the scaling to people. */
+
+/* If somebody has set the number of replicas back down, the step raises it again after this
+ * time. */
+#define UNDONE_AGAIN_MS 30000
+
+/* How many times a step raises the number of replicas again before it gives up. */
+#define RAISE_AGAIN_MAX 3
+
+/* The longest pause between failed requests to scale. The pauses grow because each attempt adds a
+ * log entry. */
+#define FAILED_AGAIN_MS 30000
+
+/* A step `scale` keeps trying for the spec's `ready_within` plus this time. Then it gives up, and
+ * leaves the scaling to people. */
 #define RAISE_FOR_MS 900000
-/* How often a target that has backed off is told to retry, in case somebody has raised a quota. */
+/* A platform that failed to start replicas may pause before it tries again. The step tells it to
+ * retry at this interval, in case somebody has raised a quota meanwhile. */
 #define WAKE_AGAIN_MS 20000
-/* How long a lowered number may take to become visible. */
+/* How long the step `lower` waits for a read of the target to show the lower number of replicas. */
 #define LOWER_SHOWS_MS 60000
 
 static const struct spec_capacity *capacity_of(const struct task *task, uint32_t service) {
@@ -56,7 +74,8 @@ static void schedule_next_read(struct task *task) {
     task_end(task, tried_ms(task) < SOON_MS ? LOOK_SOON_MS : LOOK_LATER_MS);
 }
 
-/* Backs off for at least a second, which is what a busy API server asks for (Retry-After). */
+/* Ends the task's round after a failure. The next round starts after at least a second, which is
+ * the pause that a busy API server asks for (Retry-After). */
 static void end_round_with_back_off(struct task *task, const char *trouble) {
     task->delay_ms = task->delay_ms < TROUBLE_AGAIN_MS ? TROUBLE_AGAIN_MS : task->delay_ms;
     task_end_in_trouble(task, trouble);
@@ -73,26 +92,28 @@ static void describe_copies(const struct driver_copies *copies, uint32_t wanted,
                    copies->obstacle[0] == '\0' ? "" : ": ", copies->obstacle);
 }
 
-/* Ends the step without success. A request that was sent may still take effect, which is
- * harmless. */
+/* Ends the step without success: as unknown if a request was attempted, and otherwise as refused.
+ * Such a request may still change the number of replicas later, which is harmless. */
 static void give_up_step(struct task *task, uint32_t service, const char *why) {
     bool sent = task_step(task, service)->attempts > 0;
     task_propose_outcome(task, service, sent ? STEP_UNKNOWN : STEP_REFUSED, why);
 }
 
-/* Returns the pause after a failed change: 2 s, 4 s, 8 s and so on. A successful read doesn't reset
- * the pause, because it doesn't show that the next change will succeed. */
+/* Returns the pause after a failed request to scale: 2 s, 4 s, 8 s and so on, up to
+ * FAILED_AGAIN_MS. The pause isn't reset just because a read of the target succeeds, since that
+ * doesn't show that the next request to scale will succeed. */
 static uint64_t failed_again_ms(const struct task *task) {
     return task->refusals < 5 ? UINT64_C(1000) << task->refusals : FAILED_AGAIN_MS;
 }
 
-/* Handles a target whose number of replicas is lower than the step asked for. Either the request
- * hasn't taken effect yet, or somebody has set the number back. */
+/* Handles a target that is set to fewer replicas than the step asked for. Either the step's request
+ * hasn't taken effect yet, or somebody has set the number of replicas back down. */
 static void raise_again(struct task *task, uint32_t service, const struct capacity_seen *seen) {
     const struct step *step = task_step(task, service);
     uint64_t since_ms = executor_now(task->executor) - task->acted_ms;
     if (task->refusals > 0 && since_ms < failed_again_ms(task)) {
-        schedule_next_read(task); /* keep reading, because somebody may raise the number by hand */
+        /* Keep reading during the pause, because somebody may add the replicas by hand. */
+        schedule_next_read(task);
         return;
     }
     task->wakes = false;
@@ -100,7 +121,9 @@ static void raise_again(struct task *task, uint32_t service, const struct capaci
         task_attempt(task, service, task_change_capacity);
         return;
     }
-    /* A controller may set the number back so quickly that no read ever sees the raised number. */
+    /* Another controller may undo the scaling so quickly that no read ever sees the higher number
+     * of replicas. So if the target has accepted more than one request, that too counts as set
+     * back. */
     bool is_set_back = task->was_raised || task->raises > 1;
     const char *manager = seen->copies.manager[0] == '\0' ? "somebody" : seen->copies.manager;
     if (since_ms < (is_set_back ? UNDONE_AGAIN_MS : TASK_ACT_AGAIN_MS)) {
@@ -122,7 +145,8 @@ static void raise_again(struct task *task, uint32_t service, const struct capaci
     }
 }
 
-/* Handles a target that has the right number, but whose replicas aren't all ready yet. */
+/* Handles a target that is set to the wanted number of replicas, but whose replicas aren't all
+ * ready yet. */
 static void await_copies(struct task *task, uint32_t service, const struct capacity_seen *seen) {
     task->was_raised = true;
     if (seen->needs_waking && executor_now(task->executor) - task->acted_ms >= WAKE_AGAIN_MS) {
@@ -139,8 +163,8 @@ static void continue_scaling_up(struct task *task, uint32_t service,
     char words[REASON_SIZE];
     describe_copies(&seen->copies, step->number, words, sizeof words);
     if (step->attempts == 0) {
-        /* Send the request even if the number is already high enough. An earlier request to lower
-         * the number may still be under way, and this request must supersede it. */
+        /* Send the first request even if the target is already set to enough replicas. An earlier
+         * request to scale down may still be under way, and this request must supersede it. */
         task_attempt(task, service, task_change_capacity);
     } else if (seen->holds && seen->copies.ready >= step->number) {
         task->trouble[0] = '\0';
@@ -204,8 +228,8 @@ static void on_capacity_read(void *context, const struct error *error,
     bool has_grown = seen->copies.ready > task->copies.ready;
     task->heard_ms = executor_now(task->executor);
     task->copies = seen->copies;
-    /* The flag `is_stuck` counts only once the raised number has taken effect. Before that, it
-     * describes the old number. */
+    /* Believe the target's flag `is_stuck` only once the target is set to the number of replicas
+     * that this step asked for. Before that, the flag is about the previous number of replicas. */
     if (!seen->copies.is_stuck || !seen->holds || step->attempts == 0) {
         task->stuck_ms = 0;
     } else if (task->stuck_ms == 0 || has_grown) {
@@ -272,7 +296,7 @@ void task_change_capacity(struct task *task, uint32_t service) {
     TEST_POINT("after-send");
 }
 
-/* --- waiting --- */
+/* --- the step `capacity`, which waits for the replicas --- */
 
 void executor_note_waits(struct executor *executor) {
     const struct state *state = executor_state(executor);
@@ -284,8 +308,8 @@ void executor_note_waits(struct executor *executor) {
     }
 }
 
-/* Returns how long this node has seen the step wait. It uses the node's stopwatch, so no wall clock
- * needs to be right. */
+/* Returns how long ago this node first saw the step `capacity` waiting. The time is measured with
+ * CLOCK_BOOTTIME, so it is right even if the wall clocks are wrong. */
 static uint64_t time_seen_ms(struct task *task, uint32_t service) {
     uint64_t led_ms = tried_ms(task);
     const struct seen_wait *wait = &task->executor->waits[service];
@@ -294,28 +318,37 @@ static uint64_t time_seen_ms(struct task *task, uint32_t service) {
     return is_seen ? executor_now(task->executor) - wait->since_ms : led_ms;
 }
 
-/* Returns how long the step `capacity` has waited. This node may have started after the wait began,
- * and then the wall clocks know more than its stopwatch. They count from the commit of the wait,
- * which a group without a quorum may have done long after somebody asked for the move.
+/* Returns how long the step `capacity` has waited. This node's own measurement (`own_ms`) is too
+ * short if the node started after the wait began. So the function also computes the wait from
+ * wall-clock times, and returns the longer result. That computation counts from the log entry that
+ * began the wait. It doesn't count from the request for the move, which may be much older if the
+ * group had no quorum.
  *
- * Committed time and this leader's clock must both show that the time has passed, because a clock
- * may be wrong, and committed time jumps when a node with a wrong clock joins or leaves. But
- * committed time stands still while a switchover prepares, and may have stood still for days before
- * the move. TICK_IN_WINDOW_MS is subtracted because it exceeds the difference between two clocks
- * that agree. */
+ * As the present time it takes the earlier of this leader's clock and committed time (the group's
+ * time, which TICK entries advance). Neither is safe alone: a clock may be wrong, and committed
+ * time jumps when a node with a wrong clock joins or leaves. But while a switchover waits for its
+ * replicas, committed time stands still, so only the leader's clock is used. Committed time may
+ * also have stood still for days before the move, so its value at the move's start can't date the
+ * wait.
+ *
+ * Even two clocks that count as agreeing may differ, but by less than TICK_IN_WINDOW_MS. So that
+ * much is subtracted. */
 static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     const struct state *state = executor_state(executor);
     const struct execution *execution = &state->services[service].execution;
     uint64_t own_ms = time_seen_ms(task, service);
     if (task->proposed == COMMAND_INTENT) {
-        return own_ms; /* this leader began the wait, so its stopwatch has seen all of it */
+        /* This leader began the wait, so its own measurement covers all of it. */
+        return own_ms;
     }
     uint64_t from_ms = task_step(task, service)->started_wall_ms;
     uint64_t now_ms = clock_wall_ms(executor->options.clock);
     if (execution->start_ms > from_ms) {
         if (state->tick_index < execution->decide_index) {
-            return own_ms; /* the step was dated by a wrong clock, and no TICK has dated the move */
+            /* The step's start time came from a wrong clock, and no TICK entry has yet given the
+             * move a reliable start time. So use only this node's own measurement. */
+            return own_ms;
         }
         from_ms = execution->start_ms;
     }
@@ -326,8 +359,9 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     return now_ms > least_ms ? now_ms - from_ms - TICK_IN_WINDOW_MS : own_ms;
 }
 
-/* Returns whether no more replicas can be expected. A refused request counts only while the
- * target's number is too low, because with the right number the replicas start without Noctua. */
+/* Returns true if no more replicas can be expected, because the target has refused a request or has
+ * been stuck for STUCK_MS. A refusal counts only while the target is set to fewer replicas than the
+ * step wants. Once it is set to enough, the replicas start without any further request. */
 static bool gets_no_more(const struct task *task, const struct step *step) {
     return (task->is_refused && task->copies.asked < step->number) ||
            (task->stuck_ms != 0 && task->heard_ms - task->stuck_ms >= STUCK_MS);
@@ -357,7 +391,8 @@ static enum supply supply_of(const struct task *waiting, uint32_t service, uint3
     uint64_t heard_ms = task == NULL || task->heard_ms == 0 ? waiting->first_ms : task->heard_ms;
     bool silent = executor_now(waiting->executor) - heard_ms >= SILENT_MS;
     bool refused = task != NULL && gets_no_more(task, step);
-    /* A switchover isn't urgent, so it keeps waiting for a silent or refusing API. */
+    /* A failover gives up on an API that is silent or refuses. A switchover (`prepares`) isn't
+     * urgent, so it keeps waiting. */
     return !prepares && (silent || refused) ? CAPACITY_HOPELESS : CAPACITY_RISES;
 }
 
@@ -390,14 +425,15 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
     }
 }
 
-/* Called when the move waits for no more replicas. The step is done unless capacity_objection
- * objects. With an objection, the step keeps waiting, and may be refused once `ready_within` has
- * passed (`late`). */
+/* Called when the move has stopped waiting for more replicas. Ends the step `capacity` as done,
+ * unless capacity_objection gives a reason why the move must not go on. In that case the step keeps
+ * waiting. It may end as refused once the spec's `ready_within` has passed (`late`). */
 static void end_waiting(struct task *task, uint32_t service, bool late, const char *missing) {
     const struct state *state = executor_state(task->executor);
     const struct service *s = &state->services[service];
     const char *objection = capacity_objection(state, service);
-    /* An automatic move isn't ended just because the active region answers for a moment. */
+    /* An automatic move may be ended here only if the active region is steady (see
+     * region_is_steady). It isn't enough that the region answers for a moment. */
     bool may_end = !s->execution.automatic || region_is_steady(state, service, s->active);
     if (objection == NULL) {
         task->trouble[0] = '\0';

@@ -1,5 +1,6 @@
-/* Reads the copies of each capacity in each region in turn, and commits the active region's peak
- * (see executor/capacity_watch.h). */
+/* Counts the replicas of each capacity in each region, one after another. Also commits each
+ * capacity's peak to the log: the most replicas that the active region has needed, which tells a
+ * move how many to start (see executor/capacity_watch.h). */
 #include "executor/capacity_watch.h"
 
 #include <assert.h>
@@ -11,8 +12,13 @@
 #include "core/capacity.h"
 #include "target.h"
 
-#define GAP_MS 100   /* between two readings, because a region's API has other clients too */
-#define SOON_MS 5000 /* the pause before the next round if an answer had no ready count */
+/* The pause between two readings. It leaves room for the other clients of a region's API. */
+#define GAP_MS 100
+
+/* If an answer didn't say how many replicas are ready, the next round of readings begins after at
+ * most this pause. */
+#define SOON_MS 5000
+
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
 
 /* The most ready replicas that this leader has seen since since_ms. */
@@ -24,17 +30,25 @@ struct busiest {
 struct capacity_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
-    bool is_between_rounds;             /* the poller is pausing between two rounds */
-    uint64_t pause_ms;                  /* the length of the pause after this round */
-    uint64_t changes;                   /* the result of count_changes at the last applied entry */
-    uint64_t asked_epoch;               /* capacity_reading.epoch for the request under way */
+
+    /* True during the pause between two rounds. A round reads every capacity in every region
+     * once. */
+    bool is_between_rounds;
+
+    uint64_t pause_ms; /* the length of the pause after this round */
+    uint64_t changes;  /* the result of count_changes at the last applied entry */
+
+    /* The value that capacity_reading.epoch gets when the read under way is answered. */
+    uint64_t asked_epoch;
+
     uint32_t service, capacity, region; /* indexes of the capacity that is being read */
     struct driver_target target;
     struct busiest busiest[SERVICE_MAX][CAPACITY_MAX];
     struct capacity_reading found[SERVICE_MAX][CAPACITY_MAX][REGION_MAX];
 };
 
-/* If the proposal was refused or lost, the next reading makes it again. */
+/* Ignores the result of proposing a peak. If the proposal was refused or lost, the next reading
+ * proposes the peak again. */
 static void on_peak_proposed(void *context, enum error_code error, enum core_error answer,
                              uint64_t index) {
     (void)context, (void)error, (void)answer, (void)index;
@@ -54,9 +68,11 @@ static void propose_peak(struct capacity_watch *watch, uint32_t copies) {
     proposer->propose(proposer->context, &command, on_peak_proposed, NULL);
 }
 
-/* Commits the peak plus 10 %, so that small changes cause no log entry. The peak is lowered only
- * after this leader has watched for 24 hours. Numbers from an outage or a move are ignored, because
- * they don't show what the service needs. */
+/* Updates the committed peak, the most replicas that the active region has needed, from `ready`,
+ * the number of replicas that are ready now. The committed value is 10 % above what was seen, so
+ * that small changes cause no log entry. It is lowered only after this leader has watched for 24
+ * hours. Counts taken during an outage or a move are ignored, because they don't show what the
+ * service needs. */
 static void update_peak(struct capacity_watch *watch, uint32_t ready) {
     const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watch->service];
@@ -86,7 +102,8 @@ static void note_ready_count(struct capacity_watch *watch, const struct driver_c
     if (copies->lacks_ready) {
         watch->pause_ms = watch->pause_ms < SOON_MS ? watch->pause_ms : SOON_MS;
     } else {
-        /* While pods are being replaced, more of them may be ready than were requested. */
+        /* While pods are being replaced, more of them may be ready than were requested. The surplus
+         * must not raise the peak, so take the smaller count. */
         update_peak(watch, copies->ready < copies->asked ? copies->ready : copies->asked);
     }
 }
@@ -133,8 +150,8 @@ static bool find_next_capacity(struct capacity_watch *watch, const struct spec *
     return false;
 }
 
-/* Reads the replicas. In a standby, the driver also rehearses the next move's request to scale
- * up. */
+/* Counts the replicas of the capacity that the watch's indexes point to. In a standby, the driver
+ * also rehearses the next move's request to scale up: it makes a dry run, if the API has one. */
 static void read_copies(struct capacity_watch *watch) {
     const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watch->service];
@@ -174,8 +191,9 @@ static void read_next_capacity(struct poller *poller) {
     read_copies(watch);
 }
 
-/* Returns a number that changes whenever a step that changes replicas ends, or the service switches
- * to the region of such a step. */
+/* Returns a value that is only good for comparing with an earlier result. It changes whenever a
+ * step `scale` or `lower` ends, and whenever the destination of such a step becomes the active
+ * region. */
 static uint64_t count_changes(const struct state *state) {
     uint64_t changes = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -202,7 +220,8 @@ static void hurry_if_changed(struct poller *poller) {
     if (watch->is_between_rounds) {
         poller_continue_in(&watch->poller, 0);
     } else {
-        watch->pause_ms = GAP_MS; /* this round may have read the changed capacity already */
+        /* This round may have read the capacity before it changed, so begin the next round soon. */
+        watch->pause_ms = GAP_MS;
     }
 }
 

@@ -13,37 +13,52 @@
 #include "driver/zone.h"
 #include "target.h"
 
-#define ASKING_MAX 16       /* services that are queried at once; each needs one socket */
-#define WRONG_AGAIN_MS 5000 /* after a wrong answer, the query is repeated this soon */
-/* A wrong answer is kept this long while queries go unanswered, so that a lost reply ends no
- * alarm. */
+/* The most services whose DNS records are queried at once. Each needs one socket. */
+#define ASKING_MAX 16
+
+/* If a name server answered with the wrong region, the query is repeated after this time. */
+#define WRONG_AGAIN_MS 5000
+
+/* If the name servers answered with the wrong region and later queries get no answer, the wrong
+ * answer stays the result for this long. Otherwise one lost reply would end the alarm. */
 #define WRONG_KEPT_MS 60000
-#define CHECK_GAP_MS 1000 /* Route 53's limit for GetHealthCheckStatus */
-/* How far requests for health checks may run ahead of that limit. */
+
+/* The average time between two GetHealthCheckStatus requests, as Route 53's rate limit demands. */
+#define CHECK_GAP_MS 1000
+
+/* Allows short bursts: a request for a health check may be sent up to this much earlier than the
+ * pace of one per CHECK_GAP_MS would permit. */
 #define CHECK_BURST_MS 2000
 
-/* The part of a service's state that the right answer depends on. An answer counts only if this
- * hasn't changed since the query began. */
+/* The parts of a service's state that decide which region the name servers should answer with. An
+ * answer counts only if these haven't changed since the query began. */
 struct moment {
     uint64_t epoch;
     uint32_t active;
     bool is_moving;
 };
 
-/* The findings about one service, and its query under way. */
+/* What the watch has found out about one service's DNS, and the service's DNS query that is under
+ * way. */
 struct watched {
     struct dns_watch *watch;
     struct zone_answer_query *asking;
     struct moment moment;
-    struct dns_answers answers, gathered; /* the last result, and the result in progress */
+
+    /* `answers` is the last complete result. `gathered` collects the next one, record by record. */
+    struct dns_answers answers, gathered;
+
     struct set_checks checks;
     uint64_t answers_due_ms, checks_due_ms;
     uint32_t service, record; /* indexes in the spec; `record` is queried next */
 };
 
-/* A round reads the health checks of one service, zone by zone. There is one round at a time. */
+/* A round reads the Route 53 health checks of one service's record sets, zone by zone. Only one
+ * round runs at a time. */
 struct check_round {
-    struct watched *watched; /* NULL if there is no round, or if the findings were reset */
+    /* The round's service. NULL if no round is running, or if the findings were reset meanwhile. */
+    struct watched *watched;
+
     struct driver_target target;
     struct set_checks gathered;
     struct zone_checked_set sets[DRIVER_RECORD_MAX];
@@ -54,7 +69,8 @@ struct check_round {
 struct dns_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
-    /* NULL for a service that wasn't watched under this spec */
+    /* Indexed like the spec's services. An element is NULL if its service hasn't been watched since
+     * the current spec was applied. */
     struct watched *services[SERVICE_MAX];
     struct check_round round;
     uint64_t next_check_ms;
@@ -96,14 +112,16 @@ static bool needs_queries(const struct dns_watch *watch, uint32_t service) {
     return any && service_is_managed(&state->services[service]);
 }
 
-/* The service's result is the worst result of its records (see enum answers_result). */
+/* Merges the result for one DNS record into the result for its service. The service's result is the
+ * worst result of its records (see enum answers_result). */
 static void gather_answers(struct watched *watched, const struct dns_answers *answers) {
     if (answers->result > watched->gathered.result) {
         watched->gathered = *answers;
     }
 }
 
-/* Stores the gathered result after the last record, and schedules the next queries. */
+/* Called when all of the service's DNS records have been queried. Stores their combined result, and
+ * schedules the next queries. */
 static void keep_answers(struct watched *watched) {
     uint64_t now = poller_now_ms(&watched->watch->poller);
     uint64_t every_ms = watched->watch->poller.options.every_ms;
@@ -166,9 +184,9 @@ static void stop_asking(struct watched *watched) {
     }
 }
 
-/* Starts the service's queries if they are due. During a move they are made only for a service with
- * a latch, and after the switch, because only a latch changes the answers before the records
- * change. */
+/* Starts the service's DNS queries if they are due. During a move, a service is queried only if it
+ * has a latch and the move's switch has happened. The reason is that only a latch can change the
+ * name servers' answers before the move has changed the records. */
 static void ask_if_due(struct watched *watched) {
     struct dns_watch *watch = watched->watch;
     const struct state *state = poller_state(&watch->poller);
@@ -191,8 +209,8 @@ static void ask_if_due(struct watched *watched) {
 
 /* --- health checks of record sets --- */
 
-/* Returns whether the service has weighted or failover records in the zone. With NONE_INDEX, any
- * zone counts. */
+/* Returns whether the service has weighted or failover records in the zone. If `zone` is
+ * NONE_INDEX, the function looks in all zones. */
 static bool has_record_sets(const struct spec_service *spec, uint32_t zone) {
     bool any = false;
     for (uint32_t i = 0; i < spec->record_count; i++) {
@@ -210,8 +228,9 @@ static void end_check_round(struct dns_watch *watch) {
     watch->round.watched = NULL;
 }
 
-/* Notes that the round's request has ended. Returns false if the round is over. After a failed
- * request, the previous findings are kept, with their old time. */
+/* Notes that a request of the current round of health checks has ended. Returns false if the round
+ * is over. A failed request ends the round; the service then keeps the findings of its previous
+ * round, and their timestamp. */
 static bool end_check_request(struct dns_watch *watch, bool failed) {
     watch->is_reading = false;
     if (watch->round.watched != NULL && (failed || !poller_has_current_spec(&watch->poller))) {

@@ -1,5 +1,6 @@
 /* The executor's main loop (see executor/executor.h). A timer asks core/pending.h for the steps
- * that have work to do, finds the task of each, and starts the task's next round. */
+ * that have work to do. For each such step it finds the task (the leader's memory of the step), and
+ * starts the task's next round of work. */
 #include "executor/executor.h"
 
 #include <assert.h>
@@ -15,8 +16,9 @@
 
 static void finish_if_idle(struct executor *executor);
 
-/* Returns a task that can be reused, because its execution or term is over, or else an unused task.
- * Returns NULL if all tasks are in use. */
+/* Returns a task that can be reused, because its execution is over or it belongs to an earlier Raft
+ * term. If there is none, returns a task that was never used. Returns NULL if all tasks are in
+ * use. */
 static struct task *find_spare_task(struct executor *executor) {
     for (uint32_t i = 0; i < executor->task_count; i++) {
         uint32_t service;
@@ -28,7 +30,8 @@ static struct task *find_spare_task(struct executor *executor) {
     return executor->task_count < TASK_MAX ? &executor->tasks[executor->task_count++] : NULL;
 }
 
-/* Returns the task of the effect's step, and creates the task if necessary. */
+/* Returns the task for the step that `effect` (a piece of pending work) belongs to. Creates the
+ * task if the step has none yet. Returns NULL if no task is free. */
 static struct task *find_or_create_task(struct executor *executor, const struct effect *effect) {
     assert(effect->service < SERVICE_MAX);
     const char *name = executor_state(executor)->services[effect->service].name;
@@ -41,7 +44,8 @@ static struct task *find_or_create_task(struct executor *executor, const struct 
     }
     struct task *spare = find_spare_task(executor);
     if (spare == NULL) {
-        return NULL; /* the step gets a task when another execution has ended */
+        /* All tasks are in use. The step gets one when another execution has ended. */
+        return NULL;
     }
     memset(spare, 0, sizeof *spare);
     spare->executor = executor;

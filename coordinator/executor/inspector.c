@@ -28,19 +28,22 @@ struct inspector {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
     uint64_t moving_since_ms; /* CLOCK_BOOTTIME; 0 if no service is moving */
-    /* The target that is being read. A service's targets are numbered from 0: its zones, then its
-     * replica set if Noctua writes the set's config, then its latch. */
+    /* The target that is being read: the index of its service, and its index within that service. A
+     * service's targets are numbered from 0: its zones, then its replica set if Noctua writes the
+     * set's config, then its latch. */
     uint32_t service, target_index;
     struct inspection pending; /* the finding for the read under way */
     struct driver_target target;
     struct inspection found[SERVICE_MAX * (ZONE_MAX + 2)];
     uint32_t found_count;
     uint64_t fence_epochs[SERVICE_MAX]; /* the newest epoch in each service's fences, or 0 */
-    /* A replica set with a new config is read out of turn. */
+    /* When a replica set's config version changes, the set is read at once ("out of turn"), without
+     * waiting for its place in the round over all targets. */
     uint64_t config_versions[SERVICE_MAX];
     bool set_is_due[SERVICE_MAX];
     bool is_out_of_turn;
-    /* Where the round continues after a read out of turn. */
+    /* The values of `service` and `target_index` at which the regular round continues after a
+     * replica set was read out of turn. */
     uint32_t turn_service, turn_target_index;
 };
 
@@ -65,12 +68,14 @@ static bool yields_to_moves(struct inspector *inspector, const struct state *sta
     return now_ms - inspector->moving_since_ms < YIELD_MS;
 }
 
-/* Targets are judged only between moves. During a move, the executor reads them. */
+/* Returns true if Noctua manages the service and isn't moving it. The inspector judges a service's
+ * targets only then. During a move, the executor reads them. */
 static bool is_at_rest(const struct service *service) {
     return service_is_managed(service) && !execution_is_moving(&service->execution);
 }
 
-/* A service that isn't adopted yet is read too, but only to learn the epochs of its fences. */
+/* Returns whether the inspector should read the service's targets now. A service that isn't adopted
+ * yet is read too, but only to learn which epochs its fences name. */
 static bool is_to_be_read(const struct service *service) {
     return is_at_rest(service) || (!service->adopted && !execution_is_moving(&service->execution));
 }
@@ -92,8 +97,9 @@ static const char *target_name_at(const struct spec_service *spec, uint32_t targ
                                            : LATCH_NAME;
 }
 
-/* Returns the slot for the target's finding. There is always room, because all findings belong to
- * one spec, and the array has a slot for every target that a spec can have. */
+/* Returns the element of inspector->found that holds the finding for the same target as `pending`,
+ * or else a new element. There is always room, because all findings belong to one spec, and the
+ * array has an element for every target that a spec can have. */
 static struct inspection *finding_slot_for(struct inspector *inspector,
                                            const struct inspection *pending) {
     for (uint32_t i = 0; i < inspector->found_count; i++) {
@@ -124,10 +130,11 @@ static void log_changed_finding(const struct inspection *before, const struct in
     log_write(event, fields, ARRAY_LENGTH(fields));
 }
 
-/* Returns whether the fence belongs to this group and this service, and to no later epoch. A move,
- * an adoption or a burn may have written it. A replica set's fence must also not be older than the
- * last forced config, or the next move would be refused. If the fence is wrong, the function fills
- * in the description and the remedy. */
+/* Returns true if the fence that was read belongs to this group and this service, and its epoch is
+ * at most the service's epoch. Any move, adoption or burn may have written it. For a replica set
+ * (`of_set`), the fence must also be at least as new as the last forced config, because otherwise
+ * the next move would be refused. If the fence is wrong, the function writes a description and a
+ * remedy to `finding`. */
 static bool fence_is_right(const struct state *state, const struct service *service, bool of_set,
                            const struct driver_reading *reading, struct inspection *finding) {
     struct fence fence;
@@ -153,8 +160,9 @@ static bool fence_is_right(const struct state *state, const struct service *serv
         (void)snprintf(finding->words, sizeof finding->words,
                        "the config is older than the forced one (%.150s): the old side is up",
                        reading->fence);
-        /* Don't advise `adopt`: the old side would then win over the writes that were acknowledged
-         * since the forced config. */
+        /* The members that answered are those that the forced config left out (the old side). Don't
+         * advise `noctuactl adopt`: their data would then win, and the writes that were
+         * acknowledged since the forced config would be lost. */
         finding->remedy = "ready";
         finding->of_old_side = true;
         return false;
@@ -162,9 +170,10 @@ static bool fence_is_right(const struct state *state, const struct service *serv
     return true;
 }
 
-/* Writes a text such as "records still point to us-east-1 (w.nocturnal.com A)", followed by any
- * earlier finding about the fence. `records` is a bitmask of the wrong records. The first of them
- * is named, unless all records are wrong. */
+/* Writes to finding->words a text such as "records still point to us-east-1 (w.nocturnal.com A)".
+ * If finding->words already describes a problem with the fence, that description is kept at the
+ * end. `records` is a bitmask of the wrong records. The text names the first of them, unless all
+ * records are wrong. */
 static void describe_elsewhere(const struct inspector *inspector, uint32_t records,
                                struct inspection *finding) {
     const struct zone_target *target = &inspector->target.zone;
@@ -186,8 +195,9 @@ static void describe_elsewhere(const struct inspector *inspector, uint32_t recor
                    fence[0] == '\0' ? "" : ", and ", fence);
 }
 
-/* For records that point to no other region, checks that they match the spec, and that a move could
- * change them. */
+/* Called for a zone in which no record points to a region other than the active one. Checks that
+ * the records match the spec, and that a move could change them. Writes any problem to
+ * `finding`. */
 static void judge_records(const struct zone_view *view, uint32_t active,
                           struct inspection *finding) {
     struct error error = {ERROR_OK, ""};
@@ -207,8 +217,9 @@ static void judge_records(const struct zone_view *view, uint32_t active,
     }
 }
 
-/* The default write concern matters only if the set has an arbiter, or if a readmission may bring
- * one back. */
+/* Returns the replica set's default write concern, or MONGO_CONCERN_UNNEEDED if it doesn't matter.
+ * It matters only if the set has an arbiter, or if an arbiter was left out and may be
+ * readmitted. */
 static enum mongo_concern relevant_write_concern(const struct service *service,
                                                  const struct driver_reading *reading) {
     bool counts = reading->database.has_arbiter;
@@ -218,8 +229,9 @@ static enum mongo_concern relevant_write_concern(const struct service *service,
     return counts ? reading->database.write_concern : MONGO_CONCERN_UNNEEDED;
 }
 
-/* A latch whose object is missing, or isn't Noctua's yet, counts as unreadable. It hasn't been
- * prepared, so this is no foreign change. */
+/* Fills in the finding from a successful read of a latch. If the latch's S3 object is missing, or
+ * isn't Noctua's yet, the latch simply hasn't been set up. So the result is INSPECTION_UNREADABLE,
+ * and not INSPECTION_FOREIGN (a change by somebody else). */
 static void judge_latch(const struct inspector *inspector, uint32_t s,
                         const struct driver_reading *reading, struct inspection *finding) {
     const struct state *state = poller_state(&inspector->poller);
@@ -244,8 +256,9 @@ static void judge_latch(const struct inspector *inspector, uint32_t s,
                           : INSPECTION_FOREIGN;
 }
 
-/* Advises a change of the spec instead of another adoption, if another service or tool would remove
- * the replica set's fence again. */
+/* Changes the finding's advice if adopting the service again wouldn't help, because another service
+ * or another tool would remove the replica set's fence again. The finding then advises a change of
+ * the spec. */
 static void blame_neighbour(const struct state *state, uint32_t s,
                             const struct driver_reading *reading, struct inspection *finding) {
     uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
@@ -300,7 +313,9 @@ static void judge_reading(const struct inspector *inspector, uint32_t s, uint32_
     if (elsewhere != NONE_INDEX) {
         (void)TEXT_COPY(finding->points_to, state->spec.regions[elsewhere].name);
         if (finding->is_newer) {
-            return; /* the records are right, and the group's state is out of date */
+            /* Don't advise a repair: the fence is newer than the group's state, so the records are
+             * right and the state is out of date. */
+            return;
         }
         describe_elsewhere(inspector, records, finding);
         finding->result = fenced ? INSPECTION_ELSEWHERE : INSPECTION_FOREIGN;
@@ -314,9 +329,9 @@ static void judge_reading(const struct inspector *inspector, uint32_t s, uint32_
     }
 }
 
-/* Returns whether the last execution should have pointed this zone to the active region, and
- * nothing proves that it did. That is so if the step was released, refused or unknown, or if the
- * move was cancelled after its switch. */
+/* Returns true if the service's last execution should have pointed this zone to the active region,
+ * but its step for the zone didn't end as done. That happens if the step was released, was refused
+ * or has an unknown outcome, or if the move was cancelled after its switch. */
 static bool dns_step_is_unproved(const struct state *state, uint32_t s, uint32_t zone) {
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
@@ -329,8 +344,10 @@ static bool dns_step_is_unproved(const struct state *state, uint32_t s, uint32_t
     return false;
 }
 
-/* The target can't be read now. Keep an earlier finding that its records point elsewhere. If the
- * last move never proved its DNS step, assume that the records point elsewhere. */
+/* Fills in the finding for a target whose read has failed. If an earlier finding that is still
+ * current says that the records point to another region, that finding is kept. If the last move's
+ * DNS step for the zone didn't end as done, the function assumes that the records still point to
+ * another region. */
 static void judge_unreadable_target(const struct inspector *inspector, uint32_t s,
                                     uint32_t target_index, const struct error *error,
                                     struct inspection *finding) {
@@ -346,8 +363,8 @@ static void judge_unreadable_target(const struct inspector *inspector, uint32_t 
         return;
     }
     (void)snprintf(finding->words, sizeof finding->words, "%.250s", error->message);
-    /* A missing zone means that somebody deleted it. Other errors only mean that this node can't
-     * read the target. */
+    /* If a zone is missing, somebody has deleted it, which is a foreign change. Other errors only
+     * mean that this node can't read the target. */
     finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_UNREADABLE;
     finding->remedy = of_set ? "ready" : "edit";
     if (!of_set && target_index < state->spec.services[s].zone_count &&
@@ -411,7 +428,9 @@ static void on_target_read(void *context, const struct error *error,
         note_epoch(inspector, finding->service, reading);
     }
     if (counts && inspector->is_out_of_turn && error != NULL && error->code == ERROR_UNAVAILABLE) {
-        inspector->set_is_due[s] = true; /* the new config may still be on its way to a majority */
+        /* Read the replica set again soon: its new config may not have reached a majority of the
+         * members yet. */
+        inspector->set_is_due[s] = true;
     } else if (counts && is_at_rest(&state->services[s])) {
         if (error != NULL) {
             judge_unreadable_target(inspector, s, inspector->target_index, error, finding);
@@ -450,8 +469,9 @@ static void read_target(struct inspector *inspector, const struct state *state) 
     driver_read(inspector->drivers[kind], &inspector->target, "", on_target_read, inspector);
 }
 
-/* Reads a replica set whose config has changed, out of turn. This also happens while other services
- * move, because the read doesn't count against Route 53's rate limit. */
+/* If a replica set's config has changed, reads that set now, ahead of the regular round over all
+ * targets. This also happens while other services move, because the read doesn't count against
+ * Route 53's rate limit. */
 static void read_due_set(struct inspector *inspector) {
     const struct state *state = poller_state(&inspector->poller);
     if (!inspector->poller.leads || inspector->poller.is_busy ||
@@ -505,7 +525,8 @@ static void read_next_target(struct poller *poller) {
     poller_continue_in(&inspector->poller, inspector->poller.options.every_ms);
 }
 
-/* Shortens the pause between two rounds if a target has no current finding. */
+/* Called after each applied log entry. If some target has no up-to-date finding, shortens the pause
+ * before the inspector's next round over the targets. */
 static void hurry_if_unread(struct poller *poller) {
     struct inspector *inspector = (struct inspector *)poller;
     const struct state *state = poller_state(&inspector->poller);

@@ -26,9 +26,10 @@ static void copy_blob(struct blob *to, const struct driver_blob *from) {
 
 _Static_assert(DRIVER_STATE_MAX <= BLOB_SIZE, "every state that a driver reads can be committed");
 
-/* Returns false if the fence is from an epoch that isn't in this group's history. The nodes' disks
- * were then restored from older copies, and the group's idea of the active region is out of date
- * too. */
+/* Returns false if the fence that was read names an epoch that is newer than every move that the
+ * group remembers for the service. That means that the nodes' disks were restored from older
+ * copies, so the active region in the group's state is out of date too. A fence of an earlier
+ * incarnation (from before the group was made anew) never counts as newer. */
 static bool knows_fence(const struct state *state, uint32_t service,
                         const struct driver_reading *reading) {
     const char *name = state->services[service].name;
@@ -47,8 +48,9 @@ static bool knows_fence(const struct state *state, uint32_t service,
     return fence.incarnation < state->incarnation || fence.epoch <= newest;
 }
 
-/* Adoption doesn't change what an existing latch object says, so the object must already agree with
- * the adopted region. */
+/* Returns true if the latch has no S3 object yet, or if the object already directs traffic as
+ * `target` wants. Otherwise sets *error. An adoption needs this check because it doesn't change
+ * where an existing object directs traffic. */
 static bool latch_matches_region(const struct driver_target *target,
                                  const struct driver_reading *reading, struct error *error) {
     struct driver_blob desired;
@@ -109,9 +111,9 @@ static bool target_matches_adoption(struct task *task, uint32_t service,
     return zone_can_move(&view, error);
 }
 
-/* Returns false if this is an automatic repair, and somebody has changed the records again since
- * the inspector read them. The request names the records as they are read here, so it can't undo an
- * even later change either. */
+/* Returns false if the execution is an automatic repair, and somebody has changed the DNS records
+ * again since the inspector read them. A change made after this check is safe too: the repair's
+ * request names the records as they were read here, and is refused if they differ. */
 static bool repair_still_applies(const struct zone_view *view) {
     const struct service *s = &view->state->services[view->service];
     return !execution_is_own_repair(&s->execution) ||
@@ -197,10 +199,12 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     return code;
 }
 
-/* Returns whether waiting can't cure this error of the first read. Nothing was sent yet, so the
- * step is then refused with the error's message. A conflict at a replica set is temporary, because
- * its members come to agree by themselves. A latch that isn't set up yet denies every request, and
- * must not keep the move open. */
+/* Returns true if the read before a step's INTENT has failed with an error that waiting can't cure.
+ * No change was sent yet, so the caller then refuses the step with the error's message.
+ *
+ * A conflict at a replica set isn't final, because its members come to agree by themselves.
+ * LATCH_DENIED_MAX denials in a row by a latch are final: a latch that isn't set up yet denies
+ * every request, and must not keep the move open. */
 static bool read_error_is_final(struct task *task, uint32_t service, enum error_code code) {
     enum target_kind kind = step_target_kind(executor_state(task->executor), service, task->step);
     task->missing = code == ERROR_DENIED ? task->missing + 1 : 0;
@@ -251,7 +255,8 @@ static void on_read_for_intent(void *context, const struct error *read_error,
         return;
     }
     if (code != ERROR_OK) {
-        /* Nothing was sent, so the step is refused, with the obstacle as its reason. */
+        /* No change was sent to the target, so the step can end as refused, with the error's
+         * message as the reason. */
         task_propose_outcome(task, service, STEP_REFUSED, error.message);
         return;
     }
@@ -275,8 +280,9 @@ void task_intend_again(struct task *task, uint32_t service, const struct driver_
     }
 }
 
-/* The step `lease` has no target to read, because it only changes which region gets grants. A
- * promotion reads the replica set before each attempt instead. */
+/* Proposes INTENT without reading a target. The step `lease` has no target to read, because it only
+ * changes which region is granted leases. The step `promote` needs no read here, because it reads
+ * the replica set before each attempt. */
 void task_intend_blind(struct task *task, uint32_t service) {
     struct command_step fields = task_fields(task, service);
     fields.begin_age_ms = task_begin_age_ms(task);

@@ -5,10 +5,12 @@
 
 #include "task.h"
 
-/* Reads the target if the step has a fence. Then proposes INTENT, CLOSING for a step that only
- * burns a fence, or an OUTCOME that refuses the step. */
+/* Begins a step. If the step has a fence, reads its target first. Then proposes one of three log
+ * entries: normally INTENT; CLOSING if the step only burns a fence; or OUTCOME if the step must be
+ * refused. */
 void task_intend(struct task *task, uint32_t service);
-/* Proposes a second INTENT, from a reading for which step_after_read says ACTION_INTEND. */
+/* Starts a step over: proposes a second INTENT entry, based on `reading`. Call this when
+ * step_after_read (core/pending.h) has returned ACTION_INTEND for that reading. */
 void task_intend_again(struct task *task, uint32_t service, const struct driver_reading *reading);
 /* Proposes INTENT without reading the target, for a step that has no fence to record. */
 void task_intend_blind(struct task *task, uint32_t service);

@@ -1,15 +1,19 @@
-/* Pure functions that find out what a latch still lacks (see executor/latch_watch.h).
+/* Pure functions that find out what is still missing from a latch's setup (see
+ * executor/latch_watch.h).
  *
- * Route 53 shows what each checker of a health check saw, before the result is inverted. So
- * "Success" at the check `move` means that the checker found the word that moves traffic. */
+ * A latch has two Route 53 health checks. The check `proof` shows that Route 53's checkers can read
+ * the latch's S3 object. The check `move` searches the object for the keyword that moves traffic,
+ * and its result is inverted. Route 53 reports what each checker saw before that inversion. So
+ * "Success" at the check `move` means that the checker found the keyword. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "base/text.h"
 #include "executor/latch_watch.h"
 
-/* Returns whether `some` is at least 80 % of the checkers. A few checkers may be cut off, and Route
- * 53 already counts a check as healthy above 18 %. */
+/* Returns whether `some` of Route 53's checkers are at least 80 % of `all` of them. 100 % isn't
+ * required, because a few checkers may be cut off. 80 % is ample, because Route 53 counts a health
+ * check as healthy once more than 18 % of its checkers succeed. */
 static bool are_nearly_all(uint32_t some, uint32_t all) {
     return all > 0 && some * 10 >= all * 8;
 }
@@ -45,7 +49,8 @@ void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZ
     }
 }
 
-/* Returns whether something is missing that the administrator's script creates. */
+/* Returns true, and writes what is missing to `words`, if the latch lacks something that the AWS
+ * administrator's setup script creates: the bucket, a health check, or the failover pairs. */
 static bool needs_admin_script(const struct latch_findings *found, char words[REASON_SIZE]) {
     const char *missing = found->no_bucket[0] != '\0'         ? found->no_bucket
                           : found->checks.move.id[0] == '\0'  ? "there is no health check `move`"
@@ -58,8 +63,10 @@ static bool needs_admin_script(const struct latch_findings *found, char words[RE
     return missing != NULL;
 }
 
-/* Returns whether some failover pair depends on anything but the check `move`. Once armed, such a
- * pair would move users regardless of the latch's object, and without moving the database. */
+/* Returns true, and explains the problem in `words`, if some failover pair of DNS records depends
+ * on anything but the latch's health check `move`. Once such a pair is armed (its second record
+ * points to the standby), it could move users whatever the latch's object says, and without moving
+ * the database. */
 static bool pairs_follow_other_check(const struct latch_findings *found, char words[REASON_SIZE]) {
     bool all = true;
     for (uint32_t z = 0; z < found->zone_count; z++) {
@@ -106,8 +113,9 @@ enum latch_stage latch_find_stage(const struct latch_findings *found, const char
                        "traffic",
                        move->successes);
     } else if (words[0] == '\0' && !are_nearly_all(move->reports, found->checks.proof.reports)) {
-        /* The inverted check is unhealthy until it has data, so arming the latch now would move
-         * traffic. */
+        /* Too few checkers have reported on the health check `move`. That check is inverted, and
+         * counts as unhealthy until it has data. If the failover pairs were pointed to the standby
+         * (armed) now, traffic would move there, so wait. */
         (void)snprintf(words, REASON_SIZE,
                        "%" PRIu32 " of %" PRIu32 " checkers have looked for the word so far",
                        move->reports, found->checks.proof.reports);

@@ -1,5 +1,5 @@
-/* The periodic round over all latches, and the single reading of everything about one latch that
- * `dns prepare` needs (see executor/latch_watch.h). */
+/* Tests all latches periodically, one after another. Also implements the survey, which reads
+ * everything about one latch once, for `noctuactl dns prepare` (see executor/latch_watch.h). */
 #include "executor/latch_watch.h"
 
 #include <assert.h>
@@ -11,9 +11,11 @@
 #include "target.h"
 #include "driver/zone_records.h"
 
-/* Followers test rarely. They test at all because one of them may lead when the latch is needed. */
+/* The interval at which a follower tests whether it may write the latches, as long as its tests
+ * pass. Followers test at all because one of them may be the leader when a latch is needed. */
 #define OTHERS_EVERY_MS 600000
-/* The pause between two services. Route 53 has a low rate limit, which moves need more. */
+/* The pause between the tests of two services' latches. Route 53 allows few requests, and moves
+ * need them more than these tests do. */
 #define GAP_MS 2000
 
 struct latch_watch {
@@ -28,10 +30,11 @@ struct latch_watch {
     } found[SERVICE_MAX];
 };
 
-/* --- the round --- */
+/* --- the periodic tests of all latches --- */
 
-/* Returns the service's reading. A service without one gets a free slot, or the slot of a service
- * that has left the spec. */
+/* Returns the element of watch->found that stores the findings about the service's latch. If the
+ * service has none yet, it gets a free element, or the element of a service that has left the
+ * spec. */
 static struct latch_reading *reading_slot_for(struct latch_watch *watch, const char *service) {
     uint32_t free_slot = 0;
     for (uint32_t i = 0; i < SERVICE_MAX; i++) {
@@ -191,7 +194,8 @@ static void on_survey_writable(void *context, const struct error *error, const c
                       survey);
 }
 
-/* A bucket that is missing, or that this node may not read yet, is a finding and not an error. */
+/* Receives the result of reading the latch's S3 object. If the bucket is missing, or this node may
+ * not read it yet, the survey doesn't fail: it records that as a finding, and goes on. */
 static void on_survey_object(void *context, const struct error *error,
                              const struct driver_reading *reading) {
     struct survey *survey = context;

@@ -23,7 +23,10 @@ struct leader {
     uv_timer_t timer;
     bool leads, closing;
     uint64_t term, term_start_ms;
-    uint64_t tick_proposed_ms; /* when this node proposed the last applied TICK of this term */
+
+    /* When this node proposed the last applied TICK entry of this Raft term. */
+    uint64_t tick_proposed_ms;
+
     struct kept_report kept[NODE_MAX];
     uint32_t outstanding; /* proposals that haven't ended yet */
     uint64_t pause_until_ms;
@@ -70,7 +73,8 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
 static void propose_policy_entry(struct leader *leader, const struct command *command) {
     struct proposal *proposal = calloc(1, sizeof *proposal);
     if (proposal == NULL) {
-        return; /* the policy's next run returns the same entry again */
+        /* Without memory, skip the proposal. The policy's next run returns the same entry again. */
+        return;
     }
     *proposal = (struct proposal){leader, leader->term, now_ms(leader), command->kind};
     leader->outstanding++;

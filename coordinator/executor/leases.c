@@ -7,7 +7,8 @@
 
 #include "base/text.h"
 
-/* Returns how long to wait until a grant of this length has run out on every clock. */
+/* Returns how long to wait until a lease of this length has run out, even for a holder whose clock
+ * is 1 % slow. */
 static uint64_t outlasting_ms(uint64_t length_ms) {
     return length_ms + length_ms / 100 + 1;
 }
@@ -18,8 +19,9 @@ void leases_lead(struct leases *leases, bool leads, uint64_t now_ms) {
     *leases = (struct leases){.leads = leads, .term_start_ms = now_ms};
 }
 
-/* Returns the index of the service's slot, or else of a slot that is free or whose service has left
- * the spec. Such a slot always exists, because there are SERVICE_MAX slots. */
+/* Returns the index of the service's element in leases->given. If the service has none, returns the
+ * index of an element that is free, or whose service has left the spec. One of these always exists,
+ * because there are SERVICE_MAX elements. */
 static uint32_t grant_slot_for(struct leases *leases, const struct state *state,
                                const char *service) {
     uint32_t spare = 0;

@@ -1,7 +1,8 @@
-/* Runs the programs of runbooks on this node. The log names the node and the boot number that may
- * start each program, so a node that restarts and applies its log again starts no program twice.
- * The node reports what became of each program, and the leader commits a new start for a program
- * that never began. See Invariant 26 (docs/internals/protocol.md). */
+/* Runs the programs of runbooks on this node. For each program, the log names the node that may
+ * start it, and that node's boot number (which rises with each start of noctuad). So a node that
+ * restarts and applies its log again starts no program twice. The node reports what became of each
+ * program. If a program never began, the leader commits a new entry to start it. See Invariant 26
+ * (docs/internals/protocol.md). */
 #include "executor/local_programs.h"
 
 #include <assert.h>
@@ -14,14 +15,17 @@
 #include "executor/runs.h"
 #include "program/program.h"
 
-/* A program must start this soon after its step. A process that has slept for longer may not know
- * that the leader has given the program up. */
+/* A node starts a program only within this time after the program's step was started. If noctuad
+ * has been stalled for longer, the leader may have given the program up without this node
+ * knowing. */
 #define START_WITHIN_MS 10000
 /* For this long after a run has ended, the node tries to stop its programs. Later, their own
  * timeouts end them. */
 #define STOP_WITHIN_MS 600000
 #define CHECK_EVERY_MS 2000
-#define CHECKED_MAX 64 /* how many programs one pass of check_programs remembers */
+
+/* The most programs whose results check_programs caches during one call. */
+#define CHECKED_MAX 64
 
 _Static_assert(RUN_TEXT_SIZE <= PROGRAM_COMMAND_SIZE && RUN_MAX <= PROGRAM_RUNNING_MAX,
                "every run can start its program");
@@ -45,8 +49,10 @@ static bool is_attempt_of(const struct program_attempt *attempt, const struct ru
            attempt->said.retry == step->retries && attempt->start_index == step->start_index;
 }
 
-/* Reports a program that has no record. This proves that the program never began only if no record
- * can be missing. `is_untried` means that this process hasn't started the program, and won't. */
+/* Fills in the report about a program of which this node has no record on its disk. The report says
+ * "not begun yet" only if that is certain, which requires that no record can have been lost.
+ * Otherwise it says that the outcome is unknown. `is_untried` means that this noctuad process
+ * hasn't started the program, and won't. */
 static void report_unrecorded_program(const struct local_programs *programs,
                                       const struct run_step *step, bool is_untried,
                                       struct report_program *ret) {
@@ -64,7 +70,8 @@ static enum error_code launch_program(const struct local_programs *programs, con
     const struct run_step *step = &run->steps[run->step];
     const struct state *state = programs->state;
     char command[RUN_TEXT_SIZE];
-    (void)run_step_text(run, run->step, command); /* apply has checked that the text fits */
+    /* This can't fail: state_apply has checked that the command fits. */
+    (void)run_step_text(run, run->step, command);
     struct program_request request = {
         .id = id,
         .command = command,
@@ -79,8 +86,10 @@ static enum error_code launch_program(const struct local_programs *programs, con
     return program_start(&request, error);
 }
 
-/* Starts the step's program. If the disk doesn't say whether it has begun, *ret stays untouched,
- * and the next round tries again. */
+/* Starts the program of the run's current step, unless it is too late for that, and writes the
+ * result to *ret. If the program wasn't started now and its record on the disk can't be read, it is
+ * unknown whether it began earlier. *ret is then left unchanged, so the next call of
+ * local_programs_run tries again. */
 static void start_program(const struct local_programs *programs, const struct run *run,
                           struct program_attempt *ret) {
     assert(runs_here(run, programs->node_id));
@@ -104,9 +113,9 @@ static void start_program(const struct local_programs *programs, const struct ru
     *ret = attempt;
 }
 
-/* Stops the programs that this node may still run although their step was given up, for example
- * while the node was cut off. Runs that ended long ago are skipped, because their programs have
- * timed out. */
+/* Stops any program of this run that may still be running on this node although its step was given
+ * up. A step may have been given up while this node was cut off, for example. A run that ended long
+ * ago is skipped, because its programs have timed out. */
 static void stop_abandoned_programs(const struct local_programs *programs, const struct run *run) {
     const struct state *state = programs->state;
     uint64_t now_ms = clock_wall_ms(programs->clock);
@@ -158,7 +167,8 @@ static bool lacks_program(const struct local_programs *programs, const char *com
     return lacks;
 }
 
-/* Finds the runbook steps whose programs this node can't run, for its reports. */
+/* Finds the runbook steps whose programs this node can't run, and stores them in programs->lacking,
+ * from where they go into the node's reports. */
 static void check_programs(struct local_programs *programs, const struct state *state) {
     uint64_t now_ms = clock_boottime_ms(programs->clock);
     if (state->feature_level < 3 || (programs->checked_spec_index == state->spec_index &&
@@ -210,7 +220,8 @@ static bool read_record(const struct local_programs *programs, const struct run 
     char line[REASON_SIZE / 2];
     run_step_eid(run, programs->state->incarnation, id);
     if (program_look(programs->config->data, id, &report, &error) != ERROR_OK) {
-        (void)TEXT_COPY(ret->detail, error.message); /* the phase stays as it is */
+        /* The record can't be read, so report the error and leave the reported phase unchanged. */
+        (void)TEXT_COPY(ret->detail, error.message);
         return true;
     }
     (void)program_last_line(&report, line, sizeof line);
@@ -224,9 +235,10 @@ static bool read_record(const struct local_programs *programs, const struct run 
     return report.state != PROGRAM_NONE;
 }
 
-/* Reports the programs of `before_switch` that were given up but still run, and stops them again.
- * The runbook's next run waits for such a program. If the program's record can't be read, the
- * program isn't reported, so that a failing disk delays nothing. */
+/* Handles programs of the runbook `before_switch` that were given up but still run on this node:
+ * tells them again to stop, and adds them to the node's report. The runbook's next run waits while
+ * such a program is reported. A program whose record on the disk can't be read isn't reported, so
+ * that a failing disk delays no run. */
 static void report_stopped_programs(const struct local_programs *programs, struct report *report) {
     const struct state *state = programs->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

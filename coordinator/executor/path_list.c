@@ -1,5 +1,5 @@
-/* Derives the list of network paths from the spec (see path_list.h). A path's ID is a hash of the
- * settings that say how a target is reached, so it is the same on every node. */
+/* Derives the list of network paths from the spec (see path_list.h). A path's ID is a hash of those
+ * settings in the spec that say how a target is reached. So the ID is the same on every node. */
 #include "path_list.h"
 
 #include <stdio.h>
@@ -10,8 +10,9 @@
 #include "core/capacity.h"
 #include "target.h"
 
-/* These settings of a capacity name the scaled object. All other settings say how the object is
- * reached, and so belong to the path's ID. */
+/* In a capacity's settings from the spec, the lines that begin with these keys name the object that
+ * is scaled. They are left out of the path's ID. All other lines say how the object is reached, and
+ * are hashed into the ID. */
 static const char *const object_keys[] = {"deployment ", "statefulset ", "service ", "group "};
 
 static uint64_t hash_settings(uint64_t id, const char *settings) {
@@ -108,7 +109,8 @@ static struct target_path *append_path(struct listing *listing) {
     return &listing->now.paths[listing->now.count++];
 }
 
-/* Adds the path to one target. If the path is already listed, adds the service to it. */
+/* Adds the network path to one target to the new list. If the list already has that path, only adds
+ * the target's service to the services that use the path. */
 static void add_target_path(struct listing *listing, enum target_kind kind, uint32_t service,
                             uint32_t target_index, uint32_t region) {
     struct target_path first = {
@@ -118,8 +120,9 @@ static void add_target_path(struct listing *listing, enum target_kind kind, uint
     uint64_t id = path_id_of(kind, &target);
     struct target_path *listed = path_list_find(&listing->now, id);
     if (listed != NULL) {
-        /* Prefer to test at an adopted service, because the permissions for other services may not
-         * have been granted yet. */
+        /* If several services share the path, prefer to test it with the target of an adopted
+         * service. The permissions for the other services' targets may not have been granted
+         * yet. */
         const struct service *services = listing->state->services;
         if (!service_is_managed(&services[listed->service]) &&
             service_is_managed(&services[service])) {
@@ -141,7 +144,8 @@ static void add_target_path(struct listing *listing, enum target_kind kind, uint
     listed->route.services = UINT64_C(1) << service;
     listed->route.region = region;
     if (listed->route.failures > 0) {
-        /* test at once, because the new spec may have fixed the failure */
+        /* The path's last test failed. Test it again at once, because the new spec may have fixed
+         * the cause. */
         listed->route.due_ms = 0;
     }
     set_kind_and_name(&listed->route, kind, &target);

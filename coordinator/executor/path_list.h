@@ -1,5 +1,6 @@
-/* The list of network paths that a node needs to reach the spec's targets. Targets that share a
- * path share one element. reach_watch.c tests the paths, and keeps its results in the list. */
+/* The list of network paths that a node needs to reach the spec's targets. Targets that are reached
+ * in the same way, such as two Deployments in one namespace of a cluster, share one path.
+ * reach_watch.c tests the paths, and keeps its results in the list. */
 #ifndef EXECUTOR_PATH_LIST_H
 #define EXECUTOR_PATH_LIST_H
 
@@ -8,19 +9,33 @@
 
 struct target_path {
     struct reach_record route;
-    /* The path is tested at one of its targets, normally the first in the spec. */
+    /* Several targets may share the path, but only one of them is tested, normally the first in the
+     * spec. The next three members identify that target. */
     enum target_kind kind;
     uint32_t service, target_index; /* indexes of the service, and of its zone or capacity */
 
-    bool lacks_object;   /* the last test was answered, but the tested object doesn't exist */
-    bool is_doubted;     /* test this path before those that are merely due */
-    uint64_t request_ms; /* since when a request other than a test has waited; 0 if none waits */
-    /* After a failure, the number of tests that must still pass before the path counts as
-     * proved. */
+    bool lacks_object; /* the last test was answered, but the tested object doesn't exist */
+
+    /* True if something has cast doubt on the last test's result. The path is then tested before
+     * the paths whose regular test is due. */
+    bool is_doubted;
+
+    /* When an ordinary request (not a test) that is still unanswered was sent on this path; 0 if
+     * there is none. */
+    uint64_t request_ms;
+
+    /* After a failure, the number of tests that must still pass before this node may report that
+     * the path works. */
     uint32_t owed_passes;
-    /* The rest is used on a follower, while the leader reports that the path fails. */
-    uint64_t asked_ms, heard_ms; /* when this node first and last heard of that failure */
-    uint64_t proved_ms;          /* when a test that began after asked_ms passed; 0 if none has */
+    /* The remaining members are used only on a follower, while the leader reports that it can't
+     * reach its targets on this path. */
+
+    /* When this node first (`asked_ms`) and last (`heard_ms`) heard of the leader's failure. */
+    uint64_t asked_ms, heard_ms;
+
+    /* When a test that began after `asked_ms` proved that the path works from this node; 0 if none
+     * has. */
+    uint64_t proved_ms;
 };
 
 struct path_list {

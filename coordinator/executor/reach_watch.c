@@ -12,8 +12,13 @@
 
 #define OTHER_TESTS_AT_ONCE 4 /* tests of targets other than zones that one poll may start */
 #define MOVING_SLOWER 4       /* multiplies the gap between tests of zones while a service moves */
-#define DOUBT_AGAIN_MS 2000   /* the least time between two tests of a doubted path */
-#define TIMER_SLACK_MS 50     /* a poll may come this much earlier than a second after the last */
+
+/* The least time between two tests of a path whose last result is in doubt (`is_doubted`). */
+#define DOUBT_AGAIN_MS 2000
+
+/* The poller runs once a second, but its timer may fire up to this much early. So a test that is
+ * due within this time counts as due. */
+#define TIMER_SLACK_MS 50
 
 /* A driver that forwards each request to the real driver of its kind. */
 struct watched_driver {
@@ -31,8 +36,9 @@ struct reach_watch {
     uint64_t zone_answered_ms; /* when Route 53 last answered any request */
 };
 
-/* A test, or a forwarded request. It names its path by ID, because a new spec may replace the list
- * meanwhile. */
+/* A request under way: either a test of a network path, or an ordinary request that is forwarded to
+ * the real driver. It refers to its path by ID and not by pointer, because a new spec may replace
+ * the list of paths meanwhile. */
 struct request {
     struct reach_watch *watch;
     uint64_t path_id;
@@ -69,9 +75,11 @@ static struct request *begin_request(struct driver *driver, uint64_t path_id,
     return copy_request(&request);
 }
 
-/* A failed request may mean a missing object, so it only schedules a test. An answer from a kind of
- * target with a rate limit (Route 53) counts as a passed test. Other answers don't, because the
- * tests of other targets also check the right to write. */
+/* Updates a network path after an ordinary (forwarded) request on it has ended. A success at a kind
+ * of target with a rate limit (Route 53) counts as a passed test. Any other result that contradicts
+ * the path's last test only schedules a new test, because it proves too little: a failure may just
+ * mean that an object is missing, and a success doesn't show the right to write, which the tests of
+ * other targets check. */
 static void end_request(const struct request *request, bool is_answered) {
     struct reach_watch *watch = request->watch;
     struct target_path *found = path_list_find(&watch->list, request->path_id);
@@ -172,9 +180,11 @@ static bool fails_on_leader(const struct target_path *listed, uint64_t now_ms) {
     return listed->heard_ms != 0 && now_ms - listed->heard_ms <= REPORT_EXPIRE_MS;
 }
 
-/* Records whether a test proves that the path works. If a target drops some requests of every node,
- * each node passes a test now and then, and the leadership would follow these tests around the
- * group. So a node on which the path has failed must pass many tests in a row. */
+/* Updates tested->proved_ms, the time at which tests proved that this node can use the path. Such a
+ * proof can make the leader hand over to this node, so one passed test isn't always enough. If a
+ * target drops some requests of every node, each node passes a test now and then, and the
+ * leadership would keep moving to whichever node passed last. So a node on which the path has
+ * failed must pass REACH_PASSES_AFTER_FAILURE tests in a row. */
 static void note_proof(struct target_path *tested, bool has_passed, uint64_t now_ms) {
     if (!has_passed || tested->route.failing_since_ms != 0) {
         tested->owed_passes = REACH_PASSES_AFTER_FAILURE;
@@ -252,8 +262,8 @@ static void begin_test(struct reach_watch *watch, const struct state *state,
     }
 }
 
-/* Returns whether the path needs testing. A latch's bucket is created after the service is adopted,
- * so the bucket isn't tested before then. */
+/* Returns whether the network path needs testing. The path to a latch is tested only once one of
+ * its services is adopted, because the latch's bucket is created after the adoption. */
 static bool is_in_use(const struct state *state, const struct target_path *listed) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if ((listed->route.services >> s & 1) != 0 &&
@@ -264,8 +274,10 @@ static bool is_in_use(const struct state *state, const struct target_path *liste
     return false;
 }
 
-/* Returns the next path to test, among those with a rate limit or among those without. A doubted
- * path comes first, then the path that has been due for longest. Returns NULL if no test is due. */
+/* Returns the next network path to test, or NULL if no test is due. If `rationed` is true, it
+ * chooses among the paths to targets with a rate limit (Route 53), and otherwise among the other
+ * paths. A path whose last result is in doubt comes first, then the path that has been due for
+ * longest. */
 static struct target_path *choose_next_test(const struct reach_watch *watch,
                                             const struct state *state, bool rationed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
@@ -300,8 +312,9 @@ static bool is_turn_of_zone(const struct reach_watch *watch, const struct state 
            poller_now_ms(&watch->poller) + TIMER_SLACK_MS >= watch->zone_tested_ms + gap_ms;
 }
 
-/* Notices tests and requests that hang. While Route 53 answers other requests, an unanswered
- * request is only waiting in the queue, and doesn't count as hanging. */
+/* Counts a hanging test of the path as failed, and schedules a test if an ordinary request hangs. A
+ * request to Route 53 doesn't count as hanging while Route 53 answers other requests, because it is
+ * then only waiting in the queue. */
 static void note_silence(struct reach_watch *watch, struct target_path *listed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     uint64_t quiet_ms =
@@ -316,8 +329,8 @@ static void note_silence(struct reach_watch *watch, struct target_path *listed) 
     }
 }
 
-/* Rebuilds the list if the spec has changed. Returns false if the list still belongs to an older
- * spec, for lack of memory. */
+/* Rebuilds the list of network paths if the spec has changed. Returns false if there was no memory
+ * for that, so that the list still belongs to an older spec. */
 static bool update_list(struct reach_watch *watch, const struct state *state) {
     if (watch->poller.spec_index != state->spec_index && path_list_update(&watch->list, state)) {
         watch->poller.spec_index = state->spec_index;
@@ -367,7 +380,9 @@ void reach_watch_compare_report(struct reach_watch *watch, const struct report *
             own->heard_ms = now_ms;
         } else if (heard->works == (own->route.failing_since_ms != 0) &&
                    now_ms - own->route.began_ms > heard->since_ms) {
-            own->is_doubted = true; /* the other node's result differs, and is newer */
+            /* The other node's result for this path is newer than this node's, and differs from it.
+             * So test the path again. */
+            own->is_doubted = true;
         }
     }
 }

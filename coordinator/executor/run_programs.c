@@ -12,7 +12,9 @@ static const struct report_program *find_program(const struct report *report,
                                                  const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
     if (report == NULL || report->applied_index < step->start_index) {
-        return NULL; /* there is no report, or it was made before the node applied this start */
+        /* The node has sent no report, or made it before it applied the log entry that starts the
+         * program. */
+        return NULL;
     }
     for (uint32_t i = 0; i < report->program_count; i++) {
         const struct report_program *program = &report->programs[i];
@@ -30,9 +32,10 @@ static bool end_step_as(struct command_run_step *ret, enum run_step_phase phase,
     return true;
 }
 
-/* Handles a program that never began: its node has no record of it, and won't act on the committed
- * start. Ends the step, or prepares a new start for the node's current process. Returns true if
- * *ret should be proposed. */
+/* Handles a program whose node reports that it never began: the node has no record of it, and won't
+ * act on the log entry that told it to start the program. Fills *ret with an entry that either ends
+ * the step, or tells the node's current noctuad process to start the program. Returns true if *ret
+ * should be proposed. */
 static bool judge_never_begun(const struct state *state, const struct run *run,
                               const struct program_sight *sight, struct command_run_step *ret) {
     const struct run_step *step = &run->steps[run->step];
@@ -44,7 +47,8 @@ static bool judge_never_begun(const struct state *state, const struct run *run,
         return end_step_as(ret, RUN_STEP_UNKNOWN,
                            "it hasn't begun for an hour; is it still wanted?");
     }
-    /* the node would find every start too old */
+    /* If the node's clock is far ahead of the leader's, every new entry to start the program would
+     * look too old to the node, and it would start nothing. So the step fails. */
     if (node_wall_ms > sight->wall_ms + CLOCK_SPREAD_MAX_MS) {
         return end_step_as(ret, RUN_STEP_FAILED,
                            "it never began; the clock of its node is ahead of the leader's");

@@ -1,5 +1,5 @@
-/* Decides, on the leader, what a node's report means for the program that the node was told to run.
- * This is a pure function, which runs.c calls. */
+/* Decides, on the leader, what a node's report means for the runbook program that the node was told
+ * to run. This is a pure function, which runs.c calls. */
 #ifndef EXECUTOR_RUN_PROGRAMS_H
 #define EXECUTOR_RUN_PROGRAMS_H
 
@@ -7,13 +7,19 @@
 
 /* What the leader knows about a program, besides the committed state. */
 struct program_sight {
-    const struct report *report; /* the last report of the step's node; NULL if none in this term */
-    uint64_t wall_ms;            /* the leader's clock */
-    uint64_t passed_ms;          /* since the step was started */
+    /* The last report of the node that was told to run the program; NULL if that node has sent none
+     * in this Raft term. */
+    const struct report *report;
+
+    uint64_t wall_ms; /* the leader's clock */
+
+    /* The time since the program's step was started. */
+    uint64_t passed_ms;
 };
 
-/* Evaluates the run's current step, which must be a started program. Returns true if *ret should be
- * proposed. In either case, ret->detail describes the program's progress. */
+/* Evaluates the run's current step, which must be a program step in the phase RUN_STEP_STARTED.
+ * Returns true if the leader should propose *ret as a RUN_STEP entry. In either case, ret->detail
+ * describes the program's progress. */
 bool run_program_judge(const struct state *state, const struct run *run,
                        const struct program_sight *sight, struct command_run_step *ret);
 

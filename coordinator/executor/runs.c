@@ -21,12 +21,20 @@
 #define LOOK_EVERY_MS 1000
 #define HTTP_TIMEOUT_MS 5000
 #define ACT_WITHIN_MS 10000
-#define ACT_AGAIN_MS 30000 /* scale again after this time, in case somebody set the number back */
-/* A restart in AWS takes minutes, and a whole account shares the rate limit. */
+
+/* A step `scale` repeats its request after this time, in case somebody has set the number of
+ * replicas back down. */
+#define ACT_AGAIN_MS 30000
+
+/* The pause between requests while a step `restart` works on an ECS service or Auto Scaling group.
+ * It is long because such a restart takes minutes, and the whole AWS account shares one rate
+ * limit. */
 #define AWS_RESTART_EVERY_MS 5000
 /* The longest that a step `notify` waits for its receivers. */
 #define TOLD_WITHIN_MS 10000
-/* By this time the latch has moved the users, and usually the records have too. */
+/* A runbook's step that moves a service may end this long after it started, if the move only waits
+ * for Route 53. By then the latch has moved the users. Usually the DNS records have changed by then
+ * too. */
 #define LATCHED_AFTER_MS 180000
 /* How long a step retries a move or program that can't begin. A gate may be closed only briefly, or
  * a node may be restarting. */
@@ -35,16 +43,33 @@
 /* What the leader remembers about the current step of a run. */
 struct work {
     struct runs *runs;
-    uint64_t number, started_wall_ms; /* the run's number (0 if unused), and the step's start */
+
+    /* `number` is the run's number, or 0 if this structure is unused. `started_wall_ms` is when the
+     * step started. */
+    uint64_t number, started_wall_ms;
+
     uint32_t step, retries;
-    uint64_t term;    /* results from an earlier term may be out of date */
-    bool busy;        /* a request or a proposal is under way */
-    bool holds;       /* the last answer was what the step wants */
-    bool is_hopeless; /* a restart was refused for good, or undone; `trouble` has the details */
-    /* The CLOCK_BOOTTIME when the request was sent, and since when `holds` is true. Each is 0 if
-     * that isn't so. */
+
+    /* The Raft term of these results. Results from an earlier term may be out of date. */
+    uint64_t term;
+
+    bool busy; /* a request or a proposal is under way */
+
+    /* True if the last answer showed what the step waits for, such as the expected HTTP status. */
+    bool holds;
+
+    /* True if the request of a step `restart` was refused for good, or the restart was undone.
+     * `trouble` has the details. */
+    bool is_hopeless;
+
+    /* `acted_ms` is when the step's request was sent, or 0 if it is still to be sent.
+     * `holds_since_ms` is since when `holds` has been true, or 0 if it is false. Both are
+     * CLOCK_BOOTTIME. */
     uint64_t acted_ms, holds_since_ms;
-    uint64_t seen_ms; /* CLOCK_BOOTTIME when this leader first saw the step in this state */
+
+    /* CLOCK_BOOTTIME when this leader first saw the step with its current retry and start time. */
+    uint64_t seen_ms;
+
     uint64_t next_ms; /* no request goes to a capacity before this time */
     /* The wall time from which the run's timeout counts, and the CLOCK_BOOTTIME when this leader
      * first saw that value. */
@@ -60,8 +85,9 @@ struct runs {
     bool leads, closing;
     uint64_t term;
     struct work works[RUN_MAX]; /* indexed like state->runs */
-    /* Indexed likewise. These propose a run's timeout, even while its element of `works` is
-     * busy. */
+    /* Also indexed like state->runs. An element is used only to propose that its run has timed out.
+     * It is separate from `works`, so that this can be proposed while the run's element of `works`
+     * is busy with a request. */
     struct work lapses[RUN_MAX];
     uint32_t pending_messages; /* messages under way */
     uint32_t open_parts;
@@ -73,7 +99,7 @@ static const struct state *state_of(const struct runs *runs) {
     return runs->options.proposer.state(runs->options.proposer.context);
 }
 
-/* Returns whether `work` describes the current try of the run's current step, in this term. */
+/* Returns whether `work` describes the current try of the run's current step, in this Raft term. */
 static bool is_current_work(const struct work *work, const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
     return work->number == run->number && work->step == run->step &&
@@ -125,7 +151,8 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
     if (error == ERROR_OK && answer == CORE_OK) {
         TEST_POINT("after-run-step");
         schedule_round(work->runs, 0);
-        /* apply refused the entry; the next round decides what to propose */
+        /* If the entry was committed but state_apply refused it, only note the reason. The next
+         * call of advance_run decides what to propose. */
     } else if (error == ERROR_OK) {
         (void)TEXT_COPY(work->trouble, core_error_text(answer));
     }
@@ -143,7 +170,8 @@ static void propose_step(struct work *work, const struct command_run_step *field
     command.run_step = *fields;
     command.run_step.number = work->number;
     command.run_step.step = work->step;
-    (void)text_clean(command.run_step.detail); /* the text may be cut within a character */
+    /* The text may have been cut within a UTF-8 character. */
+    (void)text_clean(command.run_step.detail);
     work->busy = true;
     runs->options.proposer.propose(runs->options.proposer.context, &command, on_proposed, work);
 }
@@ -165,8 +193,9 @@ static bool status_fits(const struct spec_run_step *step, long status) {
     return false;
 }
 
-/* Returns the step to which an answer belongs. Returns NULL if the run has left that step, or if
- * the node is shutting down, when the state may already be freed. */
+/* Returns the runbook step for which `work` made its request. Returns NULL if the run has left that
+ * step. Also returns NULL if the node is shutting down, because the state may already be freed
+ * then. */
 static const struct spec_run_step *step_of(const struct work *work) {
     const struct run *run =
         work->runs->closing ? NULL : state_find_run(state_of(work->runs), work->number);
@@ -278,8 +307,9 @@ static void work_on_capacity(struct work *work, const struct run *run,
     target.capacity.asked_ms_ago = since_ms(runs, step->started_wall_ms);
     run_step_eid(run, state->incarnation, eid);
     work->busy = true;
-    /* Only scaling is repeated. Another runbook may restart the same object, and each run must
-     * restart it only once. */
+    /* Repeat the request only for a step `scale`. A step `restart` must restart its object only
+     * once, and if another runbook has restarted the same object meanwhile, a repeated request
+     * could restart it again. */
     bool again = aim == CAPACITY_RAISED && now_ms - work->acted_ms >= ACT_AGAIN_MS;
     if (work->acted_ms == 0 || again) {
         work->acted_ms = now_ms;
@@ -303,8 +333,9 @@ static void describe_missing_node(struct work *work, const struct run *run) {
     }
 }
 
-/* Chooses the node that will run the program, and proposes a start that names the node and its boot
- * number. */
+/* Chooses the node that will run the step's program, and proposes the log entry that starts the
+ * step. The entry names the node and its boot number, so that only one noctuad process may start
+ * the program. */
 static void begin_program(struct work *work, const struct run *run) {
     const struct runs_options *options = &work->runs->options;
     const struct state *state = state_of(work->runs);
@@ -321,13 +352,16 @@ static void begin_program(struct work *work, const struct run *run) {
     }
     if (run_step_chooses_node(run, run->step) && unheard > 0 &&
         now_ms - work->wanted_ms < REPORT_EXPIRE_MS) {
-        return; /* wait for reports, or a new leader would choose the first node to report */
+        /* Some eligible nodes haven't reported yet, so wait for them. Otherwise a new leader would
+         * always choose the node that reports first. */
+        return;
     }
     uint32_t node = run_choose_node(state, run, reports);
     if (node == NONE_INDEX) {
         describe_missing_node(work, run);
-        /* A failover keeps users waiting, so fail at once if no allowed node exists that could come
-         * back. */
+        /* No node can run the program now. Normally wait up to REFUSED_FOR_MS for one to come back.
+         * But if the run belongs to a failover and no node is allowed to run the program at all,
+         * fail at once, because users are waiting. */
         if ((run->of_failover && allowed == 0) || now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
             propose_phase(work, RUN_STEP_FAILED, work->trouble);
         }
@@ -349,14 +383,16 @@ static void check_program_progress(struct work *work, const struct run *run, uin
     bool is_news = run_program_judge(state_of(work->runs), run, &sight, &fields);
     (void)TEXT_COPY(work->trouble, fields.detail);
     if (fields.phase == RUN_STEP_STARTED) {
-        fields.detail[0] = '\0'; /* a running program's output stays out of the log */
+        /* Keep the output of a program that is still running out of the Raft log. */
+        fields.detail[0] = '\0';
     }
     if (is_news) {
         propose_step(work, &fields);
     }
 }
 
-/* Returns whether the step's condition has held without a break for the step's `for_ms`. */
+/* Returns whether the step's condition (such as the expected HTTP answer, or enough ready replicas)
+ * has been true without a break for step->for_ms. */
 static bool condition_has_held(struct work *work, const struct spec_run_step *step) {
     uint64_t now_ms = clock_boottime_ms(work->runs->options.clock);
     if (!work->holds) {
@@ -369,8 +405,8 @@ static bool condition_has_held(struct work *work, const struct spec_run_step *st
 
 /* --- moves and messages --- */
 
-/* Proposes the entry that starts the step and opens its move. Apply ends the step when the move
- * ends. */
+/* Begins a runbook step that moves the service, by proposing one log entry that both starts the
+ * step and opens the move. When the move ends, state_apply ends the step. */
 static void begin_move(struct work *work, const struct run *run, const struct service *service) {
     const struct runs_options *options = &work->runs->options;
     const struct state *state = state_of(work->runs);
@@ -388,7 +424,8 @@ static void begin_move(struct work *work, const struct run *run, const struct se
     }
 }
 
-/* A message that is being sent. Its step may be over before every receiver has answered. */
+/* The message of a step `notify`, while it is being sent. It records which step sent it, because
+ * that step may be over before every receiver has answered. */
 struct pending_message {
     struct work *work;
     uint64_t number, term;
@@ -433,9 +470,10 @@ static void send_step_message(struct work *work, const struct run *run) {
     }
 }
 
-/* Normally the end of the move ends the step. This function ends the step earlier if the latch has
- * already moved the users. A written latch doesn't prove that while the name servers still answer
- * with another region. */
+/* Handles a runbook step whose move is under way. Normally the step ends when the move ends. This
+ * function ends the step earlier if the latch has already moved the users. It isn't enough that the
+ * latch was written: while the name servers still answer with another region, the step keeps
+ * waiting. */
 static void await_move(struct work *work, const struct run *run, uint64_t passed_ms) {
     const struct runs_options *options = &work->runs->options;
     const struct state *state = state_of(work->runs);
@@ -452,9 +490,10 @@ static void await_move(struct work *work, const struct run *run, uint64_t passed
     }
 }
 
-/* Returns the time since wall_ms, a time that this leader first saw at the CLOCK_BOOTTIME seen_ms.
- * An earlier leader's clock may have been ahead, so the stopwatch gives a lower bound. 1 % is taken
- * off the stopwatch, because it may run fast. */
+/* Returns the time that has passed since the wall-clock time wall_ms. That time may come from an
+ * earlier leader whose clock was ahead, which would make the result too short. So the result is at
+ * least the time since seen_ms, the CLOCK_BOOTTIME at which this leader first saw wall_ms. 1 % is
+ * taken off that second measurement, because CLOCK_BOOTTIME may run fast. */
 static uint64_t time_passed_ms(const struct runs *runs, uint64_t wall_ms, uint64_t seen_ms) {
     uint64_t watched_ms = (clock_boottime_ms(runs->options.clock) - seen_ms) / 101 * 100;
     uint64_t passed_ms = since_ms(runs, wall_ms);
@@ -486,8 +525,9 @@ static void continue_started_step(struct work *work, const struct run *run,
     }
 }
 
-/* Returns whether the run is a `before_switch` that has timed out, and if so proposes that. The
- * proposal doesn't wait for a request of the current step. */
+/* Returns true if the run is a move's runbook `before_switch` and has exceeded its timeout. In that
+ * case the function also proposes a RUN_STEP entry that records the timeout, even if a request of
+ * the step is still under way. */
 static bool lapse_if_timed_out(struct runs *runs, uint32_t run_index) {
     const struct run *run = &state_of(runs)->runs[run_index];
     const struct work *work = &runs->works[run_index];
@@ -579,7 +619,8 @@ void runs_poke(struct runs *runs) {
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
         const struct work *work = &runs->works[i];
-        /* A step that is already under way keeps the pace of the timer. */
+        /* Schedule a round at once only if a run has reached a new step or state. A step that the
+         * leader is already working on waits for the regular timer. */
         if (run_is_open(run) && !is_current_work(work, run)) {
             schedule_round(runs, 0);
             return;

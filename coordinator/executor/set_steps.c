@@ -1,6 +1,7 @@
-/* Promotes a member, and makes the test write (see set_steps.h). The replica set has no fence that
- * would refuse a late request of these steps, but no such request loses a write that a majority
- * has. So each round reads the set first, and repeats the request only if it had no effect. */
+/* Promotes a member of a replica set, and makes the move's test write (see set_steps.h). No fence
+ * protects these steps, so a delayed request may still take effect. That is acceptable, because no
+ * such request can lose a write that a majority of the members has. Each round of a step reads the
+ * set first, and repeats the request only if it had no effect. */
 #include "set_steps.h"
 
 #include <stdio.h>
@@ -73,7 +74,8 @@ void task_look(struct task *task, uint32_t service) {
     if (!target_of_step(state, service, task->step, &target)) {
         return;
     }
-    /* The first attempt needs no look: the driver reads the set before it sends anything. */
+    /* Before the first attempt there is no need to read the replica set here, because the driver
+     * reads it before it sends anything. */
     if (step->attempts == 0 && !task_is_cancelled(task, service)) {
         task_attempt(task, service, task_act);
         return;
@@ -108,7 +110,8 @@ static void on_set_answered(void *context, const struct driver_sent *sent) {
     task_end(task, 0);
 }
 
-/* Sends the requests for `aim`. The deadline for sending counts from from_ms. */
+/* Sends the replica set the requests that achieve `aim`. The deadline for sending them counts from
+ * from_ms. */
 static void send_to_set(struct task *task, uint32_t service, enum database_aim aim,
                         uint64_t from_ms, driver_send_cb on_sent) {
     const struct state *state = executor_state(task->executor);
@@ -159,7 +162,8 @@ void task_switch_verified(struct task *task, uint32_t service, uint32_t write) {
         return;
     }
     if (!spec_writes_config(&target.database.set)) {
-        /* No later step would bring the primary back to the new region, so the switch accepts a
+        /* Noctua doesn't write this replica set's config, so no later step would bring the primary
+         * back if it has left the new region. Therefore the check before the switch accepts a
          * primary in any region. */
         target.database.set.steer = MONGO_STEER_NONE;
     }
@@ -169,8 +173,9 @@ void task_switch_verified(struct task *task, uint32_t service, uint32_t write) {
                   eid, on_write_verified, task);
 }
 
-/* The step is done whatever the answer was. A member that couldn't be reached stays frozen for two
- * minutes at most. */
+/* Receives the result of unfreezing the replica set's members, and ends the step `prefer` as done
+ * whatever the result is. A member that couldn't be reached stays frozen (unable to become primary)
+ * for two minutes at most. */
 static void on_unfrozen(void *context, const struct driver_sent *sent) {
     struct task *task = context;
     uint32_t service;
@@ -187,8 +192,9 @@ void task_end_preferred(struct task *task, uint32_t service) {
     const struct execution *execution =
         &executor_state(task->executor)->services[service].execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        /* If a promotion follows `prefer`, no rivals are frozen, and unfreezing members would
-         * disturb the promotion's handover. */
+        /* If the move's step `promote` is still to come, the move hasn't frozen any members yet. An
+         * unfreeze request would only disturb the promotion's change of primary, so end `prefer`
+         * without one. */
         if (execution->steps[i].kind == STEP_PROMOTE && !step_is_ended(execution->steps[i].phase)) {
             task_propose_outcome(task, service, STEP_DONE, "");
             return;
@@ -212,8 +218,9 @@ bool task_waits_for_set(struct task *task, uint32_t service, const struct driver
         return false;
     }
     task->first_ms = task->first_ms == 0 ? now_ms : task->first_ms;
-    /* `prefer` never gives up, because without it the set would move its primary back when the old
-     * primary returns. */
+    /* Other steps are refused after SET_WAITS_MS, but the step `prefer` waits without limit. If it
+     * gave up, the replica set would move its primary back to the old region when the old primary
+     * returns. */
     if (kind != STEP_PREFER && now_ms - task->first_ms >= SET_WAITS_MS) {
         task_propose_outcome(task, service, STEP_REFUSED, why);
     } else {

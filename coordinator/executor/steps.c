@@ -1,6 +1,7 @@
-/* Runs one round of a step (see steps.h). Steps with a fence are sent and resolved here; the others
- * are passed on to set_steps.c and capacity_steps.c. Every round that has begun ends in task_end. A
- * round proposes what it found, and the next round starts from what was committed. */
+/* Runs one round of work on a step (see steps.h). For a step with a fence, this file sends the
+ * request and finds out what became of it. Other steps are passed on to set_steps.c and
+ * capacity_steps.c. Every round that has begun ends in task_end. A round proposes what it found as
+ * a log entry, and the next round starts from what was committed. */
 #include "steps.h"
 
 #include <assert.h>
@@ -78,8 +79,9 @@ static void send_attempt(struct task *task, uint32_t service) {
     struct driver_change change = {
         .fence_before = step->fence_before[0] == '\0' ? NULL : step->fence_before,
         .fence_after = step->kind == STEP_UNMARK ? NULL : fence,
-        /* If this leader hasn't read the fence, the driver assumes its usual form. Should the
-         * target refuse that, the next round reads the fence. */
+        /* The request must quote the old fence exactly as the target stores it. If this leader
+         * hasn't read that fence, pass "", and the driver assumes the usual form. If the target
+         * then refuses the request, the next round reads the fence. */
         .fence_form = text_equal(task->fence_read, step->fence_before) ? task->fence_form : "",
         .comment = eid,
         .deadline_boottime_ms = task_send_until_ms(task->proposed_ms, &target),
@@ -112,9 +114,11 @@ void task_attempt_first(struct task *task, uint32_t service) {
                                                           : task_act);
 }
 
-/* Returns how long to wait before asking again whether a change is in sync. For a zone, that is as
- * long as the task has waited so far, within limits. Most changes are in sync within a minute, and
- * all requests of an account share one rate limit. */
+/* Returns how long to wait before asking again whether a change is in sync (has reached all of the
+ * target's servers). For a replica set, the wait is fixed. For other targets, it is as long as the
+ * task has waited so far, so it doubles, up to TASK_LONGEST_DELAY_MS. Asking more often would waste
+ * the rate limit that all requests of an AWS account share, since a zone's change may take a
+ * minute. */
 static uint32_t next_sync_check_ms(struct task *task, uint32_t service) {
     uint32_t wait_ms = TASK_WAIT_MS;
     if (!step_is_of_set(executor_state(task->executor), service, task->step)) {
@@ -126,7 +130,9 @@ static uint32_t next_sync_check_ms(struct task *task, uint32_t service) {
     return wait_ms;
 }
 
-/* A zone's change is never in sync at once, so the task waits before its first read. */
+/* Called when the proposal of the entry ACCEPTED has ended. A change of a DNS zone never reaches
+ * all name servers at once, so the task waits before it first asks about the change. For a replica
+ * set it doesn't wait. */
 static void on_accepted_proposed(void *context, enum error_code error, enum core_error answer,
                                  uint64_t index) {
     struct task *task = context;
@@ -140,8 +146,10 @@ static void on_accepted_proposed(void *context, enum error_code error, enum core
     task_end(task, next_sync_check_ms(task, service));
 }
 
-/* Handles the target's reply. An acceptance is committed as ACCEPTED, so that later steps may
- * start. Any other reply decides nothing, and the next round reads the target. */
+/* Handles the target's reply to a change. If the target accepted the change, the function proposes
+ * the log entry ACCEPTED, so that later steps may start. (It doesn't for a forced config, or for a
+ * step that is being given up.) Any other reply doesn't decide the step's outcome: the next round
+ * reads the target to find out. */
 static void on_sent(void *context, const struct driver_sent *sent) {
     struct task *task = context;
     uint32_t service;
@@ -155,8 +163,8 @@ static void on_sent(void *context, const struct driver_sent *sent) {
               LOG_TEXT("change", sent->change_id), LOG_TEXT("words", sent->message));
     task->refusals = sent->for_good ? task->refusals + 1 : 0;
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
-        /* If a forced config was refused, don't wait for it to become visible. A person must check
-         * the state of the set. */
+        /* If a forced config (which is sent only once) was refused, don't wait for it to show up in
+         * reads of the replica set. A person must check the state of the set. */
         task->force_failed = step_is(step->kind, CLASS_ONCE) && sent->reply != DRIVER_REPLY_UNKNOWN;
         task_end_in_trouble(task, sent->message);
         return;
@@ -165,7 +173,9 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     task->delay_ms = 0;
     task->waited_ms = 0;
     if (step_is(step->kind, CLASS_ONCE)) {
-        task_end(task, 0); /* an acceptance doesn't prove a forced config, so read it back */
+        /* That a forced config was accepted doesn't prove that it is in effect. So propose nothing:
+         * the next round reads the config back. */
+        task_end(task, 0);
         return;
     }
     if (step->phase == STEP_CLOSING) {
@@ -186,8 +196,10 @@ static void on_sent(void *context, const struct driver_sent *sent) {
 
 /* --- reading what became of a request --- */
 
-/* Replaces only the fence that was last read. ACTION_BURN writes void(eid), and ACTION_TOUCH writes
- * the same fence again. */
+/* Sends a change that replaces only the target's fence, on the condition that the fence is still
+ * the one that was last read. ACTION_BURN writes the burnt fence "void(group/eid)", so that the
+ * step's earlier requests fail. ACTION_TOUCH writes the same fence again, to get a change that can
+ * prove the fence durable. */
 static void send_fence(struct task *task, uint32_t service, enum step_action action) {
     assert(action == ACTION_BURN || action == ACTION_TOUCH);
     const struct state *state = executor_state(task->executor);
@@ -218,8 +230,9 @@ static void send_fence(struct task *task, uint32_t service, enum step_action act
     }
 }
 
-/* Returns the reason for a refusal. The reason why the step was closed is more useful than the
- * result of the burn. */
+/* Returns the reason to record for a step that ends as refused. If the step was given up
+ * (STEP_CLOSING), that is the reason for giving it up. It tells people more than `why`, which only
+ * describes the burning of the fence. */
 static const char *why_refused(const struct task *task, uint32_t service, const char *why) {
     const struct step *step = task_step(task, service);
     return step->phase == STEP_CLOSING ? step->detail : why;
@@ -271,21 +284,25 @@ static void carry_out_action(struct task *task, uint32_t service,
 static bool state_is_as_before(const struct state *state, const struct step *step,
                                const struct driver_blob *read) {
     if (step->state_before >= BLOB_MAX) {
-        return true; /* the step works on the fence alone */
+        /* The step changes only the fence, so there is no recorded content to compare. */
+        return true;
     }
     const struct blob *before = &state->blobs[step->state_before];
     return before->size_bytes == read->size_bytes &&
            memcmp(before->bytes, read->bytes, read->size_bytes) == 0;
 }
 
-/* Returns whether the change whose status was read has written this fence. A change that is in sync
- * proves only its own fence. Another fence may be there because an attempt arrived before a burn,
- * or because another leader burnt the fence. Nothing is known about the change that wrote such a
- * fence. */
+/* Returns true if `fence` is the fence that was written by the change whose status this task has
+ * just read. This matters because a change that is in sync (on all name servers) proves only that
+ * its own fence is durable. The target may hold a different fence, because the step's request
+ * arrived before this task's burn, or because another leader burnt the fence. Nothing is known
+ * about the change that wrote such a fence. */
 static bool change_wrote(const struct task *task, uint32_t service, const char *fence) {
     const struct state *state = executor_state(task->executor);
     if (!target_kinds[step_target_kind(state, service, task->step)].needs_sync) {
-        return true; /* a read from a replica set's majority, or from S3, is proof in itself */
+        /* For a replica set (read from a majority) or S3, the read itself proves that the fence is
+         * durable. */
+        return true;
     }
     char eid[EID_SIZE];
     char wanted[FENCE_SIZE];
@@ -297,9 +314,10 @@ static bool change_wrote(const struct task *task, uint32_t service, const char *
     return text_equal(wanted, fence);
 }
 
-/* Returns whether the step has waited long enough, by this node's stopwatch. `force` waits for its
- * config to become visible, and `readmit` waits for an obstacle to go away. The first call starts
- * the stopwatch. */
+/* Returns true if a step `force` or `readmit` should stop waiting. `force` waits up to
+ * FORCE_SHOWS_MS for reads of the replica set to show its config, unless its request is known to
+ * have failed. `readmit` waits up to READMIT_TRIES_MS for an obstacle to go away. The time counts
+ * from this task's first call. Returns false for all other steps. */
 static bool has_waited_enough(struct task *task, uint32_t service) {
     uint64_t now_ms = executor_now(task->executor);
     enum step_kind kind = task_step(task, service)->kind;
@@ -312,16 +330,19 @@ static bool has_waited_enough(struct task *task, uint32_t service) {
     return task->force_failed || now_ms - task->resolving_ms >= limit_ms;
 }
 
-/* Returns whether the target has refused the content of the change several times, although the
- * target is unchanged. More attempts would fail until somebody cancelled the move. So the step is
- * closed, and a later execution reads everything afresh. */
+/* Returns true if the target has refused the step's change REFUSAL_MAX times in a row because of
+ * the change's content, and not because the target had changed. More attempts would fail until
+ * somebody cancelled the move. So the caller gives the step up, and a later execution reads
+ * everything afresh. */
 static bool is_refused_for_good(const struct task *task) {
     return task->refusals >= REFUSAL_MAX;
 }
 
-/* In a readmission, the touch gives the member its priority after the member has got its vote
- * (driver/mongo.h). If the touch fails, the step is done without the priority, and the same command
- * can add it later. */
+/* Returns true if a step `readmit` should end as done although the member has no election priority
+ * yet. A readmission may need two configs (driver/mongo.h). The first gives the member its vote.
+ * The second is the touch (a change that writes the same fence again), and gives the member its
+ * priority. If the touch keeps failing or the execution is cancelled, the step ends without it.
+ * Readmitting the member again adds the priority later. */
 static bool ends_without_priority(struct task *task, uint32_t service) {
     return task_step(task, service)->kind == STEP_READMIT && task->sending == ACTION_TOUCH &&
            (is_refused_for_good(task) || task_is_cancelled(task, service) ||

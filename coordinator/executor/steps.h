@@ -1,12 +1,13 @@
-/* The functions that executor.c calls for the effects of core/pending.h. Each runs one round of a
- * step. The function for EFFECT_INTEND is in intents.h. */
+/* The functions that executor.c calls for the effects (the kinds of pending work) of
+ * core/pending.h. Each runs one round of work on a step. The function for EFFECT_INTEND is in
+ * intents.h. */
 #ifndef EXECUTOR_STEPS_H
 #define EXECUTOR_STEPS_H
 
 #include "task.h"
 
-/* Proposes SWITCH. If the move has made a test write, checks first that the replica set still has
- * it. */
+/* Proposes SWITCH, the log entry that makes the destination the active region. If the move has made
+ * a test write to a replica set, checks first that the set still has that write. */
 void task_switch(struct task *task, uint32_t service);
 /* Attempts the step without reading its target first. */
 void task_attempt_first(struct task *task, uint32_t service);

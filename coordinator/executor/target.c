@@ -18,8 +18,8 @@ static void begin_target(enum target_family family, struct driver_target *ret) {
     ret->family = family;
 }
 
-/* Describes only the fence of a zone, without records. `zone` comes from the spec or from a
- * debt. */
+/* Describes a zone as a target that has only a fence, and no DNS records. `zone` is either a zone
+ * of the spec, or the zone that a debt has recorded. */
 static void fill_zone(const struct state *state, uint32_t service, const struct spec_zone *zone,
                       struct driver_target *ret) {
     begin_target(FAMILY_ZONE, ret);
@@ -78,8 +78,8 @@ void target_of_capacity(const struct state *state, uint32_t service, uint32_t ca
     ret->capacity.number = number;
 }
 
-/* Lists the hosts of some members. `bits` is a bitmask by index in the facts on which the move was
- * decided. */
+/* Appends the hosts of some members of the replica set to ret->hosts. `bits` selects the members,
+ * by their index in `view`, which describes the set as it was when the move was decided. */
 static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct database_target *ret) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         if ((bits >> i & 1) != 0) {
@@ -89,8 +89,9 @@ static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct data
     }
 }
 
-/* Lists the surviving members that have no vote according to the decision's facts. Otherwise a
- * forced config would give a vote to a newly added member. */
+/* Lists in ret->voteless the surviving members that must get no vote in a forced config, judging by
+ * `view` (the replica set as it was when the move was decided). Without this list, the forced
+ * config would give a vote to a newly added member. */
 static void fill_voteless(const struct mongo_view *view, struct database_target *ret) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
@@ -102,8 +103,9 @@ static void fill_voteless(const struct mongo_view *view, struct database_target 
     }
 }
 
-/* If the member to readmit wasn't in the set's config at the time of the decision, adds the
- * settings that the member had when it was left out. */
+/* For a readmission, copies to ret->left_out the member's entry of the replica set's config, as it
+ * was saved when the member was left out. Does nothing if the member was already back in the config
+ * when the readmission was decided. */
 static void fill_left_out(const struct service *service, struct database_target *ret) {
     const struct mongo_facts *facts = &service->execution.mongo.facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {

@@ -11,8 +11,9 @@
 #include "core/state.h"
 #include "driver/driver.h"
 
-/* A format string. It takes the name of the service that has the fence, and the name of the service
- * that wants it. */
+/* A format string for the error that two services use the same replica set. Its arguments are the
+ * name of the service whose fence the set has, and the name of the service that wants to put its
+ * own fence there. */
 #define SET_IS_SHARED                                                                              \
     "the set has the fence of %.63s, and only one service can steer a set: write `steer: none` "   \
     "in `mongo` of %.63s"
@@ -38,9 +39,10 @@ void target_of_capacity(const struct state *state, uint32_t service, uint32_t ca
 bool target_of_step(const struct state *state, uint32_t service, uint32_t step,
                     struct driver_target *ret);
 
-/* Computes what the zone's records should be while `region` is active. For TARGET_NUMBER_OF_SET it
- * computes the replica set's config, and for TARGET_NUMBER_OF_LATCH the latch's object. `diff`
- * receives the difference from the reading, as text for people. */
+/* Computes what the zone's records should be while `region` is active. If `zone` is
+ * TARGET_NUMBER_OF_SET, it computes the replica set's config instead. If `zone` is
+ * TARGET_NUMBER_OF_LATCH, it computes the latch's object. `diff` receives the difference between
+ * that result and `reading`, as text for people. */
 enum error_code target_desired(const struct state *state, uint32_t service, uint32_t zone,
                                uint32_t region, const struct driver_target *target,
                                const struct driver_reading *reading, struct driver_blob *ret,

@@ -102,11 +102,11 @@ struct command_step task_fields(const struct task *task, uint32_t service) {
     return fields;
 }
 
-/* The age is measured when the move's first entry is proposed, and a stall may delay the commit of
- * that entry for any time. This lets no forbidden move begin. Any entry that would have ended the
- * execution meanwhile (a veto, a pause, UNSUSPECT, another LEADER) is in the log either before the
- * first entry, which apply then refuses, or after it, where it would have come too late without the
- * stall as well.
+/* The age of the last TICK is measured when the move's first step entry is proposed. A stall may
+ * then delay the commit of that entry for any time, but this can't let a forbidden move begin.
+ * Consider an entry that would end the execution meanwhile (a veto, a pause, UNSUSPECT, another
+ * LEADER). If it is in the log before the move's entry, state_apply refuses the move's entry. If it
+ * is in the log after it, it would have come too late even without the stall.
  *
  * The remaining case is a whole group that stalls between the proposal and the commit. That is the
  * same as a group that stalls just after the move has begun, which no rule can prevent. The fences

@@ -9,26 +9,37 @@
 #include "driver/capacity.h"
 #include "executor/options.h"
 
-/* There is room for every step of the longest plans of all services at once. Otherwise steps that
- * can't end, because their target's API is down, could leave no task for another service's
- * switch. */
+/* The number of tasks. It is enough for every step even if all services run their longest plans at
+ * once. With fewer, steps that can't end because their target's API is down could use up all tasks,
+ * and another service's step `switch` would get none. */
 #define TASK_MAX (SERVICE_MAX * (DEBT_MAX + ZONE_MAX + 7 + CAPACITY_MAX + 1))
 #define TASK_FIRST_DELAY_MS 100
 #define TASK_LONGEST_DELAY_MS 8000
-/* An election takes time, so an accepted request isn't repeated sooner than this. */
+/* A request that a replica set or a capacity has accepted isn't repeated sooner than this, because
+ * its effect takes time. A replica set has to hold an election, for example. */
 #define TASK_ACT_AGAIN_MS 5000
-/* A failed handover of the primary has interrupted the writes. Writes may run this long before the
- * next handover begins, and twice and then four times as long after further failures. */
+/* A failed attempt to hand the role of MongoDB primary to another member has interrupted the
+ * application's writes. So the next attempt waits this long, to let writes run. The pause is twice
+ * as long after the second failure, and four times as long after later ones. */
 #define HANDOVER_PAUSE_MS 10000
-/* If a forced config isn't visible after this time, a person must investigate. */
+/* If reads of the replica set don't show a forced config after this time, the step's outcome is
+ * unknown, and a person must investigate. */
 #define FORCE_SHOWS_MS 60000
 #define READMIT_TRIES_MS 30000 /* the longest that a readmission may delay a failover */
 #define SET_WAITS_MS 30000     /* how long a step waits for a replica set to accept configs */
 #define SET_LOOKS_MS 2000      /* the longest pause between two reads during that wait */
-#define TASK_WAIT_MS 250       /* the shortest pause between reads of a change that isn't in sync */
-#define SEND_DEADLINE_MS 5000  /* from the proposal of ATTEMPT to the request's first byte */
-/* Limits on concurrent changes of zones. Route 53 accepts one change per zone at a time, and a few
- * per second in total. This many changes can all be sent within SEND_DEADLINE_MS. */
+
+/* The shortest pause between two rounds of a waiting task, for example while its change hasn't
+ * reached all name servers. */
+#define TASK_WAIT_MS 250
+
+/* The longest time allowed from proposing the log entry ATTEMPT to sending the request's first
+ * byte. */
+#define SEND_DEADLINE_MS 5000
+
+/* The most changes of DNS zones that may be under way at once: in total, and in one zone. Route 53
+ * accepts one change per zone at a time, and a few per second in total. With these limits, all the
+ * changes can still be sent within SEND_DEADLINE_MS. */
 #define ATTEMPTS_AT_ONCE 16
 #define ATTEMPTS_OF_ZONE_AT_ONCE 4
 /* A step is given up when the target has refused the content of its change this often in a row. */
@@ -36,8 +47,9 @@
 #define MISSING_MAX 6 /* a zone counts as deleted after this many reads in a row don't find it */
 /* A latch's step is refused after this many denied reads in a row, which take half a minute. */
 #define LATCH_DENIED_MAX 10
-/* How many timeouts one read of a replica set may take. It asks the seeds, the members, and then
- * the members that only the config names, and each may need a new connection. */
+/* One read of a replica set may take this many times the set's `timeout` from the spec. The read
+ * has three stages: it asks the seed hosts, then the members, and then the members that only the
+ * set's config names. Each stage may need a new connection as well as a query. */
 #define SET_LOOK_TIMEOUTS 6
 
 struct task;
@@ -57,12 +69,16 @@ struct task {
     enum command_kind proposed; /* the kind of the last proposed entry */
     uint64_t proposed_ms;       /* when the ATTEMPT under way was proposed */
     char zone[NAME_SIZE];       /* the zone that this ATTEMPT changes; "" for other targets */
-    uint32_t waited_ms;         /* how long the task has waited for its change to be in sync */
-    /* When the last request to the replica set or the capacity was sent; 0 if none was in this
-     * term. */
+
+    /* How long the task has waited for its change to be in sync, that is, to reach all name
+     * servers. */
+    uint32_t waited_ms;
+
+    /* When the last request to the replica set or the capacity was sent; 0 if none was sent in this
+     * Raft term. */
     uint64_t acted_ms;
-    /* Why the last request to the replica set failed. An attempt that only waits for
-     * next_handover_ms leaves the text unchanged. */
+    /* Why the last request to the replica set failed. If an attempt does nothing because
+     * next_handover_ms hasn't come yet, this text stays unchanged. */
     char obstacle[REASON_SIZE];
     uint32_t failed_handovers;
     uint64_t next_handover_ms; /* no primary is asked to step down before this time */
@@ -70,31 +86,53 @@ struct task {
      * hasn't yet. */
     uint64_t resolving_ms;
     bool force_failed; /* the only request of `force` or `lower` is known to have failed */
-    /* The change ID of the last accepted touch or burn (see enum step_action). */
+    /* The target's ID for the last accepted change that wrote only the fence: a burn, or a touch
+     * (which writes the same fence again). See enum step_action. */
     char sync_change_id[CHANGE_ID_SIZE];
-    char sync_fence[FENCE_SIZE]; /* the only fence that this change proves once it is in sync */
-    char fence_sent[FENCE_SIZE]; /* the fence that the touch or burn under way writes */
-    enum step_action sending;    /* BURN, TOUCH or ATTEMPT */
+
+    /* The fence that the change `sync_change_id` wrote. Once that change has reached all name
+     * servers, it proves that this fence is durable, but no other. */
+    char sync_fence[FENCE_SIZE];
+
+    /* The fence that is being written by the burn or touch (a rewrite of the same fence) that is
+     * under way. */
+    char fence_sent[FENCE_SIZE];
+
+    /* What the last request was for: ACTION_ATTEMPT, ACTION_BURN or ACTION_TOUCH. */
+    enum step_action sending;
+
     char fence_read[FENCE_SIZE];
-    char fence_form[DRIVER_FENCE_FORM_MAX]; /* fence_read as it is written in the zone */
+
+    /* `fence_read` in the exact form in which the zone stores it, with its TTL and quoting. */
+    char fence_form[DRIVER_FENCE_FORM_MAX];
+
     bool fence_present;
-    /* How often in a row the target refused the content of the change. For capacity, how many
-     * changes in a row weren't accepted. */
+    /* How many times in a row the target has refused the step's change because of its content. For
+     * a step that scales replicas, it counts every request in a row that wasn't accepted. */
     uint32_t refusals;
     uint32_t missing; /* reads in a row that found no zone, or were denied */
     char trouble[REASON_SIZE];
 
-    /* The rest is for steps that change capacity, and for the step that waits for them.
-     * task_waits_for_set uses first_ms too. */
+    /* The remaining members are for the steps `scale` and `lower`, and for the step `capacity`,
+     * which waits for the replicas. One exception: task_waits_for_set uses `first_ms` too. */
     uint64_t first_ms;           /* when this leader first worked on the step */
     uint64_t heard_ms;           /* when the target last answered; 0 if it never has */
     struct driver_copies copies; /* the target's last answer */
-    bool was_raised;             /* some read has shown the wanted number as requested */
-    bool is_refused;             /* the target has refused a read or a change */
-    bool wakes;                  /* the last attempt only made the target retry at once */
-    /* requests that the target accepted from this leader, not counting those that only woke it */
+
+    /* True if some read has shown the target set to the wanted number of replicas. */
+    bool was_raised;
+
+    bool is_refused; /* the target has refused a read or a change */
+
+    /* True if the last attempt didn't raise the number of replicas, but only woke the target: it
+     * told the platform to retry starting replicas at once. */
+    bool wakes;
+
+    /* How many requests to scale the target has accepted from this leader. Requests that only made
+     * the platform retry (see `wakes`) don't count. */
     uint32_t raises;
-    /* since when no more replicas start, after scaling up; 0 if more may start */
+    /* Since when scaling up has been stuck, meaning that the platform starts no more replicas; 0 if
+     * it isn't stuck. */
     uint64_t stuck_ms;
 };
 
@@ -123,28 +161,31 @@ uint64_t executor_now(const struct executor *executor);
 const struct state *executor_state(const struct executor *executor);
 
 /* Finds the index of the task's service in the current state. Returns false if the task's execution
- * is over, or if this node no longer leads in the task's term. Callbacks must check this first,
- * because the state may have changed during a request. */
+ * is over, or if this node no longer leads in the Raft term in which it created the task. Callbacks
+ * must call this first, because the state may have changed during a request. */
 bool task_locate(const struct task *task, uint32_t *ret_service);
 /* Begins a round, and marks the task as busy until task_end. */
 void task_begin(struct task *task);
 /* Ends the round. The next round starts after delay_ms at the earliest. */
 void task_end(struct task *task, uint32_t delay_ms);
-/* Ends the round because of a problem, which `status` shows. The next round starts after a growing
- * back-off with jitter. */
+/* Ends the task's round because of a problem. `noctuactl status` shows the text `trouble`. The next
+ * round starts after a growing back-off with jitter. */
 void task_end_in_trouble(struct task *task, const char *trouble);
 /* Proposes an entry about the step. on_done gets the task as its context. */
 void task_propose(struct task *task, enum command_kind kind, const struct command_step *fields,
                   propose_cb on_done);
 
 const struct step *task_step(const struct task *task, uint32_t service);
-/* Returns the fields of an entry that name the task's step. All other fields are zero. */
+/* Returns the fields for a log entry about the task's step, with the service, the epoch and the
+ * step's index filled in. All other fields are zero. */
 struct command_step task_fields(const struct task *task, uint32_t service);
-/* Returns how long ago this node proposed the last applied TICK, by its own stopwatch. A move must
- * begin soon after that TICK. Returns TIME_MAX_MS if there is no such TICK. */
+/* Returns how long ago, by CLOCK_BOOTTIME, this node proposed the last applied TICK (the log entry
+ * that records the time). The age matters because a move may begin only soon after that TICK.
+ * Returns TIME_MAX_MS if there is no such TICK. */
 uint64_t task_begin_age_ms(const struct task *task);
-/* Returns the deadline for the first byte of a request that was allowed at from_ms. A replica set
- * gets more time, because its driver first reads every member, and waits for those that hang. */
+/* Returns the time by which the first byte of a request must be sent, if the permission to send it
+ * dates from from_ms. A replica set gets more time, because its driver first reads every member,
+ * and waits for those that hang. */
 uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target);
 struct driver *task_driver(const struct task *task, uint32_t service);
 /* The callback for a proposal that needs no further action. It ends the round, with a back-off if
@@ -152,7 +193,8 @@ struct driver *task_driver(const struct task *task, uint32_t service);
 void task_on_proposed(void *context, enum error_code error, enum core_error answer, uint64_t index);
 void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
                           const char *detail);
-/* Remembers the fence of a reading, for the change or the OUTCOME that follows. */
+/* Stores the fence from `reading` in the task. The task's next change of the target, or its OUTCOME
+ * entry, names that fence. */
 void task_keep_fence(struct task *task, const struct driver_reading *reading);
 
 /* Returns whether the execution is being cancelled. A request that wasn't sent yet must then not be

@@ -1,5 +1,5 @@
 /* Carries out transfers of the leadership, one at a time (see handover/handover.h). heir.c chooses
- * the next leader, and the replica does the transfer. */
+ * the next leader, and the module `replica` (Raft) does the transfer. */
 #include "handover/handover.h"
 
 #include "base/log.h"

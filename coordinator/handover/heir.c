@@ -37,9 +37,9 @@ static bool is_fit_follower(const struct facts *facts, uint32_t node) {
            !facts->links[node].joining && heir_entries_behind(facts, node) <= HEIR_BEHIND_MAX;
 }
 
-/* Returns the fit follower that is least behind, or NONE_INDEX. With `needs_right_clock`, the
- * node's clock must be known to be right. Without it, only a clock that is known to be wrong
- * excludes the node. */
+/* Returns the follower that lacks the fewest log entries, among those that pass is_fit_follower, or
+ * NONE_INDEX. If `needs_right_clock` is true, the node's clock must be known to be right. Otherwise
+ * a node is excluded only if its clock is known to be wrong. */
 static uint32_t choose_least_behind(const struct facts *facts, const struct clocks *clocks,
                                     bool needs_right_clock) {
     uint32_t best = NONE_INDEX;
@@ -60,13 +60,17 @@ uint32_t heir_choose(const struct facts *facts) {
     return choose_least_behind(facts, &clocks, false);
 }
 
-/* Returns whether the hand-over must wait for an open operation. `reason_age_ms` is how long the
- * leader has had its reason to hand over.
+/* Returns true if the hand-over of the leadership must wait for an open operation. `reason_age_ms`
+ * is how long the leader has had its reason to hand over. There are three reasons to wait.
  *
- * A change of leader would make a decided move lapse that hasn't begun; this counts only with
- * `for_decisions`. It would also lose the answer to a forced config, which is sent only once. The
- * next leader can read the result of any other request from the target, so such a request gets only
- * HEIR_ATTEMPT_MS to end. */
+ * First, a move is decided but hasn't begun, and a change of leader would end it as lapsed. This
+ * counts only if `for_decisions` is true.
+ *
+ * Second, a forced config is under way. It is sent only once, and a change of leader would lose the
+ * answer.
+ *
+ * Third, another request to a target is under way. This counts only while `reason_age_ms` is below
+ * HEIR_ATTEMPT_MS, because the next leader can read that request's result from the target. */
 static bool hand_over_must_wait(const struct state *state, uint64_t reason_age_ms,
                                 bool for_decisions) {
     bool waits = false;
@@ -115,7 +119,9 @@ uint32_t heir_by_clock(const struct facts *facts, struct heir_memory *memory) {
     return heir;
 }
 
-/* Returns the fit follower that gains the most in reach over this leader, or NONE_INDEX. */
+/* Returns the follower that reaches the most nodes, targets and members that this leader can't
+ * reach, and describes that advantage in *ret. Only followers that pass is_fit_follower and have a
+ * right clock count. Returns NONE_INDEX if none reaches strictly more than the leader. */
 static uint32_t choose_by_reach(const struct facts *facts, struct reach_advantage *ret) {
     uint32_t self = facts->leads && facts->policy != NULL
                         ? state_find_node(facts->state, facts->policy->self_id)
@@ -154,8 +160,9 @@ uint32_t heir_by_reach(const struct facts *facts, struct heir_memory *memory,
     uint64_t lacking_ms = advantage.proved_for_ms > better_ms ? advantage.proved_for_ms : better_ms;
     bool is_steady =
         better_ms >= HEIR_LINKS_STEADY_MS || advantage.proved_for_ms >= HEIR_TARGET_STEADY_MS;
-    /* A decided move that hasn't begun within BEGIN_WITHIN_MS is held up by this leader's lack of
-     * reach, so waiting longer is useless. */
+    /* Wait for a decided move to begin, but only for BEGIN_WITHIN_MS. If the move hasn't begun by
+     * then, it is held up by something that this leader can't reach, so waiting longer is
+     * useless. */
     bool waits_for_decisions = better_ms < BEGIN_WITHIN_MS;
     if (!is_steady || facts->now_ms < memory->again_ms ||
         hand_over_must_wait(facts->state, lacking_ms, waits_for_decisions)) {

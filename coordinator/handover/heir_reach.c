@@ -1,5 +1,6 @@
-/* Compares the leader's reach with another node's (see heir_reach.h). Each link, target and member
- * that only one of the two nodes reaches counts as a gain or a loss of a hand-over. */
+/* Compares what the leader can reach with what another node can reach (see heir_reach.h). Each
+ * node, target and replica set member that only the other node reaches is a gain of handing the
+ * leadership to that node. Each that only the leader reaches is a loss. */
 #include "heir_reach.h"
 
 #include <assert.h>
@@ -8,8 +9,9 @@
 #include "explain/reach.h"
 #include "base/text.h"
 
-/* RANK_NEEDED is for the things that every move needs. RANK_USEFUL only decides between nodes that
- * are equal in the needed things. */
+/* How important it is that the leader reaches something. RANK_NEEDED is for what every move needs:
+ * voters, zones, and enough members of a replica set. RANK_USEFUL is for the rest, and only decides
+ * between nodes that are equal in RANK_NEEDED. */
 enum rank { RANK_NEEDED, RANK_USEFUL, RANK_COUNT };
 
 struct comparison {
@@ -17,7 +19,8 @@ struct comparison {
     uint32_t self, other;
     const struct report *own, *theirs;
     struct tally {
-        /* Things that only the other node reaches; that only the leader reaches. */
+        /* `gains` counts what only the other node reaches. `losses` counts what only the leader
+         * reaches. */
         uint32_t gains, losses;
         uint64_t proved_for_ms;
         const char *first_gain; /* the name of the first gain, for the reason that people read */
@@ -32,9 +35,9 @@ static void count_difference(struct tally *tally, bool leader_lacks, bool other_
     tally->losses += other_lacks && !leader_lacks;
 }
 
-/* Returns whether the region is voted down, is suspected, or is being left by a failover. Reaching
- * such a region must be no advantage: a node inside it may well be the last node that reaches the
- * things there. */
+/* Returns whether the region is lost: it is voted down, is suspected, or is being left by a
+ * failover. A node gets no credit for reaching targets or members in a lost region. Otherwise a
+ * node inside that region, which may be the last to reach them, would look like the best leader. */
 static bool region_is_lost(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
     struct votes votes;
@@ -56,8 +59,9 @@ static bool stands_in_lost_region(const struct state *state, uint32_t node) {
     return in_lost_region;
 }
 
-/* Compares the links to the other voters. A link to a node in a lost region is only useful, because
- * that node's vote doesn't count for leaving the region. */
+/* Compares the two nodes' links to the other voters. A link normally counts as RANK_NEEDED. A link
+ * to a node in a lost region (see region_is_lost) counts only as RANK_USEFUL, because a failover
+ * out of that region doesn't count that node's vote. */
 static void compare_links(struct comparison *comparison) {
     const struct state *state = comparison->facts->state;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -71,8 +75,9 @@ static void compare_links(struct comparison *comparison) {
     }
 }
 
-/* Returns the tally in which this entry of a report counts, or NULL unless the entry is a failure
- * to reach a target that a move would need. */
+/* `route` is an entry of a node's report. If it says that the node fails to reach a target that a
+ * move would need, returns the tally in which that failure counts: RANK_NEEDED for a zone, and
+ * RANK_USEFUL for other targets. Otherwise returns NULL. */
 static struct tally *tally_for_failure(struct comparison *comparison,
                                        const struct reach_entry *route) {
     const struct state *state = comparison->facts->state;
@@ -87,11 +92,13 @@ static struct tally *tally_for_failure(struct comparison *comparison,
     return &comparison->ranks[route->kind == ROUTE_ZONE ? RANK_NEEDED : RANK_USEFUL];
 }
 
-/* Compares which zones, latches and capacities the two nodes reach. It proves nothing that the
- * other node reports no failure, because Route 53 may have died for all nodes since that node's
- * last test. A gain needs a success of the other node between two failures of the leader. */
+/* Compares which zones, latches and capacities the two nodes reach. A target that the leader fails
+ * to reach counts as a gain only if the other node reached it between two failures of the leader.
+ * It isn't enough that the other node reports no failure, because Route 53 may have died for all
+ * nodes since that node's last test. */
 static void compare_targets(struct comparison *comparison) {
-    /* Ages in a report count from the report's own time, so the report's age is added to them. */
+    /* A report says how long ago each test was, as of the time of the report. To get the ages as of
+     * now, the age of the report itself is added to them below. */
     uint64_t their_report_age_ms =
         comparison->facts->now_ms - comparison->facts->policy->received_ms[comparison->other];
     uint64_t own_report_age_ms =
@@ -120,8 +127,9 @@ static void compare_targets(struct comparison *comparison) {
     }
 }
 
-/* Returns whether the node reaches too few members of the replica set for the open move. If no move
- * is open, the question is about a failover to any of the remaining standbys. */
+/* Returns true if the node reaches too few members of the service's replica set to carry out the
+ * open move. If no move is open, returns true if it reaches too few for a failover to at least one
+ * standby that isn't lost (see region_is_lost). */
 static bool lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
                       const struct mongo_view *view) {
     const struct state *state = facts->state;

@@ -106,8 +106,9 @@ void *poller_create(size_t size_bytes, const struct poller_ops *ops,
 
 void poller_begin(struct poller *poller, const struct poller_schedule *schedule) {
     assert((schedule->pace == POLL_TICKING) == (schedule->tick_ms != 0));
-    /* A self-paced poller that skipped a turn because of the feature level would never get another
-     * turn. */
+    /* A poller with POLL_SELF_PACED schedules its next `poll` from within the current one. If one
+     * `poll` were skipped because the feature level is too low, it would never be called again. So
+     * such a poller must not require a feature level. */
     assert(schedule->pace != POLL_SELF_PACED || schedule->least_feature_level == 0);
     poller->schedule = *schedule;
     if (has_timer(poller)) {

@@ -1,4 +1,4 @@
-/* Keeps the results of the tests of this node's reach to one outside system, and writes them into
+/* Keeps the results of testing whether this node can reach one outside system, and writes them into
  * the node's report (see poller/reach_record.h). */
 #include "poller/reach_record.h"
 
@@ -8,7 +8,9 @@
 #include "base/log.h"
 #include "base/text.h"
 
-#define DOUBLINGS_MAX 12 /* after this many, the delay exceeds the longest `inspect.every` */
+/* The delay before a retry doubles at most this many times. By then it exceeds the longest
+ * `inspect.every` that the configuration allows. */
+#define DOUBLINGS_MAX 12
 
 /* FNV-1a, with the text's NUL as a separator. */
 uint64_t reach_id_add(uint64_t id, const char *text) {
@@ -44,7 +46,8 @@ void reach_note_working(struct reach_record *route, uint64_t now_ms, uint64_t ev
     route->is_reported = false;
     route->failures = 0;
     route->failing_since_ms = 0;
-    /* A test that has hung since before this success must not fail at once. */
+    /* A test that began before this success may still hang. Restart its clock, so that
+     * reach_note_silence doesn't count it as failed right after the success. */
     route->began_ms = now_ms;
     route->due_ms = now_ms + every_ms;
 }
@@ -70,8 +73,9 @@ void reach_note_silence(struct reach_record *route, uint64_t now_ms) {
     }
 }
 
-/* Appends an entry to the report and returns the entry. Returns NULL if the report has no more room
- * for this kind; *ret_last is then the last entry of the kind. */
+/* Appends an entry about `route` to the report, and returns the entry. Returns NULL if the report
+ * already has REACH_OF_KIND_MAX entries of the kind route->kind. *ret_last is then the last of
+ * those entries. */
 static struct reach_entry *add_entry(const struct reach_record *route, struct report *report,
                                      struct reach_entry **ret_last) {
     uint32_t count = 0;

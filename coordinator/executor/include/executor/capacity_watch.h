@@ -1,6 +1,7 @@
-/* Once a minute, the leader reads the replicas in each region of every service that has `capacity`.
- * The readings tell how many replicas the next move needs, how many each standby has, and whether
- * scaling the standby up would work. main/facts.c passes them on to `status` and `ready`. */
+/* Once a minute, the leader counts the replicas in each region of every service that has `capacity`
+ * in the spec. The readings tell how many replicas the next move needs, how many each standby has,
+ * and whether scaling the standby up would work. main/facts.c passes them on to `noctuactl status`
+ * and `noctuactl ready`. */
 #ifndef EXECUTOR_CAPACITY_WATCH_H
 #define EXECUTOR_CAPACITY_WATCH_H
 
@@ -10,16 +11,20 @@
 #include "driver/capacity.h"
 #include "poller/poller.h"
 
-/* The last reading of one capacity in one region. */
+/* The last reading of one capacity (a scalable object, such as a Deployment) in one region. */
 struct capacity_reading {
     uint64_t read_ms; /* CLOCK_BOOTTIME; 0 if nothing was read yet */
-    /* The service's epoch when `copies` was requested; 0 if a move was still scaling this capacity
-     * up. */
+    /* The service's epoch at the time when the read of `copies` began. It is 0 if a move was still
+     * scaling this capacity up at that time. */
     uint64_t epoch;
     struct driver_copies copies;
     /* If the last reading failed, `copies` and `epoch` are from the last successful reading. */
     bool failed;
-    char caution[REASON_SIZE]; /* copied from struct capacity_seen */
+
+    /* What a person should check, although scaling up may work. Copied from struct
+     * capacity_seen. */
+    char caution[REASON_SIZE];
+
     /* Why the reading failed, or what would prevent scaling up; "" if there is no problem. */
     char words[REASON_SIZE];
 };

@@ -16,7 +16,9 @@
 #include "poller/poller.h"
 
 enum inspection_result {
-    INSPECTION_NONE, /* not read yet by this leader, or not since the last move */
+    /* This leader hasn't read the target yet, or not since the last move. */
+    INSPECTION_NONE,
+
     INSPECTION_RIGHT,
     INSPECTION_FOREIGN,    /* somebody else changed the fence or a record */
     INSPECTION_UNREADABLE, /* no credentials, no such zone, no answer ... */
@@ -24,45 +26,60 @@ enum inspection_result {
     INSPECTION_IMMOVABLE,  /* everything is right, but Route 53 would refuse a move */
 };
 
-/* Stands for the replica set in `inspection.zone`. No zone has this ID, because IDs have no
- * spaces. */
+/* The value of `inspection.zone` in a finding about a replica set. It can't be mistaken for a
+ * zone's ID, because IDs have no spaces. */
 #define INSPECTION_SET "replica set"
 
 /* The finding about one target of one service. */
 struct inspection {
     char service[NAME_SIZE], zone[NAME_SIZE];
-    uint64_t epoch;   /* the service's epoch when the target was read */
-    bool is_early;    /* The target was read while that epoch's operation could still change it. */
+    uint64_t epoch; /* the service's epoch when the target was read */
+
+    /* True if the operation of that epoch was still open, and could still change the target, when
+     * the target was read. */
+    bool is_early;
+
     uint64_t read_ms; /* CLOCK_BOOTTIME */
     enum inspection_result result;
     char words[REASON_SIZE]; /* describes the problem; "" if the target is right */
-    /* For FOREIGN and ELSEWHERE, one word for the remedy. "adopt" and "repair" are commands of
-     * noctuactl. "ready" means that a person must investigate first. "edit" means that Noctua can't
-     * write these records, so a person must correct them. "spec" means that `words` describes a
-     * change of the spec. */
+    /* If the result is INSPECTION_FOREIGN or INSPECTION_ELSEWHERE, one word that says what a person
+     * should do. "adopt" and "repair" mean to run that command of noctuactl. "ready" means that a
+     * person must investigate first. "edit" means that Noctua can't write these records, so a
+     * person must correct them. "spec" means to change the spec as `words` describes. */
     const char *remedy;
     /* A region other than the active one to which some or all records point; "" if none is
      * known. */
     char points_to[NAME_SIZE];
-    /* For ELSEWHERE, the bit of the region to which all wrong records point; 0 if there is no
-     * single such region. */
+    /* If the result is INSPECTION_ELSEWHERE and all wrong records point to the same region, this is
+     * 1 << that region's index. Otherwise it is 0. */
     uint16_t stray_to;
-    bool is_newer;    /* the fence is of an epoch that the group doesn't know */
-    bool of_old_side; /* the replica set's config is older than the last forced config */
-    enum mongo_concern write_concern; /* only for a replica set */
-    /* Two warnings for people. Each is "" if no such problem is known. */
+
+    /* True if the target's fence names a later epoch than the group has reached for the service. */
+    bool is_newer;
+
+    /* True if the replica set's config is older than the last forced config. The members that
+     * answered are then those that the forced config left out. */
+    bool of_old_side;
+
+    /* The replica set's default write concern. Not used for other targets. */
+    enum mongo_concern write_concern;
+
+    /* `ttl` and `sets` are warnings for people. Each is "" if no such problem is known. */
     char ttl[REASON_SIZE]; /* describes a TTL that differs from the spec */
-    /* describes the weighted or failover record sets that a move leaves wrong */
+    /* Describes the weighted or failover record sets that would still be wrong after a move. */
     char sets[REASON_SIZE];
-    /* For a zone whose service has a latch: whether the records are failover pairs, as the latch
-     * requires, and whether the latch controls their traffic. */
+    /* These are for a zone whose service has a latch. `are_pairs` says whether the records are
+     * failover pairs, as the latch requires. `is_armed` says whether the pairs are set up so that
+     * writing the latch would move traffic. */
     bool are_pairs, is_armed;
-    /* the health check that alone decides the answer; "" if there is none */
+    /* The ID of the Route 53 health check that alone decides which record of each failover pair is
+     * served; "" if there is no such check. */
     char check_id[NAME_SIZE];
 };
 
-/* Returns whether the service has an open operation that may still change targets, but doesn't keep
- * the inspector from reading. */
+/* Returns true if the service has an automatic repair that is still changing records, or a
+ * switchover that still waits for its replicas. The inspector reads targets during these
+ * operations, but its findings are "early": the operation may still change the targets. */
 static inline bool inspection_is_early(const struct service *service) {
     return execution_is_preparing(&service->execution) ||
            execution_is_repairing(&service->execution);
@@ -77,23 +94,27 @@ static inline bool inspection_is_current(const struct inspection *found,
 
 struct inspector;
 
-/* Creates the poller (poller/poller.h). The poller pauses for every_ms between two rounds, but
- * reads a service soon after the service has moved or was adopted. The caller closes the
- * drivers. */
+/* Creates the poller (poller/poller.h). The poller reads all targets in a round, and pauses for
+ * options->every_ms between two rounds. But it reads a service's targets soon after the service has
+ * moved or was adopted. The caller closes the drivers. */
 struct inspector *inspector_create(const struct poller_options *options,
                                    struct driver *const drivers[TARGET_KIND_COUNT]);
-/* Call this each second with the version of the config that a majority of the service's replica set
- * has. When the version changes, the inspector reads the set's fence at once. */
+/* Call this each second. `version` is the version of the MongoDB config that a majority of the
+ * members of the service's replica set have. When the version changes, the inspector reads the
+ * set's fence at once. */
 void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_t version);
 /* Returns the last finding about a service's target, or NULL if there is none yet. `zone` is a
  * zone's ID, INSPECTION_SET or LATCH_NAME. */
 const struct inspection *inspector_find(const struct inspector *inspector, const char *service,
                                         const char *zone);
-/* Writes, for each service, the newest epoch of this incarnation that its fences name, or 0 if no
- * fence was read. An epoch above the service's own means that the group has lost its knowledge of
- * the epochs in between (core/policy.h). */
+/* Writes, for each service, the newest epoch that was read in its fences, or 0 if no fence was
+ * read. Only fences of the group's current incarnation count (a group that is made anew gets a
+ * higher incarnation number). If that epoch is above the service's epoch in the state, the group
+ * has forgotten the operations in between (core/policy.h). */
 void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]);
-/* Sets the bits of policy_input.stray_zones (core/policy.h) in `ret`, and clears none. */
+/* For each service and region, adds to ret[service][region] a bit for each zone whose wrong records
+ * all point to that region. Clears no bit. The result is policy_input.stray_zones
+ * (core/policy.h). */
 void inspector_stray_zones(const struct inspector *inspector, uint8_t ret[SERVICE_MAX][REGION_MAX]);
 
 #endif

@@ -1,9 +1,10 @@
 /* Watches the latches. Every node tests whether it may write each latch's S3 object. The leader
- * also reads the health checks, to learn whether Route 53's checkers can read the object. (The
- * inspector reads the object's content and the records.) The findings are shown to people, and
- * never block a move.
+ * also reads the latch's Route 53 health checks, to learn whether Route 53's checkers can read the
+ * object. (The object's content and the DNS records are read by inspector.h instead.) The findings
+ * are shown to people, and never block a move.
  *
- * This header also offers the complete reading of one latch that `noctuactl dns prepare` needs. */
+ * This header also offers latch_watch_survey, which reads everything about one latch for
+ * `noctuactl dns prepare`. */
 #ifndef EXECUTOR_LATCH_WATCH_H
 #define EXECUTOR_LATCH_WATCH_H
 
@@ -26,11 +27,15 @@ struct latch_reading {
                                           didn't */
 };
 
-/* The next thing to do in the preparation of a latch. */
+/* The next thing to do in setting up a latch with `noctuactl dns prepare`. */
 enum latch_stage {
     LATCH_NEEDS_ADMIN,  /* an administrator must run the script in `latch_survey_result` */
     LATCH_NEEDS_OBJECT, /* Noctua must write the object */
-    LATCH_WAITS,        /* waits for Route 53's checkers, or for what `words` says */
+
+    /* The setup must wait, for Route 53's checkers or for something else that
+     * latch_survey_result.words describes. */
+    LATCH_WAITS,
+
     LATCH_MAY_BE_ARMED,
     LATCH_PREPARED
 };
@@ -57,8 +62,9 @@ const struct latch_reading *latch_watch_find(const struct latch_watch *watch, co
  * says what, and `look` is NULL. Both are valid only during the callback. */
 typedef void (*latch_surveyed_cb)(void *context, const struct error *error,
                                   const struct latch_survey_result *look);
-/* Reads the service's zones, latch object and health checks afresh, and finds the stage of the
- * preparation. The service must have a latch, and be active in its home region. */
+/* Reads the service's zones, latch object and health checks afresh, and passes to on_looked how far
+ * the latch's setup has got (enum latch_stage). The service must have a latch, and be active in its
+ * home region. */
 void latch_watch_survey(struct latch_watch *watch, uint32_t service, latch_surveyed_cb on_looked,
                         void *context);
 
@@ -70,12 +76,18 @@ void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZ
 /* Everything that latch_watch_survey has read about a latch. */
 struct latch_findings {
     struct driver_reading object;
-    char no_bucket[REASON_SIZE];   /* the error if the bucket is missing; else "" */
-    char write_error[REASON_SIZE]; /* as in latch_reading */
+    char no_bucket[REASON_SIZE]; /* the error if the bucket is missing; else "" */
+
+    /* Why this node can't write the latch's object; "" if it can. */
+    char write_error[REASON_SIZE];
+
     struct latch_checks checks;
     uint32_t zone_count;
     bool are_pairs[ZONE_MAX], are_armed[ZONE_MAX];
-    bool follow[ZONE_MAX]; /* the pairs follow the check `move`, and nothing else */
+
+    /* For each zone, whether its failover pairs depend on the health check `move` and on nothing
+     * else. */
+    bool follow[ZONE_MAX];
 };
 /* Returns the stage of the latch's preparation, and writes what is missing to `words`. `home` is
  * the name of the service's home region. */

@@ -1,6 +1,6 @@
 /* Runs the policy on the leader. This file keeps the reports that the nodes send in the current
- * term, asks the policy (core/policy.h) what to propose, and proposes those entries. It makes no
- * decisions itself. The steps of a move are carried out by executor.h. */
+ * Raft term, asks the policy (core/policy.h) which log entries to propose, and proposes them. It
+ * makes no decisions itself. The steps of a move are carried out by executor.h. */
 #ifndef EXECUTOR_LEADER_H
 #define EXECUTOR_LEADER_H
 
@@ -26,21 +26,22 @@ struct leader;
 
 /* Returns NULL if there is no memory. */
 struct leader *leader_create(const struct leader_options *options);
-/* Call this when the node gains or loses the leadership. It drops all reports. */
+/* Call this when the node gains or loses the leadership. It drops all stored reports of the
+ * nodes. */
 void leader_lead(struct leader *leader, bool leads, uint64_t term);
 /* Stores a copy of a node's report, which may be this node's own. Does nothing unless this node is
  * the leader. */
 void leader_on_report(struct leader *leader, const struct report *report);
 /* Call this after an entry was applied, so that the policy runs again soon. */
 void leader_poke(struct leader *leader);
-/* Fills in the policy's current input. The reports in *ret still belong to `leader`. Returns false
- * if this node isn't the leader. The input then has no reports, and can be used to evaluate gates
- * on committed facts alone. */
+/* Fills *ret with the current input for the policy. The nodes' reports in *ret are pointers to
+ * memory that `leader` owns. Returns false if this node isn't the leader. *ret then has no reports,
+ * but can still be used to evaluate gates on committed facts alone. */
 bool leader_input(const struct leader *leader, struct policy_input *ret);
-/* Returns the CLOCK_BOOTTIME at which this node proposed the last applied TICK, or 0 if it has
- * applied no TICK of its own in this term. */
+/* Returns the CLOCK_BOOTTIME at which this node proposed the last applied TICK (the log entry that
+ * records the time). Returns 0 if no TICK that it proposed in this Raft term has been applied. */
 uint64_t leader_tick_proposed_ms(const struct leader *leader);
-/* Returns the last report of the node with this ID, or NULL if the node has sent none in this
+/* Returns the last report of the node with this ID, or NULL if the node has sent none in this Raft
  * term. */
 const struct report *leader_report(const struct leader *leader, uint64_t node_id);
 /* When all proposals have ended, frees `leader` and calls on_closed. */

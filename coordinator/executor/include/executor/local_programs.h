@@ -1,5 +1,6 @@
-/* Runs the programs that the runs of runbooks give to this node. Every node does this, whether it
- * leads or not; runs.h is the leader's side. */
+/* A step of a runbook can run a program on one of the nodes. These functions run the programs that
+ * the log assigns to this node. Every node calls them, whether it leads or not. The leader's side,
+ * which chooses the node, is in runs.h. */
 #ifndef EXECUTOR_LOCAL_PROGRAMS_H
 #define EXECUTOR_LOCAL_PROGRAMS_H
 
@@ -7,33 +8,42 @@
 #include "core/policy.h"
 #include "yaml/config.h"
 
-/* What this process did about one committed start of a program. */
+/* What this noctuad process did about one log entry that told it to start a program. */
 struct program_attempt {
     uint64_t start_index;
-    /* The phase is STARTED if the program was started. Otherwise this says why the process will
-     * never start it. */
+    /* What to report about the program. Its phase is RUN_STEP_STARTED if the program was started.
+     * Otherwise it says why this process will never start the program. */
     struct report_program said;
 };
 
 struct local_programs {
-    /* The owner sets these five. */
+    /* The code that owns this structure sets the next five members, from `config` to `boot`. */
     const struct node_config *config;
     const struct clock *clock;
     const struct state *state; /* the applied state */
     uint64_t node_id, boot;
 
-    struct program_attempt attempts[RUN_MAX];    /* indexed like state->runs */
-    uint64_t records_since;                      /* program_records_since; 0 if not read yet */
-    uint32_t lacking[SERVICE_MAX * RUNBOOK_MAX]; /* same layout as report.lacking_programs */
-    /* The spec and the CLOCK_BOOTTIME for which `lacking` was computed. */
+    struct program_attempt attempts[RUN_MAX]; /* indexed like state->runs */
+
+    /* The result of program_records_since: the first boot number from which this node's records of
+     * programs are complete. 0 if not read yet. */
+    uint64_t records_since;
+
+    /* For each runbook, a bitmask of the steps whose programs this node can't start. The layout is
+     * that of report.lacking_programs. */
+    uint32_t lacking[SERVICE_MAX * RUNBOOK_MAX];
+
+    /* When `lacking` was last computed: the log index of the spec at that time, and the
+     * CLOCK_BOOTTIME. */
     uint64_t checked_spec_index, checked_ms;
 };
 
 /* Starts the programs that the log assigns to this process, and stops the programs whose steps were
  * given up. */
 void local_programs_run(struct local_programs *programs);
-/* Adds the state of the programs to the report. Call local_programs_run first, or a program that is
- * due but hasn't been started would be reported as lost. */
+/* Adds the state of this node's programs to the node's report for the leader. Call
+ * local_programs_run first. Otherwise a program that is due but hasn't been started yet would be
+ * reported as lost. */
 void local_programs_report(const struct local_programs *programs, struct report *report);
 
 #endif

@@ -12,13 +12,17 @@
 #include "driver/driver.h"
 #include "poller/poller.h"
 
-/* A node waits this long, multiplied by the number of nodes, between two tests of zones. So the
- * whole group asks Route 53 at most four times a second, and once a second while a service
- * moves. */
+/* A node waits this long, multiplied by the number of nodes, between two tests of DNS zones. So all
+ * nodes together send Route 53 at most four tests a second. While a service moves, the regular
+ * tests slow down to one a second. */
 #define REACH_ZONE_GAP_MS 250
-#define REACH_OVERDUE_MS 3000 /* a request that is unanswered for this long starts a test */
-/* After a failure, this many tests in a row must pass before the node reports a success. They take
- * 30 s while the leader reports the target as unreachable. */
+
+/* If an ordinary request to a target is unanswered for this long, its network path is tested. */
+#define REACH_OVERDUE_MS 3000
+
+/* After a network path has failed, this many tests in a row must pass before the node reports that
+ * the path works. While the leader reports that it can't reach the target, the tests follow each
+ * other quickly, and take 30 s in all. */
 #define REACH_PASSES_AFTER_FAILURE 15
 
 struct reach_watch;
@@ -28,16 +32,17 @@ struct reach_watch;
 struct reach_watch *reach_watch_create(const struct poller_options *options,
                                        struct driver *const drivers[TARGET_KIND_COUNT]);
 
-/* Fills `ret` with drivers that forward each request to the real driver, and let the watch see how
- * the request ends. These drivers have neither `prepare` nor `close`. */
+/* Fills `ret` with wrapper drivers. Each forwards its requests to the real driver, and tells the
+ * watch whether they succeeded. The wrappers have no `prepare` or `close` function. */
 void reach_watch_drivers(struct reach_watch *watch, struct driver *ret[TARGET_KIND_COUNT]);
 
-/* Compares another node's report with this node's results, and schedules tests where they differ.
- * The leader passes in the followers' reports, and a follower the leader's. */
+/* Compares the network paths in another node's report with this node's own test results, and
+ * schedules a test of each path on which they differ. The leader calls this with its followers'
+ * reports. A follower calls it with the leader's report, and sets `of_leader`. */
 void reach_watch_compare_report(struct reach_watch *watch, const struct report *report,
                                 bool of_leader);
-/* Adds this node's failing paths to report->routes, and the paths that fail for the leader but are
- * proved to work here. */
+/* Adds two kinds of network paths to report->routes: the paths that fail on this node, and the
+ * paths that fail on the leader but that tests have proved to work on this node. */
 void reach_watch_add_to_report(struct reach_watch *watch, struct report *report);
 
 #endif

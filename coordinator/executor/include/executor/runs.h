@@ -1,7 +1,7 @@
 /* Carries out the runs of runbooks (core/run.h) on the leader: starts each step, watches its
  * progress, and proposes how it ended. Everything that this module remembers may be lost at any
- * moment. The next leader then repeats the requests of the current step, which does no harm.
- * Programs are started by local_programs.h, on the node that the log names. */
+ * moment. The next leader then repeats the requests of the current step, which does no harm. A
+ * step's program isn't started here, but by local_programs.h, on the node that the log names. */
 #ifndef EXECUTOR_RUNS_H
 #define EXECUTOR_RUNS_H
 
@@ -24,8 +24,8 @@ struct runs_options {
     const struct clock *clock;
     struct driver *drivers[TARGET_KIND_COUNT]; /* the caller closes them, after the runs */
     struct proposer proposer;
-    /* `boot` returns this process's boot number. `report` returns a node's last report, or NULL if
-     * the node has sent none in this term. */
+    /* `boot` returns this process's boot number, which rises with each start of noctuad. `report`
+     * returns a node's last report, or NULL if the node has sent none in this Raft term. */
     uint64_t (*boot)(void *context);
     const struct report *(*report)(void *context, uint64_t node_id);
     /* Plans the move that the run's current step asks for. Returns false, and fills in `why`, if
@@ -48,14 +48,17 @@ enum error_code runs_create(const struct runs_options *options, struct runs **re
                             struct error *error);
 /* Call this when the node gains or loses the leadership. */
 void runs_lead(struct runs *runs, bool leads, uint64_t term);
-/* Call this after an entry was applied. It only schedules a search for work, so it is cheap. */
+/* Call this after a log entry was applied. It only schedules a search for runs that have work to
+ * do, so it is cheap. */
 void runs_poke(struct runs *runs);
 /* Returns why the run's current step isn't done yet, or "" if no reason is known. */
 const char *runs_trouble(const struct runs *runs, uint64_t number);
-/* Writes the ID of the run's current step: "service/incarnation.rN/step", followed by ".RETRY"
- * after a retry. The ID marks the step's changes at a target, and names a program's record. */
+/* Writes the ID of the run's current step: "service/INCARNATION.rRUN/STEP", followed by ".RETRY"
+ * after a retry. The incarnation is a number that rises when the group is made anew. The ID marks
+ * the step's changes at a target, and names the record of the step's program on the disk. */
 void run_step_eid(const struct run *run, uint64_t incarnation, char eid[EID_SIZE]);
-/* Like run_step_eid, for any step and any try of the run. */
+/* Like run_step_eid, but writes the ID of the given step and retry of the run, rather than of the
+ * current ones. */
 void run_program_eid(const struct run *run, uint32_t step, uint32_t retry, uint64_t incarnation,
                      char eid[EID_SIZE]);
 /* Like run_step_eid, for a program whose run may no longer be in the state. */

@@ -9,7 +9,10 @@
 struct handover {
     struct replica *replica; /* set by the owner */
     struct heir_memory clock_memory, reach_memory;
-    replica_transfer_cb callback; /* of the transfer that is under way, or NULL */
+
+    /* The callback of the leadership transfer that is under way; NULL if there is none. */
+    replica_transfer_cb callback;
+
     void *context;
 };
 
@@ -21,8 +24,8 @@ static inline bool handover_is_under_way(const struct handover *handover) {
  * false, and never calls back, if a transfer is under way. */
 bool handover_begin(struct handover *handover, uint64_t to, replica_transfer_cb callback,
                     void *context);
-/* Hands over if this leader's clock is wrong, or if another node reaches more than this leader.
- * Call this function every second. */
+/* Hands the leadership over if this leader's clock is wrong, or if another node can reach more
+ * voters, targets or replica set members than this leader can. Call this function every second. */
 void handover_if_better(struct handover *handover, const struct facts *facts);
 /* Hands over because this leader shuts down. `heir` is the result of heir_choose. */
 void handover_at_shutdown(struct handover *handover, uint32_t heir);

@@ -9,7 +9,8 @@
 
 #include "explain/facts.h"
 
-/* If the heir were further behind, the group would be without a leader while the heir caught up. */
+/* The most log entries that a node may lack and still be chosen as the next leader (the heir). If
+ * it lacked more, the group would be without a leader while the node caught up. */
 #define HEIR_BEHIND_MAX 1000 /* log entries */
 
 /* Returns how many of the leader's log entries the node lacks. */
@@ -17,18 +18,20 @@ uint64_t heir_entries_behind(const struct facts *facts, uint32_t node);
 /* Returns whether the leader knows that the node's clock is far from a majority's clocks. */
 bool heir_has_wrong_clock(const struct facts *facts, uint32_t node);
 
-/* Chooses the node that is least behind, among the voters that are up and whose clocks aren't known
- * to be wrong. Returns NONE_INDEX if there is none. */
+/* Chooses the next leader: the follower that lacks the fewest log entries, among the voters that
+ * are up and whose clocks aren't known to be wrong. Returns NONE_INDEX if there is none. */
 uint32_t heir_choose(const struct facts *facts);
 
 /* How long the leader's clock must be wrong before it hands over. A report that arrives late can
  * make a clock look wrong for a second. */
 #define HEIR_STEADY_MS 2000
-/* How long a hand-over waits for a request that is under way. After that, the next leader can just
- * as well read the request's result from the target. */
+/* How long a hand-over of the leadership waits for a step's request to a target that is under way.
+ * After that the leader hands over anyway, because the next leader can read the request's result
+ * from the target. */
 #define HEIR_ATTEMPT_MS 15000
-/* The wait between two attempts to hand over doubles each time, from the first value up to the
- * second. For the clock, it starts afresh once this node has led with a right clock. */
+/* The wait between two attempts to hand the leadership over starts at HEIR_FIRST_WAIT_MS, and
+ * doubles each time, up to HEIR_LONGEST_WAIT_MS. For hand-overs because of a wrong clock, the wait
+ * is reset once this node has led with a right clock. */
 #define HEIR_FIRST_WAIT_MS 5000
 #define HEIR_LONGEST_WAIT_MS 600000
 
@@ -41,20 +44,23 @@ struct heir_memory {
 };
 
 /* Returns the node to which this leader should hand over now because its own clock is wrong, or
- * NONE_INDEX. Call this every second. Each returned node counts as an attempt in `memory`. */
+ * NONE_INDEX. Call this every second. Whenever it returns a node, it records an attempt in
+ * `memory`, which delays the next attempt. */
 uint32_t heir_by_clock(const struct facts *facts, struct heir_memory *memory);
 
-/* How long another node must have had more links or members than the leader. When a node dies or
- * starts, the other nodes notice at different moments, up to PEERS_SILENCE_MAX_MS plus one report
- * apart. The same goes for members of replica sets. */
+/* The leader hands over to a node that reaches more other nodes, or more members of replica sets,
+ * only when that has been so for this long. A shorter difference means nothing: when a node or
+ * member dies or starts, the nodes notice at different moments, up to PEERS_SILENCE_MAX_MS plus one
+ * report interval apart. */
 #define HEIR_LINKS_STEADY_MS 7000
-/* How long the leader must have failed to reach a target. A brief failure isn't worth a change of
- * leader. */
+/* How long the leader must have failed to reach a target before it hands over to a node that
+ * reaches the target. A brief failure isn't worth a change of leader. */
 #define HEIR_TARGET_STEADY_MS 8000
 
-/* Like heir_by_clock, but returns a node that has a right clock and reaches strictly more than this
- * leader, and writes the reason. The wait between attempts starts afresh after HEIR_LONGEST_WAIT_MS
- * without an attempt. */
+/* Returns the node to which this leader should hand over now because that node reaches strictly
+ * more (voters, targets, members of replica sets) and has a right clock, and writes the reason.
+ * Returns NONE_INDEX if there is none. It is called, and uses `memory`, like heir_by_clock. The
+ * wait between attempts is reset after HEIR_LONGEST_WAIT_MS without an attempt. */
 uint32_t heir_by_reach(const struct facts *facts, struct heir_memory *memory,
                        char ret_reason[REASON_SIZE]);
 

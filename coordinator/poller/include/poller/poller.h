@@ -1,13 +1,14 @@
-/* The scaffolding that all periodic readings share: the timer, the check that an answer still
- * counts, the reset after a change of leader or spec, and the closing. main/round.c has the table
- * of all pollers and their schedules.
+/* A poller is the part that all periodic readings (such as the inspector or the DNS watch) share:
+ * the timer, the check that an answer still counts, the reset after a change of leader or spec, and
+ * the closing. main/round.c has the table of all pollers and their schedules.
  *
  * A reading embeds `struct poller` as the first member of its own structure, in the way that
  * libuv's handles embed uv_handle_t, and supplies its logic as `struct poller_ops`.
  *
- * A poller's life is poller_create, poller_begin, poller_close and poller_destroy. Its memory
- * outlives the loop, so closing needn't count or wait for the requests that are under way. Their
- * callbacks must return early if `is_closing` is set, because the state may be gone by then. */
+ * A poller's life is poller_create, poller_begin, poller_close and poller_destroy. Its memory is
+ * freed only after the event loop has ended, so closing needn't count or wait for the requests that
+ * are under way. Their callbacks must return early if `is_closing` is set, because the node's state
+ * may be freed by then. */
 #ifndef POLLER_POLLER_H
 #define POLLER_POLLER_H
 
@@ -21,7 +22,8 @@
 
 struct poller;
 
-/* Converts a pointer to a reading's own structure into a pointer to its poller. */
+/* Converts a pointer to the structure of a periodic reading (such as struct inspector) into a
+ * pointer to its poller, which is its first member. */
 #define POLLER(reading) ((struct poller *)(reading))
 
 /* All functions but `poll` may be NULL. */
@@ -31,9 +33,10 @@ struct poller_ops {
     /* Forgets all findings, because this node has gained or lost the leadership, or because
      * poller_follow_spec has found a new spec. */
     void (*reset)(struct poller *poller);
-    /* Checks whether the entry that was just applied calls for an early reading. */
+    /* Called after each applied log entry. Checks whether the entry is a reason to poll earlier
+     * than scheduled. */
     void (*on_applied)(struct poller *poller);
-    /* Cancels requests and closes the reading's own clients. */
+    /* Cancels the requests under way, and closes any network clients that this poller owns. */
     void (*close)(struct poller *poller);
     /* Frees what the reading has allocated, after the loop has ended. */
     void (*finish)(struct poller *poller);
@@ -50,11 +53,18 @@ struct poller_options {
 struct poller_schedule {
     enum { POLL_ON_LEADER, POLL_ON_EVERY_NODE } where;
     enum {
-        POLL_SELF_PACED,  /* after first_ms, and then when the reading asks by poller_continue_in */
-        POLL_TICKING,     /* after first_ms, and then every tick_ms */
-        POLL_WITH_REPORT, /* without a timer: by poller_run, before each second's report */
+        /* `poll` is called after first_ms, and then whenever poller_continue_in schedules it. */
+        POLL_SELF_PACED,
+        POLL_TICKING, /* after first_ms, and then every tick_ms */
+        /* There is no timer. The node calls poller_run once a second, before it builds its
+         * report. */
+        POLL_WITH_REPORT,
     } pace;
-    uint32_t first_ms; /* counted from the start, and again from each change of leadership */
+
+    /* The delay before the first `poll`. It counts from poller_begin, and again from each change of
+     * leadership. */
+    uint32_t first_ms;
+
     uint32_t tick_ms;
     uint32_t least_feature_level;
 };
@@ -64,14 +74,19 @@ struct poller {
     struct poller_options options;
     struct poller_schedule schedule;
     uv_timer_t timer;
-    uint64_t term;       /* the Raft term of the last change of leadership */
-    uint64_t spec_index; /* the spec to which the findings belong */
+    uint64_t term; /* the Raft term of the last change of leadership */
+
+    /* The log index of the spec under which the poller's findings were made. */
+    uint64_t spec_index;
+
     bool leads, is_closing;
-    bool is_busy;  /* between poller_begin_request and poller_end_request */
-    bool is_stale; /* that request began before the last change of leadership */
+    bool is_busy; /* between poller_begin_request and poller_end_request */
+
+    /* True if the request under way began before the last change of leadership. */
+    bool is_stale;
 };
 
-/* --- for the owner --- */
+/* --- functions for the code that owns and schedules the pollers --- */
 
 void poller_begin(struct poller *poller, const struct poller_schedule *schedule);
 /* Tells the poller that this node has gained or lost the leadership. */
@@ -85,7 +100,7 @@ void poller_close(struct poller *poller);
 /* Call this only when the timer has closed and every request has ended. */
 void poller_destroy(struct poller *poller);
 
-/* --- for the reading --- */
+/* --- functions for the periodic reading that embeds the poller --- */
 
 /* Returns `size_bytes` of zeroed memory that begin with the poller. */
 void *poller_create(size_t size_bytes, const struct poller_ops *ops,
@@ -96,15 +111,16 @@ uint64_t poller_now_ms(const struct poller *poller);
 /* Sets the time of the next `poll`. Does nothing on a node where the poller doesn't run. */
 void poller_continue_in(struct poller *poller, uint64_t delay_ms);
 
-/* Returns whether the findings belong to the applied spec. */
+/* Returns true if the poller's findings were made under the spec that is in force now. */
 bool poller_has_current_spec(const struct poller *poller);
-/* Resets the reading if its findings belong to another spec than the applied one. */
+/* If the spec has changed since the poller's findings were made, calls `reset` to forget them. */
 void poller_follow_spec(struct poller *poller);
 
 /* Marks the start of a request, for a reading that makes one request at a time. `poll` isn't called
  * until the request has ended, so the request's callback must call poller_continue_in. */
 void poller_begin_request(struct poller *poller);
-/* Returns false if the poller is closing. The caller must then return at once. */
+/* Marks the end of the request that poller_begin_request began. Returns false if the poller is
+ * closing. The caller must then return at once. */
 bool poller_end_request(struct poller *poller);
 /* Returns whether the leadership and the spec are still those under which the request began. */
 bool poller_answer_counts(const struct poller *poller);

@@ -1,6 +1,6 @@
-/* Records the tests of this node's reach to one outside system (core/reach.h): when the next test
- * is due, and what the node's report says about the system. executor/reach_watch.c and
- * notify/receiver_reach.c run the tests.
+/* Records the tests of whether this node can reach one outside system, such as a DNS zone or a
+ * receiver of alarms (core/reach.h). The record says when the next test is due, and what the node's
+ * report says about the system. executor/reach_watch.c and notify/receiver_reach.c run the tests.
  *
  * Times are CLOCK_BOOTTIME. The functions do no I/O except for logging. */
 #ifndef POLLER_REACH_RECORD_H
@@ -28,8 +28,9 @@ struct reach_record {
     bool is_busy;      /* the last test has not ended */
     uint32_t failures; /* consecutive failed tests */
     uint64_t failing_since_ms, failed_ms;
-    /* Whether the report names the failure. That takes two failed tests or REACH_SILENT_MS of
-     * failing, so that one lost packet warns nobody. */
+    /* Whether the node's report to the leader lists this system as unreachable. That happens only
+     * after two failed tests, or after REACH_SILENT_MS of failing, so that one lost packet causes
+     * no warning. */
     bool is_reported;
     char cause[REASON_SIZE];
 };
@@ -54,8 +55,9 @@ void reach_note_working(struct reach_record *route, uint64_t now_ms, uint64_t ev
  * second. */
 void reach_note_silence(struct reach_record *route, uint64_t now_ms);
 
-/* Adds an entry to the report if the system can't be reached. If the report has no more room for
- * this kind, the failure is merged into the kind's last entry. */
+/* Adds an entry to the node's report if the outside system can't be reached. A report has room for
+ * REACH_OF_KIND_MAX entries about each kind of system (route->kind). If those are used up, the
+ * failure is merged into the last entry of that kind. */
 void reach_report_failure(const struct reach_record *route, uint64_t now_ms, struct report *report);
 /* Adds an entry which says that the system was reached at worked_ms, if the report has room. */
 void reach_report_success(const struct reach_record *route, uint64_t worked_ms, uint64_t now_ms,
