@@ -1,6 +1,7 @@
-/* Writes the frame of the script for a move by hand (driver/by_hand.h), and lets each kind of
- * target fill in its step. The script's comments contain only names from the spec, which can't
- * contain a line break. Every other text from the spec is quoted for the shell. */
+/* Writes the shell script with which a person moves a service without Noctua (driver/by_hand.h).
+ * This file writes the script's beginning and end, and each kind of target writes the commands of
+ * its own step. The script's comments contain only names from the spec, and a name can't contain a
+ * line break that would end the comment. Every other text from the spec is quoted for the shell. */
 #include "driver/by_hand.h"
 
 #include <inttypes.h>
@@ -52,8 +53,9 @@ struct script_step {
     uint32_t target_number;
 };
 
-/* Lists the script's steps in the order of a failover, and returns their number. The latch comes
- * before the records, because it works even while Route 53 refuses changes. */
+/* Lists the script's steps in the order of a failover, and returns how many there are. The latch's
+ * step comes before the steps that change DNS records, because the latch works even while Route 53
+ * refuses changes. */
 static uint32_t list_steps(const struct by_hand *move,
                            struct script_step steps[TARGET_NUMBER_OF_LATCH + 1]) {
     const struct spec_service *service = &move->spec->services[move->service];

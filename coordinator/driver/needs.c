@@ -1,5 +1,6 @@
-/* Lists the needs that belong to no kind of target (checks, runbooks, backups and messages), and
- * has the helpers that each kind's needs.c calls. See driver/needs.h. */
+/* Lists the permissions, secrets and hosts that a node needs for checks, runbooks, backups and
+ * messages. What a target needs is listed by the needs.c in the folder of its kind, with the
+ * helpers in this file. See driver/needs.h. */
 #include "driver/needs.h"
 
 #include <assert.h>
@@ -17,8 +18,9 @@
 
 /* --- AWS --- */
 
-/* Returns the AWS partition of the spec's first AWS region, or else the standard partition. A
- * node uses the partition of its own region, and all nodes are in the spec's regions. */
+/* Returns the AWS partition of the spec's first AWS region, or else the standard partition. This is
+ * the partition that the nodes use, because a node uses the partition of its own region, and all
+ * nodes are in the spec's regions. */
 static const struct aws_partition *partition_of(const struct spec *spec) {
     const struct aws_partition *partition = NULL;
     for (uint32_t r = 0; r < spec->region_count && partition == NULL; r++) {
@@ -41,8 +43,9 @@ void needs_aws_host(const struct needs *needs, const char *api, const char *regi
     }
 }
 
-/* Lists the STS hosts. A node calls STS in its own region first, and in a spare region if that
- * call fails. */
+/* Lists the hosts of AWS STS that nodes call to assume a role. A node calls STS in its own region
+ * first, and in one of the partition's spare regions if that call fails, so both kinds of region
+ * are listed. */
 static void list_sts_hosts(const struct needs *needs) {
     const struct spec *spec = needs->spec;
     const struct aws_partition *partition = partition_of(spec);
@@ -128,8 +131,9 @@ void needs_each_capacity(const struct needs *needs, uint32_t service, enum targe
     }
 }
 
-/* The resource is "*", because CloudWatch shows composite alarms only to a caller that may read
- * all alarms. */
+/* Lists the permission and the hosts that a check of a CloudWatch alarm needs. The IAM statement's
+ * resource is "*", because CloudWatch shows composite alarms only to a caller that may read all
+ * alarms. */
 static void list_cloudwatch_needs(const struct needs *needs, const struct spec_check *check) {
     const struct spec *spec = needs->spec;
     needs_aws(needs, &(struct aws_need){check->source.role, check->source.external_id,

@@ -1,6 +1,6 @@
-/* Writes the commands that put the latch's object with the AWS CLI, for the script of
- * driver/by_hand.h. The object gets no fence, so Noctua will see that somebody else has written
- * it. */
+/* Writes the commands that put the latch's object with the AWS CLI, for the script that moves a
+ * service without Noctua (driver/by_hand.h). The script writes the object without a fence, so
+ * Noctua can later tell that it didn't write the object itself. */
 #include "driver/by_hand.h"
 
 #include "latch_private.h"

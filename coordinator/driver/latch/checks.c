@@ -1,5 +1,6 @@
-/* The two health checks in Route 53 that read a latch's object. This file finds them in the
- * account's list, compares them with what they should be, and reads their status. */
+/* The two health checks in Route 53 that read a latch's object. This file finds them in the AWS
+ * account's list of health checks, compares them with what they should be, and reads their
+ * status. */
 #include "latch_private.h"
 
 #include <openssl/sha.h>
@@ -12,7 +13,7 @@
 #include "aws/text.h"
 #include "aws/xml_document.h"
 
-#define PAGE_MAX 50 /* the most parts of the listing that are read, with 100 checks each */
+#define PAGE_MAX 50 /* read at most this many replies to ListHealthChecks, of 100 checks each */
 #define REQUEST_TIMEOUT_MS 10000
 #define CONNECT_TIMEOUT_MS 5000
 
@@ -42,15 +43,16 @@ void latch_wanted(const char *cluster, const struct latch_target *target,
     (void)TEXT_COPY(ret->host, target->bucket.fence_name);
 }
 
-/* Returns true if the element has the wanted value. A missing element has the value `otherwise`. */
+/* Returns true if the setting `element` in a health check's XML has the value `wanted`. If the XML
+ * lacks the element, the default value `otherwise` is compared instead. */
 static bool setting_equals(const struct xml_document *document, const struct xml_node *config,
                            const char *element, const char *wanted, const char *otherwise) {
     const char *there = xml_child_text(document, config, element);
     return text_equal(there == NULL ? otherwise : there, wanted);
 }
 
-/* Returns the name of the first setting that differs from what the script creates, or "" if all
- * settings match. */
+/* Returns the name of the health check's first setting that differs from what the latch's setup
+ * script (script.c) creates, or "" if all settings match. */
 static const char *find_wrong_setting(const struct xml_document *document,
                                       const struct xml_node *config,
                                       const struct latch_wanted *wanted, bool proves) {
@@ -76,8 +78,9 @@ static const char *find_wrong_setting(const struct xml_document *document,
 
 /* --- parsing replies --- */
 
-/* Stores a listed health check if it is one of the latch's two checks. Among several checks with
- * the same prefix, the first with the right settings wins. */
+/* Stores a health check from Route 53's list in `checks`, if the prefix of its CallerReference
+ * shows that it is one of the latch's two checks. If several checks have the same prefix, the first
+ * one with the right settings is kept. */
 static void store_listed_check(const struct xml_document *document, const struct xml_node *node,
                                const struct latch_wanted *wanted, struct latch_checks *checks) {
     const char *reference = xml_child_text(document, node, "CallerReference");
@@ -85,8 +88,8 @@ static void store_listed_check(const struct xml_document *document, const struct
     if (reference == NULL || id == NULL) {
         return;
     }
-    /* Compare only the prefix. The script may append a number to the reference, because the
-     * reference of a deleted check can't be used again for days. */
+    /* Compare only the prefix. The latch's setup script may append a number to the reference,
+     * because the reference of a deleted check can't be used again for days. */
     bool proves = text_starts_with(reference, wanted->proof);
     if (!proves && !text_starts_with(reference, wanted->move)) {
         return;
@@ -154,7 +157,8 @@ struct checks_read {
     char role_arn[ARN_SIZE], external_id[REASON_SIZE];
     struct latch_wanted wanted;
     struct latch_checks checks;
-    /* The check whose status is being fetched; NULL during the listing. */
+    /* The health check whose status is being fetched. NULL while the list of all health checks is
+     * still being fetched. */
     struct latch_check *current_check;
     char marker[LATCH_MARKER_SIZE];
     uint32_t pages;
@@ -193,8 +197,9 @@ static void send_request(struct checks_read *reading) {
              reading);
 }
 
-/* Sends the next request, or ends the read. The rest of the listing comes first, and then the
- * status of each of the two checks that exists. */
+/* Sends the next request, or ends the read. First the remaining parts of the list of health checks
+ * are fetched. Then the status of the latch's checks `proof` and `move` is fetched, skipping a
+ * check that doesn't exist. */
 static void continue_checks_read(struct checks_read *reading) {
     struct latch_checks *checks = &reading->checks;
     if (reading->current_check == NULL && reading->marker[0] != '\0' &&

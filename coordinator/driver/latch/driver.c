@@ -17,13 +17,15 @@ struct operation {
     struct aws_client *aws;
     struct latch_target target;
     char key[LATCH_KEY_SIZE];
-    char region[AWS_REGION_SIZE]; /* the bucket's */
+    char region[AWS_REGION_SIZE]; /* the bucket's region */
     bool puts;                    /* true if the current request is a PUT, false if it is a GET */
-    /* For a change of only the fence: the expected and the wanted fence. Such a change first
-     * reads the object, to compare the fence and to keep the keyword. */
+    /* These three are used only by a change that replaces the fence and nothing else. They hold the
+     * expected and the wanted fence. Such a change first reads the object, to compare its fence
+     * with the expected one, and to keep its keyword (EVICT or KEEP). */
     bool expects_fence;
     char fence_before[DRIVER_FENCE_MAX], fence_after[DRIVER_FENCE_MAX];
-    /* The PUT's condition; "" if the PUT must create the object. */
+    /* The ETag that the object must have for the PUT to succeed. If it is "", the PUT succeeds only
+     * if the object doesn't exist yet. */
     char etag[HTTP_CLIENT_ETAG_SIZE];
     char condition_header[HTTP_CLIENT_ETAG_SIZE + 16];
     char text[LATCH_TEXT_MAX];
@@ -96,7 +98,7 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     request->headers[0] = "Content-Type: text/plain";
     request->headers[1] = op->condition_header;
     /* Route 53's health checkers read anonymously, so they couldn't read an object that is
-     * encrypted with a KMS key. */
+     * encrypted with a KMS key. So ask for encryption with S3's own keys. */
     request->headers[2] = "X-Amz-Server-Side-Encryption: AES256";
     request->effect = true;
     request->deadline_boottime_ms = op->deadline_ms;
@@ -125,7 +127,8 @@ static struct error describe_failure(const struct operation *op, const struct aw
     } else if (text_equal(reply->refusal.code, "PermanentRedirect")) {
         error.code = ERROR_INVALID; /* the bucket is in another region */
     } else if (error.code == ERROR_DENIED && reply->refusal.class != AWS_ERROR_DENIED) {
-        /* Expired keys or a wrong clock may be corrected, so allow a retry. */
+        /* S3 denied the request, but not for lack of a permission. The cause, such as expired
+         * credentials or a wrong clock, may be corrected, so make the error retryable. */
         error.code = ERROR_UNAVAILABLE;
     }
     (void)error_prefix(&error, "S3, bucket %s", op->target.bucket.id);
@@ -133,8 +136,10 @@ static struct error describe_failure(const struct operation *op, const struct aw
     return error;
 }
 
-/* Handles the reply to a GET, which may say that the object is missing. A read ends here. A
- * change of only the fence checks the fence, and continues with its PUT. */
+/* Handles the reply to a GET of the latch's object, including the reply that the object doesn't
+ * exist. If the operation is a read, it ends here. Otherwise the operation is a change that
+ * replaces only the fence. It sends its PUT if the object has the expected fence, and ends as
+ * refused if not. */
 static void handle_get_reply(struct operation *op, const struct http_response *response) {
     struct latch_object object = {.evicts = op->target.evicts};
     bool is_there = response->status == 200;
@@ -169,8 +174,9 @@ static void handle_get_reply(struct operation *op, const struct http_response *r
     put_object(op, &object);
 }
 
-/* The test is a PUT with an ETag that no object has, so it changes nothing. A 412 response or
- * NoSuchKey proves that this node has permission to write. */
+/* Handles the reply to test_write, which tests whether this node may write the object. The test is
+ * a PUT that expects an ETag that no object has, so it changes nothing. The reply 412 (Precondition
+ * Failed) or NoSuchKey proves that this node has the permission. */
 static void handle_test_reply(struct operation *op, const struct http_response *response,
                               bool is_missing, const struct error *error) {
     if (response->error.code != ERROR_OK || response->status >= 500) {
@@ -188,7 +194,8 @@ static void handle_put_reply(struct operation *op, const struct http_response *r
         sent.reply = response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT;
     } else if (status == 200) {
         sent.reply = DRIVER_REPLY_ACCEPTED;
-        /* S3 has no change IDs, and a read is enough to prove the change. */
+        /* S3 has no change IDs, so use a placeholder. The ID is never looked up, because a read of
+         * the object is enough to prove the change. */
         (void)TEXT_COPY(sent.change_id, "written");
     } else {
         bool is_refusal = status == 412 || status == 404 || status == 403 || status == 409;
@@ -240,7 +247,7 @@ static struct operation *create_operation(struct driver *base, const struct latc
     latch_key(latch->cluster, target->service, op->key);
     op->target = *target;
     op->context = context;
-    /* A valid spec guarantees the form of the bucket's host. */
+    /* This can't fail, because in a valid spec the bucket's host always contains the region. */
     bool has_region = latch_find_region(target, op->region);
     assert(has_region);
     (void)has_region;
@@ -302,7 +309,8 @@ enum error_code latch_create(const struct latch_options *options, struct driver 
                                           .test_write = test_write,
                                           .prepare = prefetch_bucket_keys,
                                           .close = close_driver};
-    /* Refuse a wrong endpoint in the environment now, and not in the middle of a move. */
+    /* If an environment variable names an invalid S3 endpoint, fail now, and not in the middle of a
+     * move. */
     char url[AWS_URL_SIZE];
     enum error_code code = aws_custom_s3_url(url, error);
     if (code != ERROR_OK) {

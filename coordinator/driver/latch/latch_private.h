@@ -22,15 +22,18 @@ bool latch_find_region(const struct latch_target *target, char region[AWS_REGION
 
 #define LATCH_MARKER_SIZE 256
 
-/* The expected settings of the two health checks. */
+/* The settings that the latch's two Route 53 health checks should have. `move` and `proof` are the
+ * prefixes of their CallerReferences, and `word` is the keyword that the check `move` searches
+ * for. */
 struct latch_wanted {
     char move[LATCH_REFERENCE_SIZE], proof[LATCH_REFERENCE_SIZE];
     char host[DNS_NAME_SIZE], path[LATCH_KEY_SIZE + 1], word[NAME_SIZE + 8];
 };
 
 void latch_wanted(const char *cluster, const struct latch_target *target, struct latch_wanted *ret);
-/* Parses one part of the listing of health checks, and fills in those of the two checks that it
- * contains. `next` receives the marker of the next part, or "" after the last part. */
+/* Parses one reply to ListHealthChecks. If the reply contains one or both of the latch's two health
+ * checks, stores them in `checks`. `next` receives the marker with which the next part of the list
+ * is requested, or "" after the last part. */
 enum error_code latch_parse_check_list(const char *body, size_t size_bytes,
                                        const struct latch_wanted *wanted,
                                        struct latch_checks *checks, char next[LATCH_MARKER_SIZE],
@@ -41,7 +44,8 @@ enum error_code latch_parse_check_status(const char *body, size_t size_bytes,
 
 /* --- object.c --- */
 
-/* Checkers search only this many bytes of the object (Route 53 guide, "string matching"). */
+/* Route 53's health checkers search for the keyword only in this many bytes at the start of the
+ * latch's object (Route 53 guide, "string matching"). */
 #define LATCH_SEEN_MAX 5120
 #define LATCH_TEXT_MAX 1024 /* size limit of the text that Noctua writes */
 
@@ -58,10 +62,12 @@ void latch_object_read(const char *text, size_t size_bytes, const char *home,
 void latch_object_write(const struct latch_object *object, const char *home, const char *service,
                         char ret_text[LATCH_TEXT_MAX]);
 
-/* Builds the state of a reading: the keyword and the object's ETag, which the next change uses
- * as its condition. */
+/* Builds the `state` of a latch's driver_reading. It consists of the keyword (EVICT-<home> or
+ * KEEP-<home>) and the object's ETag. The next change sends that ETag as the condition of its
+ * PUT. */
 void latch_state_write(bool evicts, const char *home, const char *etag, struct driver_blob *ret);
-/* Extracts the ETag from a state. It is "" for a wanted state, which wasn't read from S3. */
+/* Extracts the object's ETag from a latch's state. The ETag is "" if the state wasn't read from S3,
+ * but was built by latch_desired. */
 void latch_state_etag(const struct driver_blob *state, char *etag, size_t size);
 
 #endif

@@ -1,7 +1,8 @@
-/* Reads and writes the text of a latch's object, and its state in a reading. Route 53's checkers
- * search for the keyword anywhere in the text: "EVICT-us-east-1" makes traffic leave that
- * region. So this file searches in the same way, and never writes free text from a person into
- * the object, because such text could contain the keyword. All functions are pure. */
+/* Reads and writes the text of a latch's S3 object, and the short form of it (keyword and ETag)
+ * that is a driver_reading's `state`. Route 53's checkers search for the keyword anywhere in the
+ * text: "EVICT-us-east-1" makes traffic leave that region. So this file also searches for the
+ * keyword anywhere in the text. It never writes free text from a person into the object, because
+ * such text could contain the keyword. All functions are pure. */
 #include "latch_private.h"
 
 #include <assert.h>

@@ -1,6 +1,7 @@
 /* Writes the script that `noctuactl dns prepare` prints to set a latch up (latch_write_script in
- * driver/latch.h). Only names go into the shell's commands, and they need no quoting. Records
- * may contain any text, so they go into a quoted here-document, which the shell doesn't expand. */
+ * driver/latch.h). The only variable texts in the script's commands are names, which have no
+ * characters that need quoting. DNS records may contain any text, so they go into a quoted
+ * here-document, which the shell doesn't expand. */
 #include "latch_private.h"
 
 #include "base/advice.h"

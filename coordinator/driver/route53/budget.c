@@ -11,9 +11,11 @@
 #include "base/text.h"
 
 enum {
-    LEAST_PER_S = 2,   /* the lowest rate: a move must progress even if others use the account */
-    SLOW_MS = 10000,   /* how long the rate stays lowered after the last refusal */
-    REFUSED_MS = 1000, /* refusals within this time count as one */
+    /* The rate isn't lowered below this many requests a second, because a move must progress even
+     * while other programs use the account. */
+    LEAST_PER_S = 2,
+    SLOW_MS = 10000,   /* how long the rate stays lowered after the last throttled request */
+    REFUSED_MS = 1000, /* throttled requests within this time count as one */
     QUESTIONS_LEAVE_S = 2,
     ONE_REQUEST = 1000,
 };
@@ -31,8 +33,9 @@ static void find_account_id(const char *role_arn, char id[16]) {
     memcpy(id, from == NULL ? "" : from, length < 16 ? length : 15);
 }
 
-/* Returns the entry of the role's account. A new account replaces the least recently used entry,
- * whose bucket has normally filled up again, so that nothing is lost. */
+/* Returns the budget's entry for the AWS account that role_arn belongs to. If the account has no
+ * entry, it takes over the least recently used entry, and starts with a full bucket. Forgetting the
+ * old entry normally does no harm, because its bucket would have been full again by now. */
 static struct route53_account *find_account(struct route53_budget *budget, const char *role_arn,
                                             uint64_t now_ms) {
     char id[16];
@@ -67,8 +70,9 @@ static struct route53_account *refill_account(struct route53_budget *budget, con
     return account;
 }
 
-/* Returns the millirequests that the bucket must hold before a request may be sent. A request of
- * the lowest priority must leave QUESTIONS_LEAVE_S seconds' worth for the others. */
+/* Returns how many thousandths of a request the account's bucket must hold before a request of this
+ * priority may be sent. A request of the lowest priority must leave as much in the bucket as it
+ * gains in QUESTIONS_LEAVE_S seconds, as a reserve for more urgent requests. */
 static uint64_t required_millirequests(const struct route53_account *account,
                                        enum route53_need need) {
     uint32_t left = need == ROUTE53_QUESTION ? account->requests_per_s * QUESTIONS_LEAVE_S : 0;
@@ -94,9 +98,9 @@ bool route53_budget_take(struct route53_budget *budget, const char *role_arn,
     return true;
 }
 
-/* A first refusal only empties the bucket. It may just mean that the previous leader has used up
- * the burst, and then the usual rate is still right. A further refusal within SLOW_MS halves the
- * rate. */
+/* The first throttled request only empties the bucket, and doesn't lower the rate. The cause may
+ * just be that the previous leader has emptied Route 53's own bucket, and then the usual rate is
+ * still right. If another request is throttled within SLOW_MS, the rate is halved. */
 void route53_budget_refused(struct route53_budget *budget, const char *role_arn, uint64_t now_ms) {
     struct route53_account *account = refill_account(budget, role_arn, now_ms);
     uint64_t since_ms = account->refused_ms == 0 ? SLOW_MS : now_ms - account->refused_ms;

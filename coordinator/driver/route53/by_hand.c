@@ -1,7 +1,8 @@
-/* Writes the commands that change a zone's records with the AWS CLI, for the script of
- * driver/by_hand.h. A JMESPath query turns the zone's listing into a batch that deletes each
- * record set as it is, and creates it again with the move's change. This preserves health checks
- * and a latch's pairs, and the batch fails if somebody changes a record in the meantime. */
+/* Writes the commands that change a zone's records with the AWS CLI, for the script that moves a
+ * service without Noctua (driver/by_hand.h). A JMESPath query turns the zone's listing into a batch
+ * that deletes each record set as it is, and creates it again with the move's change. This
+ * preserves health checks and a latch's failover pairs. The batch fails if somebody changes a
+ * record in the meantime. */
 #include "driver/by_hand.h"
 
 #include <assert.h>
@@ -28,8 +29,8 @@ static void write_literal(struct buffer *script, json_t *value) {
     json_decref(value);
 }
 
-/* Appends a filter that selects record sets. If set_identifier is "", it selects every set with
- * that name and type. */
+/* Appends a JMESPath filter that selects record sets. If set_identifier is "", it selects every set
+ * with that name and type. */
 static void write_filter(struct buffer *script, const char *name, const char *type,
                          const char *set_identifier) {
     buffer_append_text(script, "  ResourceRecordSets[?Name==");
@@ -83,8 +84,9 @@ static enum error_code write_values(struct buffer *script, const struct spec_rec
     return code;
 }
 
-/* Appends the fields that the move changes in the record's set for `region`, as an object that
- * the query merges into the set. */
+/* Appends a JMESPath object with the fields that the move changes in one record set, namely the set
+ * of `record` that belongs to `region`. The script's query merges this object into the existing
+ * record set. */
 static enum error_code write_change(const struct by_hand *move, const struct spec_record *record,
                                     uint32_t region, struct error *error) {
     bool is_active = region == move->to;
@@ -101,9 +103,10 @@ static enum error_code write_change(const struct by_hand *move, const struct spe
     return ERROR_OK;
 }
 
-/* Appends the query's DELETE or CREATE items for a record. If the zone lacks the record, the
- * query puts an error sentence into the batch instead. The AWS CLI then rejects the batch, shows
- * that sentence, and sends nothing. */
+/* Appends the part of the JMESPath query that produces a record's entries in the change batch:
+ * CREATE entries if `creates` is true, and otherwise DELETE entries. If the zone lacks the record,
+ * the query puts an error sentence into the batch instead. The AWS CLI then rejects the batch,
+ * shows that sentence, and sends nothing. */
 static enum error_code write_record(const struct by_hand *move, const struct spec_record *record,
                                     bool creates, struct error *error) {
     char name[ZONE_NAME_SIZE];

@@ -15,15 +15,15 @@
 /* --- budget.c --- */
 
 #define ROUTE53_REQUESTS_PER_S 8
-#define ROUTE53_BURST_S 5 /* the budget saves up at most this many seconds: 40 requests */
+#define ROUTE53_BURST_S 5 /* a full budget holds this many seconds' worth of requests: 40 */
 #define ROUTE53_ACCOUNT_MAX 32
 
 /* The purpose of a request, which sets its priority. The most urgent purpose comes first. */
 enum route53_need {
     ROUTE53_CHANGE,
     ROUTE53_READING,
-    /* Polling a change's status, or a plain GET. These requests leave a reserve in the budget
-     * for changes and readings. */
+    /* Polling a change's status, or a GET from route53_get. Such a request waits unless the
+     * account's budget would still have a reserve for the two purposes above. */
     ROUTE53_QUESTION,
     ROUTE53_NEED_COUNT
 };
@@ -42,8 +42,8 @@ struct route53_budget {
     struct route53_account accounts[ROUTE53_ACCOUNT_MAX];
 };
 
-/* Takes one request from the budget of the role's account, or of the node's own account if
- * role_arn is "". Returns false if the budget doesn't allow a request now. */
+/* Takes one request from the budget of the AWS account that role_arn belongs to, or of the node's
+ * own account if role_arn is "". Returns false if the budget doesn't allow a request now. */
 bool route53_budget_take(struct route53_budget *budget, const char *role_arn,
                          enum route53_need need, uint64_t now_ms);
 /* Returns the milliseconds until route53_budget_take can succeed, or 0 if it can now. */
@@ -58,8 +58,8 @@ void route53_budget_refused(struct route53_budget *budget, const char *role_arn,
 
 #define ROUTE53_PATH_SIZE 128
 
-/* After status 200, `error` is NULL. Otherwise `body` is NULL. Both are valid only during the
- * call. */
+/* Receives the result of route53_get. If the HTTP status was 200, `error` is NULL. Otherwise `body`
+ * is NULL. Both are valid only during the callback. */
 typedef void (*route53_get_cb)(void *context, const struct error *error, const struct buffer *body);
 
 enum route53_call_kind { CALL_READ, CALL_SEND, CALL_GET };
@@ -72,17 +72,19 @@ struct route53_call {
     enum route53_call_state state;
     struct zone_target target;
     uint64_t not_before_ms, deadline_ms; /* CLOCK_BOOTTIME */
-    struct error end; /* the call's result, or the reason why it was rejected on arrival */
+    /* The error with which the call ends, or ERROR_OK. If the call is invalid or the queue is full,
+     * this is set as soon as the call is queued. */
+    struct error end;
     void *context;
 
     driver_read_cb on_read;
-    /* The change whose status is still to be fetched, or "". */
+    /* For a read: the ID of the change whose status must still be fetched with GetChange, or "". */
     char change_id[DRIVER_CHANGE_ID_MAX];
     enum driver_sync sync;
     bool asks_for_sync; /* the caller passed a change_id */
     struct route53_reader *reader;
-    /* The call whose request fetches this call's next part of the listing. It may be this
-     * call itself. */
+    /* Several reads of a zone can share one request for the zone's listing of records. This is the
+     * call that has sent the request for which this read is waiting. It may be this call itself. */
     const struct route53_call *listing;
     struct route53_query query; /* the query of the listing request that this call sends */
     bool saw_beginning; /* the call has already received the first part of the zone's listing */
@@ -92,7 +94,7 @@ struct route53_call {
     char path[ROUTE53_PATH_SIZE];
 
     driver_send_cb on_sent;
-    struct buffer body; /* the request of a change, or the reply to a GET */
+    struct buffer body; /* a change's request body, or the body of the reply to a GET */
     struct driver_sent sent;
 };
 
@@ -109,13 +111,14 @@ struct route53 {
     void *close_context;
 };
 
-/* Queues one GET of a path below the API's version, using the zone's role. The GET waits behind
- * changes and readings, and isn't retried if it is throttled. Defined in driver.c. */
+/* Queues one GET request to Route 53, which uses the zone's IAM role. `path` is the part of the URL
+ * after "2013-04-01/". The GET waits behind changes and readings, and isn't retried if it is
+ * throttled. Defined in driver.c. */
 void route53_get(struct route53 *route53, const struct zone_target *zone, const char *path,
                  route53_get_cb on_got, void *context);
 
-/* Makes a call whose request has finished wait for its next request, at least delay_ms. Defined
- * in driver.c. */
+/* Lets a call that needs another HTTP request wait in the queue again. Its next request is sent
+ * after delay_ms at the earliest. Defined in driver.c. */
 void route53_call_again(struct route53_call *call, uint64_t delay_ms);
 /* Ends a call. If `error` is ERROR_OK, the callback gets the reading, the GET's body or the
  * change's result (`sent`). Otherwise it gets the error. Defined in driver.c. */

@@ -1,8 +1,9 @@
-/* The queue of the Route 53 driver (driver/route53.h). A call waits until its account's budget
- * allows a request, and then sends one HTTP request (request.c). The reply either ends the call
- * or makes it wait for another turn. Each zone has at most one change in flight, because Route
- * 53 refuses a second change. It also has at most one listing request in flight, which is shared
- * by the reads that were waiting when it was sent. */
+/* The queue of the Route 53 driver (driver/route53.h). It holds calls: the reads, changes and GETs
+ * that callers have requested. A call waits until the rate limit of its AWS account (budget.c)
+ * allows a request, and then sends one HTTP request (request.c). The reply either ends the call or
+ * makes it wait to send another request. Each zone has at most one change in flight, because Route
+ * 53 refuses a second change. Each zone also has at most one request for its listing of records in
+ * flight. The reads that were waiting when that request was sent share its reply. */
 #include "driver/route53.h"
 
 #include <assert.h>
@@ -64,8 +65,8 @@ static void deliver_result(struct route53_call *call) {
     call_free(call);
 }
 
-/* The callback doesn't fire here but in the next run of run_queue(), because a callback may
- * modify the queue that our caller is walking. */
+/* The call's callback doesn't fire here, but in the next run of run_queue(). A callback may modify
+ * the queue, and the caller of this function may be iterating over the queue. */
 void route53_call_end(struct route53_call *call, const struct error *error) {
     call->state = CALL_OVER;
     call->end = *error;
@@ -101,8 +102,8 @@ static bool zone_is_busy(const struct route53_call *other) {
     return false;
 }
 
-/* Returns true if a waiting call must end without its turn: it was rejected on arrival, the
- * driver is closing, or its deadline has passed. The reason is left in call->end. */
+/* Returns true if a waiting call must end without sending its next request: it was rejected on
+ * arrival, the driver is closing, or its deadline has passed. The reason is left in call->end. */
 static bool ends_early(struct route53_call *call) {
     if (call->end.code != ERROR_OK) {
         return true;
@@ -142,8 +143,9 @@ static bool can_start(const struct route53_call *call, uint64_t now) {
     return call->state == CALL_WAITING && now >= call->not_before_ms && !zone_is_busy(call);
 }
 
-/* Returns the most urgent call that can start and that its account's budget allows, and charges
- * the budget. Among equally urgent calls the oldest wins. Returns NULL if no call can start. */
+/* Returns the most urgent call that can start and that the request budget of its AWS account
+ * allows, and takes one request from that budget. Among equally urgent calls the oldest wins.
+ * Returns NULL if no call can start. */
 static struct route53_call *find_startable(struct route53 *route53) {
     uint64_t now = route53_now_ms(route53);
     for (enum route53_need need = 0; need < ROUTE53_NEED_COUNT; need++) {
@@ -165,7 +167,7 @@ static void arm_timer(struct route53 *route53) {
             continue;
         }
         uint64_t due = call->not_before_ms > now ? call->not_before_ms : call->deadline_ms;
-        if (can_start(call, now)) { /* only the budget holds this call back */
+        if (can_start(call, now)) { /* only the rate limit holds this call back */
             due = now + route53_budget_wait_ms(&route53->budget, call->target.spec.role,
                                                need_of(call), now);
         }
@@ -194,8 +196,9 @@ static void run_queue(struct route53 *route53) {
     arm_timer(route53);
 }
 
-/* Appends a call to the queue. An invalid or excess call is queued too, with its error in
- * call->end, so that its callback fires later and not from inside the caller. */
+/* Appends a call to the queue. If the zone's ID is invalid or the queue is full, the call is still
+ * queued, with the error in call->end. Its callback then reports the error later, and not from
+ * inside the function that made the call. */
 static struct route53_call *add_call(struct route53 *route53, enum route53_call_kind kind,
                                      const struct zone_target *target, void *context) {
     struct route53_call *call = calloc(1, sizeof *call);
@@ -331,7 +334,8 @@ enum error_code route53_create(const struct route53_options *options, struct dri
         route53->options.read_timeout_ms = READ_TIMEOUT_MS;
     }
     route53->aws = aws_client_create(options->aws);
-    /* Another endpoint may be a simulation of Route 53, whose zones have no real name servers. */
+    /* Query a zone's own name servers only if the endpoint is the real Route 53. Any other endpoint
+     * may be a simulation, whose zones have no real name servers. */
     zone_lookup_init(&route53->base.lookup, options->loop, options->name_server,
                      text_equal(endpoint, partition->route53_url));
     uv_timer_init(options->loop, &route53->timer);

@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
-/* Only weighted and failover record sets depend on their health checks, so simple records need
- * no permission to read checks. */
+/* Lists the permissions to read Route 53's health checks. Only weighted and failover records need
+ * them, because Route 53 serves a simple record whatever its health check says. */
 static void need_health_checks(const struct needs *needs, const struct spec_service *spec) {
     char arn[ARN_SIZE];
     (void)snprintf(arn, sizeof arn, "arn:%s:route53:::healthcheck/*", needs_partition(needs));

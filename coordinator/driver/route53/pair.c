@@ -1,6 +1,6 @@
-/* Writes the change batch that replaces each simple record with a failover pair, for the latch.
- * Noctua doesn't send this batch. It is part of the script that an admin runs (latch/script.c),
- * because the pairs need a health check that the script creates. */
+/* Writes the change batch that replaces each simple record with a failover pair, so that a latch
+ * can move the record's traffic. Noctua doesn't send this batch. It is part of the script that an
+ * admin runs (latch/script.c), because the pairs need a health check that the script creates. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,8 +33,9 @@ static json_t *record_json(const struct zone_record *record, const char *role,
         json_t *alias = json_object();
         set_text(alias, "HostedZoneId", record->alias_zone);
         set_text(alias, "DNSName", record->alias_name);
-        /* A pair must not evaluate the health of its alias. Route 53 would then move traffic
-         * when the load balancer fails, before the database has moved. */
+        /* Turn EvaluateTargetHealth off in both sets of a failover pair. If it were on, Route 53
+         * would move traffic by itself when the load balancer fails, before the database has
+         * moved. */
         bool evaluates = role[0] == '\0' && text_equal(record->alias_health, "true");
         (void)json_object_set_new(alias, "EvaluateTargetHealth", json_boolean(evaluates));
         (void)json_object_set_new(object, "AliasTarget", alias);

@@ -1,6 +1,8 @@
-/* Builds a consistent reading from the parts of a zone's listing (reader.h). A "pass" collects
- * all record sets at the wanted names, and ends in a snapshot. Problems with the records, such
- * as a missing or unsupported set, don't fail the read: they become the reading's obstacle. */
+/* Builds a consistent reading of a fence and its records from the parts in which Route 53 lists a
+ * zone (reader.h). A "pass" collects all record sets that have the DNS name of the fence or of one
+ * of the target's records, and ends with a snapshot of them. A problem with the records, such as a
+ * missing or unsupported record set, doesn't fail the read. It is reported in
+ * driver_reading.obstacle. */
 #include "reader.h"
 
 #include <assert.h>
@@ -11,7 +13,7 @@
 #include "aws/text.h"
 #include "base/text.h"
 
-/* One name for each record, and the fence's name. */
+/* A reader looks for at most one DNS name for each record, plus the fence's name. */
 enum { NAME_COUNT_MAX = DRIVER_RECORD_MAX + 1 };
 
 struct wanted_name {
@@ -23,14 +25,16 @@ struct wanted_record {
     uint32_t name; /* index in the reader's `names` */
     bool found;    /* this pass has found the record */
     struct zone_record record;
-    /* The spec's simple record is a failover pair in the zone, and `second` holds the pair's
-     * other set. */
+    /* `is_half` is true if the record is simple in the spec, but a failover pair in the zone.
+     * `record` then holds one set of the pair. `has_second` is true once `second` holds the other
+     * set. */
     bool is_half, has_second;
     struct zone_record second;
     /* This pass saw other sets of this name and type that the target doesn't list. */
     bool ttl_is_shared;
     bool traffic_is_shared; /* one of those other sets has a weight above 0 */
-    /* What this pass found at the record's name instead, such as "a weighted record, set blue". */
+    /* For the message about a missing record: another record set that this pass found with the
+     * record's name, such as "a weighted record, set blue". "" if it found none. */
     char instead[96];
 };
 
@@ -51,11 +55,16 @@ struct route53_reader {
     uint32_t fence_name; /* index in `names` */
     /* The TXT and CNAME sets that this pass found at the fence's name. */
     struct zone_records *fences;
-    /* An obstacle that this pass found, such as a set that can't be written back. */
+    /* A problem that this pass found and that prevents every change, such as a record set that
+     * Noctua couldn't write back. It becomes the reading's `obstacle`. */
     struct error refused;
-    bool continued; /* a name's sets were cut off, and `continuation` fetches the rest */
+    /* True if a part of the listing ended in the middle of one name's record sets. `continuation`
+     * is then the query that fetches the rest. */
+    bool continued;
     struct route53_query continuation;
-    uint32_t pages, passes; /* the parts that this pass has used, and the finished passes */
+    /* `pages` counts the parts of the listing that this pass has used, and `passes` counts the
+     * finished passes. */
+    uint32_t pages, passes;
     struct snapshot now, before;
     char summary[256];
 };
@@ -68,14 +77,17 @@ static const char *wanted_identifier(const struct route53_reader *reader, uint32
     return reader->target->records[i].set_identifier;
 }
 
-/* Approximates the order of a listing, which compares labels from the right. The order only
- * chooses where a query starts, so that one reply is likely to hold all wanted names. */
+/* Compares two DNS names in roughly the order in which Route 53 lists them, which is by their
+ * labels from right to left. The order needn't be exact. It only chooses the name at which a query
+ * starts, so that one reply is likely to hold all wanted names. */
 static int compare_names(const char *a, const char *b) {
     size_t left = strlen(a), right = strlen(b);
     while (left > 0 && right > 0) {
         unsigned char x = (unsigned char)a[--left], y = (unsigned char)b[--right];
         if (x != y) {
-            /* Within a label, Route 53 compares from the left. The difference is harmless here. */
+            /* This compares a label's characters from the right, whereas Route 53 compares them
+             * from the left. A wrong order can cost more requests, but can't make the reading
+             * wrong. */
             return x == '.' ? -1 : y == '.' ? 1 : x < y ? -1 : 1;
         }
     }
@@ -212,8 +224,10 @@ void route53_reader_next(const struct route53_reader *reader, struct route53_que
     memcpy(ret_query->name, reader->names[first].text, sizeof ret_query->name);
 }
 
-/* Parses a set, and says in *ret_read whether that succeeded. A set that couldn't be written
- * back becomes an obstacle to every change, but isn't an error, so the rest is still read. */
+/* Parses a record set, and says in *ret_read whether that succeeded. If Noctua couldn't write the
+ * set back, because it has an unknown element or is too large, the reason is stored in
+ * reader->refused, and prevents every change. The function still returns ERROR_OK then, so that the
+ * other sets are read. */
 static enum error_code read_set(struct route53_reader *reader,
                                 const struct route53_listing_part *page, const struct xml_node *set,
                                 struct zone_record *ret_record, bool *ret_read,
@@ -280,8 +294,9 @@ static enum error_code refuse_routing(struct route53_reader *reader, uint32_t na
     return ERROR_OK;
 }
 
-/* Remembers a set that has a wanted record's name but isn't that record, for the message that
- * says that the record is missing. */
+/* Describes in wanted->instead a record set that has the wanted record's name, but isn't that
+ * record. If the wanted record turns out to be missing, the error message says what is there
+ * instead. */
 static void note_other_set(struct wanted_record *wanted, const char *type,
                            const struct routing *routing, const char *identifier) {
     bool is_cname = strcmp(type, "CNAME") == 0;
@@ -307,8 +322,9 @@ static enum error_code store_pair_set(struct route53_reader *reader,
                : read_set(reader, page, set, &wanted->second, &wanted->has_second, error);
 }
 
-/* Stores the set if it is the fence or a wanted record. Otherwise notes how the set affects the
- * wanted records of its name. `name` is an index in reader->names. */
+/* Stores the record set if it holds the fence or is one of the target's records. For any other set,
+ * notes in the target's records of the same name whether the set stands in their place, or shares
+ * their TTL or traffic. `name` is the index of the set's name in reader->names. */
 static enum error_code store_set(struct route53_reader *reader,
                                  const struct route53_listing_part *page,
                                  const struct xml_node *set, uint32_t name, struct error *error) {
@@ -359,7 +375,8 @@ static enum error_code store_set(struct route53_reader *reader,
     return ERROR_OK;
 }
 
-/* How many of a name's sets one part of a listing contains. */
+/* How many of the record sets with one DNS name are in one part (one reply) of a zone's listing. If
+ * a reply ends in the middle of a name's sets, a "continuation" query fetches the rest. */
 enum coverage {
     COVERS_NOTHING, /* no sets, or only a fragment that the reader can't use */
     COVERS_PART,    /* the first sets, or the next sets of a continuation; more follow */
@@ -372,8 +389,10 @@ static bool is_same_query(const struct route53_query *a, const struct route53_qu
            strcmp(a->identifier, b->identifier) == 0;
 }
 
-/* `listed` says whether this part of the listing has a set with the name. A query with a type
- * starts in the middle of a name's sets, and is useful only as this reader's continuation. */
+/* Returns how many of the record sets with the DNS name reader->names[name] are in `page`, the
+ * reply to `query`. `listed` says whether the reply has any set with that name. A query that has a
+ * type starts in the middle of one name's sets. Its reply is of use for that name only if the query
+ * is the one that this reader needs to continue the name (reader->continuation). */
 static enum coverage find_coverage(const struct route53_reader *reader, uint32_t name,
                                    const struct route53_query *query,
                                    const struct route53_listing_part *page, bool listed) {
@@ -451,8 +470,9 @@ static enum error_code store_sets(struct route53_reader *reader,
     return ERROR_OK;
 }
 
-/* Prepares the unfinished names that this part of the listing covers. Returns false if it covers
- * none of them, and so is of no use. */
+/* Prepares to store the record sets of one part of the listing. For each unfinished DNS name that
+ * the part covers, discards the sets that were stored earlier, unless the part continues them.
+ * Returns false if the part covers no unfinished name, and so is of no use. */
 static bool prepare_names(struct route53_reader *reader, const struct route53_query *query,
                           const enum coverage coverages[NAME_COUNT_MAX]) {
     bool of_use = false;
@@ -470,8 +490,9 @@ static bool prepare_names(struct route53_reader *reader, const struct route53_qu
     return of_use;
 }
 
-/* Marks the names that this part of the listing has completed. If a name's sets were cut off,
- * remembers the query that continues them. */
+/* Marks as done each DNS name whose record sets are all known after this part of the listing. If
+ * the part ends in the middle of a name's sets, stores the query for the rest in
+ * reader->continuation. */
 static void mark_done(struct route53_reader *reader, const struct route53_listing_part *page,
                       const enum coverage coverages[NAME_COUNT_MAX]) {
     for (uint32_t i = 0; i < reader->name_count; i++) {
@@ -502,7 +523,8 @@ static void describe_missing(struct route53_reader *reader, uint32_t i) {
         is_other ? "make the spec and the zone agree" : "create it there");
 }
 
-/* Puts the fence into the snapshot. The fence is read even if the records have an obstacle. */
+/* Puts the fence that this pass found into the snapshot reader->now. This is done even if a problem
+ * with the records, such as a missing record, prevents changes. */
 static enum error_code take_fence_snapshot(struct route53_reader *reader, struct error *error) {
     struct snapshot *now = &reader->now;
     struct error refused = {ERROR_OK, ""};
@@ -585,8 +607,9 @@ static void begin_pass(struct route53_reader *reader) {
     reader->refused = (struct error){ERROR_OK, ""};
 }
 
-/* Ends a pass. The reading is complete if the pass used a single part of the listing, or found
- * the same as the previous pass. Otherwise another pass begins. */
+/* Ends a pass, that is, one round of fetching all wanted DNS names. The reading is complete if the
+ * pass used a single part of the listing, or found the same as the previous pass. Otherwise another
+ * pass begins. */
 static enum error_code end_pass(struct route53_reader *reader, bool *ret_done,
                                 struct error *error) {
     enum error_code code = take_snapshot(reader, error);
@@ -621,7 +644,8 @@ enum error_code route53_reader_take(struct route53_reader *reader,
         whole += coverages[i] == COVERS_ALL;
     }
     if (whole == reader->name_count) {
-        /* This part shows all names at one moment, so discard what earlier parts supplied. */
+        /* This one reply has all record sets of all wanted names, so it shows them at a single
+         * moment. Discard what earlier replies supplied, and use only this reply. */
         begin_pass(reader);
     }
     if (code != ERROR_OK || !prepare_names(reader, query, coverages)) {

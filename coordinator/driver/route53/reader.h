@@ -1,10 +1,10 @@
-/* Assembles one consistent reading of a target's fence and records from a zone's listing, which
- * Route 53 returns in parts (struct route53_listing_part). The reader chooses the queries and
- * interprets the parts, and request.c does the I/O.
+/* Assembles one consistent reading of a target's fence and records from a zone's listing
+ * (ListResourceRecordSets), which Route 53 returns in parts (struct route53_listing_part). The
+ * reader chooses the queries and interprets the parts, and request.c does the I/O.
  *
- * The fence and the records must come from the same moment, which is certain if one part holds
- * them all. Otherwise the reader repeats its pass over all names until two passes in a row
- * agree. */
+ * The fence and the records must come from the same moment, which is certain if one part holds them
+ * all. Otherwise the reader fetches all wanted DNS names again and again, until two such "passes"
+ * in a row give the same result. */
 #ifndef DRIVER_ROUTE53_READER_H
 #define DRIVER_ROUTE53_READER_H
 
@@ -15,7 +15,7 @@
 #include "record.h"
 #include "xml_bodies.h"
 
-#define ROUTE53_PAGE_MAX 100 /* the most parts of a listing that one pass may use */
+#define ROUTE53_PAGE_MAX 100 /* the most listing replies that one pass over the names may use */
 #define ROUTE53_PASS_MAX 5
 #define ROUTE53_PAGE_ITEMS "300"
 
@@ -33,14 +33,16 @@ enum error_code route53_reader_create(const struct zone_target *target,
                                       struct route53_reader **ret_reader, struct error *error);
 void route53_reader_destroy(struct route53_reader *reader); /* accepts NULL */
 
-/* Returns a query whose answer is certain to advance this reader. */
+/* Writes into *ret_query where the next request for the zone's listing should start. The reply to
+ * that query is certain to give this reader something that it still lacks. */
 void route53_reader_next(const struct route53_reader *reader, struct route53_query *ret_query);
 
 /* Gives the reader one part of a listing, and sets *ret_done when the reading is complete. Fails
  * with ERROR_UNAVAILABLE if the zone keeps changing.
  *
- * Readers of the same zone may share parts, so the query may be another reader's. But the part
- * must have been requested after this reader was created and had taken its previous part. */
+ * `query` is the query that fetched the part. It may come from another reader, because readers of
+ * the same zone may share parts. But the request must have been sent after this reader was created,
+ * and after this reader took its previous part. */
 enum error_code route53_reader_take(struct route53_reader *reader,
                                     const struct route53_query *query,
                                     const struct route53_listing_part *page, bool *ret_done,

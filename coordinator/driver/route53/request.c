@@ -1,6 +1,6 @@
-/* The HTTP requests of the Route 53 driver. When driver.c gives a call its turn, this file
- * writes the call's next request. The reply then either ends the call or makes it wait for
- * another turn. */
+/* The HTTP requests of the Route 53 driver. A call (a read, change or GET; see call.h) waits in the
+ * queue of driver.c. When the queue lets the call proceed, this file sends the call's next request.
+ * The reply either ends the call, or makes it wait in the queue to send another request. */
 #include <assert.h>
 #include <string.h>
 
@@ -23,7 +23,8 @@ static struct error describe_refusal(const struct route53_call *call,
     if (reply->refusal.class != AWS_ERROR_SKEWED) {
         return error;
     }
-    /* A wrong clock can be corrected, so this refusal is retryable, unlike a missing permission. */
+    /* Route 53 refused the request because this machine's clock is wrong. A clock can be corrected,
+     * so make the error retryable, unlike the error for a missing permission. */
     error.code = ERROR_UNAVAILABLE;
     if (reply->http->has_date) {
         uint64_t ours = clock_wall_ms(call->owner->options.clock);
@@ -36,7 +37,7 @@ static struct error describe_refusal(const struct route53_call *call,
     return error;
 }
 
-/* Slows down the account's further requests if Route 53 has throttled this request. */
+/* Slows down further requests to the same AWS account if Route 53 has throttled this request. */
 static void heed_throttling(const struct route53_call *call, const struct aws_error *refusal) {
     struct route53 *owner = call->owner;
     if (refusal->class == AWS_ERROR_THROTTLED) {
@@ -134,8 +135,9 @@ static void on_get_change_reply(void *context, const struct aws_reply *reply) {
     route53_call_again(call, 0);
 }
 
-/* Handles the reply to a plain GET. Throttling isn't passed to the budget: health checks have a
- * rate limit of their own, and exceeding it must not slow down changes. */
+/* Handles the reply to a GET from route53_get. If Route 53 throttled the GET, the account's request
+ * budget (budget.c) isn't reduced. Requests about health checks have a rate limit of their own, and
+ * exceeding that limit must not slow down changes of records. */
 static void on_get_reply(void *context, const struct aws_reply *reply) {
     struct route53_call *call = context;
     struct error error = reply->error;
@@ -166,7 +168,8 @@ static void feed_listing_part(struct route53_call *call, const struct route53_qu
     }
 }
 
-/* Passes one part of a listing, or the failure, to every call that shares the request. */
+/* Handles the reply to ListResourceRecordSets. Several reads may share that request, so each of
+ * them gets the listed records, or the failure. */
 static void on_list_reply(void *context, const struct aws_reply *reply) {
     const struct route53_call *sending_call = context;
     struct route53 *owner = sending_call->owner;
@@ -212,11 +215,14 @@ static bool waits_for_listing(const struct route53_call *call) {
            call->change_id[0] == '\0';
 }
 
-/* Lets every call that waits for a listing of this zone, with the same role, share the request
- * of `sender`. This is safe because the request starts after each of those calls was made. A
- * shared request starts at the beginning of the zone, since a small zone fits into one reply,
- * unless one of the calls has already seen that part. Returns the latest deadline among the
- * calls. */
+/* Lets other reads share the request for the zone's listing that `sender` is about to send. A read
+ * joins if it is waiting for a listing of the same zone with the same IAM role. It can't get stale
+ * records, because the request starts after the read was requested.
+ *
+ * Also chooses sender->query. A shared request starts at the beginning of the zone, because a small
+ * zone fits into one reply. If no read joins, or one of the reads has already received the zone's
+ * beginning, the request starts where the sender's reader needs it to. Returns the latest deadline
+ * among the reads. */
 static uint64_t share_listing(struct route53_call *sender) {
     uint64_t deadline_ms = sender->deadline_ms;
     bool all_new = !sender->saw_beginning;
@@ -260,7 +266,8 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     struct buffer *path = &request->path;
     uint64_t now = route53_now_ms(call->owner);
     uint64_t deadline_ms = call->deadline_ms;
-    /* The driver closes its client only in the next turn of the loop. */
+    /* Send nothing once the driver is closing. The AWS client doesn't cancel this request yet,
+     * because the driver closes the client only in the next iteration of the loop. */
     if (call->owner->closing) {
         return error_set(error, ERROR_CANCELLED, "cancelled");
     }

@@ -1,8 +1,9 @@
 /* The zone_ops of Route 53 (driver/zone.h): fetches a zone's name servers, and finds out whether
- * Route 53 considers a record set healthy. The API only says what each checker saw, so this file
- * derives the result from those observations and the check's settings. Source: Route 53 API
- * reference, GetHealthCheck and GetHealthCheckStatus; developer guide, "How Route 53 determines
- * whether a health check is healthy". */
+ * Route 53 considers a record set healthy. The API doesn't give a health check's overall result,
+ * but only what each of Route 53's checkers saw. So this file derives the result from those
+ * observations and the check's settings. Source: Route 53 API reference, GetHealthCheck and
+ * GetHealthCheckStatus; developer guide, "How Route 53 determines whether a health check is
+ * healthy". */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,8 +23,9 @@
 
 /* --- name servers --- */
 
-/* Stores the servers of the listing's first NS record. A listing begins with the zone's own
- * name, so that record is the zone's own and not the delegation of a subdomain. */
+/* Stores the name servers from the first NS record in the zone's listing of records. A listing
+ * begins with the zone's own name, so that record is the zone's own and not the delegation of a
+ * subdomain. */
 static void store_name_servers(const struct route53_listing_part *page, struct zone_servers *zone) {
     const struct xml_document *document = &page->document;
     const struct xml_node *set = xml_first_child(document, page->sets);
@@ -59,7 +61,8 @@ static void on_listed(void *context, const struct error *error, const struct buf
     (void)TEXT_COPY(zone->trouble, zone->count == 0 ? problem.message : "");
 }
 
-/* Reads the servers from the zone's NS record, which needs only the permission to list records. */
+/* Reads the zone's name servers from its NS record. This way needs no permission other than the one
+ * to list records. */
 static void read_name_servers(struct driver *driver, const struct zone_target *zone,
                               struct zone_servers *ret) {
     char path[ROUTE53_PATH_SIZE];
@@ -103,7 +106,8 @@ static void fail_check_read(struct check_reading *reading, const struct error *e
     finish_check_read(reading, SET_CHECK_UNREAD, what);
 }
 
-/* Ends the read with the check's result. `is_up` is the status before Inverted is applied. */
+/* Ends the read with the check's result. `is_up` is the health check's status before its setting
+ * Inverted is applied. If that setting is on, the check passes when `is_up` is false. */
 static void finish_with_health(struct check_reading *reading, bool is_up, const char *why) {
     bool passes = is_up != reading->is_inverted;
     char what[REASON_SIZE];

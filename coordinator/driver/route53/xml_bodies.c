@@ -40,9 +40,10 @@ static enum error_code write_fence(struct buffer *body, const char *action,
     return code;
 }
 
-/* Writes the DELETE of the expected fence. If the change has a fence_form, the DELETE repeats
- * those sets exactly, so that it matches the zone. The form must contain the expected fence, and
- * only TXT or CNAME sets at the fence's name, so that nothing else can be deleted. */
+/* Writes the DELETE of the expected fence. If the change has a fence_form (the fence's record sets
+ * exactly as they were read), the DELETE repeats those sets, so that it matches the zone. Fails
+ * unless those sets hold the expected fence, and are all TXT or CNAME sets with the fence's name.
+ * This ensures that no other record can be deleted. */
 static enum error_code delete_fence(struct buffer *body, const struct zone_target *target,
                                     const struct driver_change *change, struct error *error) {
     const char *form = change->fence_form;
@@ -90,8 +91,9 @@ static size_t fence_characters(const struct driver_change *change) {
     return usual + (form > usual ? form : usual);
 }
 
-/* Checks that both lists have the same names, types and set identifiers, are not empty, don't
- * include the fence, and fit into one batch. */
+/* Checks the record sets that a change deletes (`before`) and creates (`after`). The two lists must
+ * have the same names, types and set identifiers, must not be empty, must not include the fence's
+ * record, and must fit into one batch. */
 static enum error_code check_states(const struct zone_records *before,
                                     const struct zone_records *after,
                                     const struct zone_target *target,
@@ -220,7 +222,7 @@ enum error_code route53_read_change_info(const char *body, size_t size_bytes,
     TEXT_COPY(info.id, id);
     info.insync = strcmp(status, "INSYNC") == 0;
     if (comment != NULL) {
-        /* The comment is only for people, so it is dropped if it is too long. */
+        /* The change's comment is only for people, so it is dropped if it is too long. */
         (void)TEXT_COPY(info.comment, comment);
     }
     *ret_info = info;

@@ -14,13 +14,13 @@
 
 #define ROUTE53_API_VERSION "2013-04-01"
 #define ROUTE53_COMMENT_MAX 256            /* characters */
-#define ROUTE53_VALUE_CHARACTERS_MAX 32000 /* the limit for all values in one batch together */
+#define ROUTE53_VALUE_CHARACTERS_MAX 32000 /* limit for all record values of one batch */
 #define ROUTE53_REQUEST_SIZE_MAX ((size_t)256 * 1024)
 
-/* Writes a <ChangeResourceRecordSetsRequest>. All DELETEs come before the CREATEs, and the
- * fence's DELETE is first. Route 53 validates a batch in order, so a pair of failover records
- * couldn't swap roles otherwise. Fails with ERROR_INVALID if the change contradicts itself; such
- * a change is never sent. */
+/* Writes a <ChangeResourceRecordSetsRequest>. All DELETEs come before the CREATEs, and the fence's
+ * DELETE is first. The DELETEs must come first because Route 53 validates a batch in order: in any
+ * other order, the two records of a failover pair couldn't swap their roles. Fails with
+ * ERROR_INVALID if the change contradicts itself; such a change is never sent. */
 enum error_code route53_write_change(const struct zone_target *target,
                                      const struct driver_change *change, struct buffer *ret_body,
                                      struct error *error);
@@ -35,7 +35,8 @@ struct route53_change_info {
 enum error_code route53_read_change_info(const char *body, size_t size_bytes,
                                          struct route53_change_info *ret_info, struct error *error);
 
-/* One part of a zone's listing. Free it with route53_listing_part_finish. */
+/* One part of a zone's listing of records, that is, one reply to ListResourceRecordSets. Free it
+ * with route53_listing_part_finish. */
 struct route53_listing_part {
     struct xml_document document;
     const struct xml_node *sets; /* <ResourceRecordSets> */

@@ -1,7 +1,8 @@
 /* Queries a zone's name server for a record, and finds the region that the answer belongs to
- * (driver/zone.h). The answer for an alias contains only addresses, so this file also resolves
- * the name that the alias has for each region, and compares the addresses. All kinds of zone
- * share this code. */
+ * (driver/zone.h). For an alias record, the server answers with addresses, and not with the name
+ * that the alias points to. So this file also resolves the name that the spec gives the alias for
+ * each region, and compares those addresses with the answer. The drivers of all DNS providers share
+ * this code. */
 #include "driver/zone.h"
 
 #include <arpa/inet.h>
@@ -16,7 +17,7 @@
 #include "name_query.h"
 
 #define DNS_PORT 53
-#define TRY_MAX 3 /* a datagram may get lost, or a server may fail */
+#define TRY_MAX 3 /* attempts per query, since a datagram may get lost or a server may fail */
 
 struct zone_answer_query {
     struct name_query *query;
@@ -27,7 +28,7 @@ struct zone_answer_query {
     struct spec_record record;
     struct name_values answer;
     uint32_t active, tries;
-    uint32_t region;              /* the region whose alias name is being resolved */
+    uint32_t region;              /* the region whose alias target is being resolved */
     uint32_t matches[REGION_MAX]; /* how many values of the answer belong to each region */
     char regions[REGION_MAX][NAME_SIZE];
 };
@@ -125,8 +126,8 @@ static void finish_asking(struct zone_answer_query *asking, enum answers_result 
 
 /* --- matching the answer with a region --- */
 
-/* Returns true if the answer contains `value`. The value may be spelled as people write it: with
- * capitals, a trailing dot, or a longer form of an address. */
+/* Returns true if the name server's answer contains `value`. The value may be spelled as people
+ * write it: with capitals, a trailing dot, or a longer form of an address. */
 static bool is_in_answer(const struct zone_answer_query *asking, const char *value, size_t length) {
     int family = text_equal(asking->record.type, "AAAA") ? AF_INET6 : AF_INET;
     struct in6_addr address;
@@ -154,8 +155,8 @@ static void count_values(struct zone_answer_query *asking) {
     }
 }
 
-/* Ends the query with the region that matches the most values. Regions may share values, and the
- * active region wins a tie. */
+/* Ends the query, and reports the region that matches the most values of the name server's answer.
+ * Several regions may have the same values. In a tie, the active region wins. */
 static void finish_with_best_region(struct zone_answer_query *asking) {
     assert(asking->active < REGION_MAX);
     uint32_t best = asking->active;
@@ -180,8 +181,9 @@ static void on_alias_resolved(void *context, const struct error *error,
                               const struct name_values *values) {
     struct zone_answer_query *asking = context;
     char what[REASON_SIZE];
-    /* Give up if the active region's addresses are unknown. Otherwise an address that it shares
-     * with another region would count for that other region. */
+    /* Give up if the lookup of the active region's alias target has failed. If the query went on,
+     * an address that the active region shares with another region would count only for that other
+     * region, and the record would seem to lead there. */
     if (error != NULL && error->code != ERROR_NOT_FOUND && asking->region == asking->active) {
         (void)snprintf(what, sizeof what, "is an alias whose target can't be looked up: %.100s",
                        error->message);
@@ -189,8 +191,8 @@ static void on_alias_resolved(void *context, const struct error *error,
         return;
     }
     for (uint32_t i = 0; error == NULL && i < values->count; i++) {
-        /* A load balancer answers with only some of its addresses, so the number of matches
-         * means nothing. Count at most one match. */
+        /* A lookup of a load balancer returns only some of its addresses, so it means nothing how
+         * many of them are in the record's answer. Count at most one match for each region. */
         asking->matches[asking->region] |=
             is_in_answer(asking, values->items[i], strlen(values->items[i]));
     }
@@ -198,8 +200,8 @@ static void on_alias_resolved(void *context, const struct error *error,
     resolve_next_alias(asking);
 }
 
-/* Resolves the alias name of the next region that has one. After the last region, ends the
- * query. */
+/* Finds the next region for which the spec gives the alias record a target name, and starts to
+ * resolve that name. If no such region is left, ends the query. */
 static void resolve_next_alias(struct zone_answer_query *asking) {
     const struct spec_record *record = &asking->record;
     while (asking->region < REGION_MAX && record->value[asking->region].text[0] == '\0') {
@@ -262,8 +264,9 @@ static void on_server_resolved(void *context, const struct error *error,
     query_record(asking, address);
 }
 
-/* Queries the configured name server, or else resolves the name of the zone's next server in
- * order to query that server. */
+/* Makes one attempt to query the record. If this node doesn't use the zone's own name servers, it
+ * queries the configured name server. Otherwise it first resolves the address of the zone's next
+ * name server, and on_server_resolved then sends the query there. */
 static void try_server(struct zone_answer_query *asking) {
     const struct zone_servers *zone = &asking->zone;
     if (zone->count == 0) {

@@ -25,7 +25,7 @@ static uint32_t sets_of_zone(const struct state *state, uint32_t service, uint32
                              struct record_set sets[DRIVER_RECORD_MAX]) {
     const struct spec_service *spec = &state->spec.services[service];
     uint32_t count = 0;
-    /* A spec with more sets in one zone is never committed. */
+    /* A spec with more than DRIVER_RECORD_MAX record sets in one zone is never committed. */
     assert(spec_record_set_count(&state->spec, service, zone) <= DRIVER_RECORD_MAX);
     for (uint32_t i = 0; i < spec->record_count; i++) {
         const struct spec_record *record = &spec->records[i];
@@ -90,7 +90,7 @@ static uint32_t active_of(const struct zone_view *view) {
     return view->state->services[view->service].active;
 }
 
-/* Sets a bit in *ret_records for each record that differs from its value. Returns false if the
+/* Sets bit i of *ret_records if record i in the zone differs from values[i]. Returns false if the
  * values can't be compared with the records. */
 static bool find_differing(const struct zone_view *view, const struct zone_value *values,
                            uint32_t count, uint32_t *ret_records) {
@@ -98,9 +98,9 @@ static bool find_differing(const struct zone_view *view, const struct zone_value
            ERROR_OK;
 }
 
-/* Fills in the values that the zone's records should have when `region` is active, and returns
- * their number. Record i gets the spec's TTL if bit i of with_ttl is set, and otherwise keeps
- * its TTL. */
+/* Fills in the values that the zone's records should have when `region` is active, and returns how
+ * many values there are. Record i gets the spec's TTL if bit i of with_ttl is set, and otherwise
+ * keeps the TTL that it has in the zone. */
 static uint32_t values_of_zone(const struct zone_view *view, uint32_t region, uint32_t with_ttl,
                                struct zone_value values[DRIVER_RECORD_MAX]) {
     struct record_set sets[DRIVER_RECORD_MAX];
@@ -117,7 +117,8 @@ static uint32_t values_of_zone(const struct zone_view *view, uint32_t region, ui
     return count;
 }
 
-/* Gives the SECONDARY set of each pair the value of the latch's region. */
+/* Changes the wanted values so that they arm the latch, that is, let it move traffic: the SECONDARY
+ * set of each failover pair gets the record's value for the latch's region. */
 static void arm_values(const struct zone_view *view, struct zone_value values[DRIVER_RECORD_MAX]) {
     struct record_set sets[DRIVER_RECORD_MAX];
     uint32_t count = sets_of_zone(view->state, view->service, view->zone, sets);
@@ -138,8 +139,8 @@ bool zone_is_armed(const struct zone_view *view) {
     return find_differing(view, values, count, &differing) && differing == 0;
 }
 
-/* Returns a bit for each record set that differs from what `region` wants. Returns all bits if
- * the sets can't be compared. */
+/* Returns a mask in which bit i is set if record set i differs from what it should be while
+ * `region` is active. All bits are set if the record sets can't be compared with the spec. */
 static uint32_t sets_unlike(const struct zone_view *view, uint32_t region) {
     struct zone_value values[DRIVER_RECORD_MAX];
     uint32_t differing = 0;
@@ -182,7 +183,8 @@ static enum error_code records_desired(const struct zone_view *view, uint32_t re
         (void)snprintf(diff, diff_size, "%s", whole_diff);
         for (char *at = diff; *at != '\0'; at++) {
             if (*at == '\n') {
-                /* The history needs the diff on one line. */
+                /* Noctua's history of events needs the diff on one line, so replace each line break
+                 * with a semicolon, and drop the last one. */
                 *at = at[1] == '\0' ? (char)'\0' : (char)';';
             }
             if (*at == '\0') {
@@ -244,8 +246,9 @@ void zone_describe_ttl(const struct zone_view *view, char *text, size_t size) {
     }
 }
 
-/* Returns the index of the first weighted or failover set whose value differs from its region's
- * value in the spec. Returns target->record_count if there is no such set. */
+/* Returns the index of the first weighted or failover record set whose value in the zone differs
+ * from the value that the spec gives for the set's region. Returns view->target->record_count if
+ * there is no such set. */
 static uint32_t find_set_with_wrong_value(const struct zone_view *view) {
     struct record_set sets[DRIVER_RECORD_MAX];
     struct zone_value values[DRIVER_RECORD_MAX];
@@ -262,7 +265,9 @@ static uint32_t find_set_with_wrong_value(const struct zone_view *view) {
         }
     }
     if (!find_differing(view, values, count, &differing)) {
-        /* For example, one set is an alias and another has values, which no spec can express. */
+        /* The record sets can't be compared with the spec, so report no set. This happens, for
+         * example, if one set of a record is an alias and another has plain values, which no spec
+         * can express. */
         return count;
     }
     while (first < count && ((differing >> first & 1) == 0 || sets[first].region == NONE_INDEX)) {
@@ -298,8 +303,9 @@ uint32_t zone_points_only_to(const struct zone_view *view) {
     uint32_t active = active_of(view);
     uint32_t wrong = sets_unlike(view, active);
     uint32_t found = NONE_INDEX, found_count = 0;
-    /* A weighted or failover set whose value differs from the spec doesn't lead to the region
-     * that it is named after. */
+    /* Name no region if no record is wrong. Also name none if a weighted or failover record set has
+     * another value than the spec gives it, because that set may not lead to the region that it
+     * stands for. */
     if (wrong == 0 || find_set_with_wrong_value(view) < view->target->record_count) {
         return NONE_INDEX;
     }
@@ -315,7 +321,8 @@ uint32_t zone_points_only_to(const struct zone_view *view) {
 
 /* --- record sets with a health check --- */
 
-/* Checks the characters of a health check's ID, because the ID becomes part of a URL. */
+/* Returns true if the text isn't empty and has only letters, digits and hyphens. A health check's
+ * ID must pass this test, because the ID becomes part of a URL. */
 static bool is_check_id(const char *text) {
     static const char allowed[] = "-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
     return text[0] != '\0' && text[strspn(text, allowed)] == '\0';

@@ -26,14 +26,16 @@ struct plan {
     struct zone_records *before, *after;
     uint32_t
         position[DRIVER_RECORD_MAX]; /* the index of target->records[i] in `before` and `after` */
-    /* The index of its SECONDARY set if the record is a pair, or else NONE_INDEX. */
+    /* If target->records[i] is a simple record that is a failover pair in the zone, second[i] is
+     * the index of the pair's SECONDARY set in `before` and `after`. Otherwise it is NONE_INDEX. */
     uint32_t second[DRIVER_RECORD_MAX];
     struct error *error;
 };
 
-/* Returns the index of the key's record among the records as read, or NONE_INDEX if it is
- * missing. `name` is the key's canonical name. `half` is "PRIMARY" or "SECONDARY" to find that
- * set of a failover pair, or "" to match the key's set identifier. */
+/* Returns the index in plan->before (the records as read) of the record set that `key` names, or
+ * NONE_INDEX if it is missing. `name` is key->name in canonical form. If `half` is "", the set must
+ * have the key's set identifier. If `half` is "PRIMARY" or "SECONDARY", the set must have that role
+ * in a failover pair, and its identifier doesn't matter. */
 static uint32_t find_record_position(const struct plan *plan, const struct driver_record_key *key,
                                      const char *name, const char *half) {
     for (uint32_t at = 0; at < plan->before->count; at++) {
@@ -48,8 +50,10 @@ static uint32_t find_record_position(const struct plan *plan, const struct drive
     return NONE_INDEX;
 }
 
-/* Matches each of the target's records with a record as read, or with a failover pair that
- * stands for a simple record. Fails unless every record as read is matched exactly once. */
+/* Finds each of the target's records among the record sets that were read, and stores where it is
+ * in plan->position and plan->second. A simple record may match the two sets of a failover pair
+ * instead, which the latch's setup has put in its place. Fails unless every record set that was
+ * read is matched exactly once. */
 static enum error_code match_records(struct plan *plan) {
     bool taken[DRIVER_RECORD_MAX] = {false};
     uint32_t pair_count = 0;
@@ -133,7 +137,8 @@ static enum error_code set_values(struct plan *plan, const struct zone_value *va
     return code;
 }
 
-/* Sets the TTL if the value names one. An alias has no TTL of its own, and stays as it is. */
+/* Sets the record's TTL to value->ttl_s, unless that is 0. An alias record has no TTL of its own,
+ * and stays as it is. */
 static enum error_code set_ttl(struct plan *plan, const struct zone_value *value,
                                struct zone_record *record) {
     if (value->ttl_s > TTL_MAX_S) {
@@ -145,8 +150,9 @@ static enum error_code set_ttl(struct plan *plan, const struct zone_value *value
     return ERROR_OK;
 }
 
-/* Returns true if two of the target's records have the same name and type. Such records form a
- * group, of which `first` is the first in the target. */
+/* Returns true if the target's records with the indexes `first` and `other` have the same name and
+ * type. This file calls such records a group. `first` is the one that comes earlier in
+ * target->records. */
 static bool same_group(const struct plan *plan, uint32_t first, uint32_t other) {
     const struct zone_record *a = &plan->before->items[plan->position[first]];
     const struct zone_record *b = &plan->before->items[plan->position[other]];
@@ -162,8 +168,9 @@ static bool is_first_of_group(const struct plan *plan, uint32_t i) {
     return true;
 }
 
-/* Sends all of a group's traffic to the chosen set. That set gets the highest weight that was
- * read in the group, and the other sets get 0. */
+/* Sets the weights of all record sets that have the same name and type as record `first`, so that
+ * the set marked `chosen` gets all traffic. That set gets the highest weight that any of these sets
+ * had when they were read, and the other sets get 0. */
 static enum error_code set_weights(struct plan *plan, uint32_t first) {
     const struct zone_record *head = &plan->before->items[plan->position[first]];
     uint64_t highest = 0;
@@ -185,7 +192,8 @@ static enum error_code set_weights(struct plan *plan, uint32_t first) {
         return refuse_record(plan, head, "needs exactly one weighted set that gets the traffic");
     }
     if (highest == 0) {
-        /* If all weights are 0, Route 53 spreads the traffic evenly. */
+        /* The chosen set needs a weight above 0, because Route 53 spreads the traffic evenly if all
+         * weights are 0. */
         highest = WEIGHT_WHEN_ALL_ARE_ZERO;
     }
     for (uint32_t i = first; i < plan->target->record_count; i++) {
@@ -258,7 +266,8 @@ static enum error_code set_record(struct plan *plan, uint32_t i, const struct zo
     return error_set(plan->error, ERROR_INVALID, "unknown action %d", (int)value->action);
 }
 
-/* Applies values[i] to its record, and also to the SECONDARY set if the record is a pair. */
+/* Applies plan->values[i] to the target's record i. If that record is a simple record that is a
+ * failover pair in the zone, this changes both the PRIMARY and the SECONDARY set. */
 static enum error_code set_record_and_secondary(struct plan *plan, uint32_t i) {
     assert(i < plan->target->record_count);
     struct zone_value value = plan->values[i];
@@ -280,8 +289,9 @@ static enum error_code set_record_and_secondary(struct plan *plan, uint32_t i) {
     return code == ERROR_OK ? set_ttl(plan, &value, record) : code;
 }
 
-/* Returns the offset from which a diff shows both texts. Messages are truncated, so texts with a
- * long common prefix are shown from shortly before their first difference. */
+/* Returns the offset from which a diff shows the old text `was` and the new text `is`. If the two
+ * have a long common prefix, the offset is shortly before their first difference, because a
+ * truncated message could otherwise lose the difference. Otherwise the offset is 0. */
 static size_t diff_start_offset(const char *was, const char *is) {
     size_t same = 0;
     while (was[same] != '\0' && was[same] == is[same]) {
@@ -447,16 +457,18 @@ enum error_code zone_other_ttl(const struct zone_target *target, const struct dr
     return code;
 }
 
-/* Returns true if only the given health check affects this set of a pair: the PRIMARY set has
- * that check, the SECONDARY set has none, and neither evaluates the health of an alias. */
+/* Returns true if this record set of a failover pair depends on no health check other than
+ * `health_check_id`. A PRIMARY set must have that check, a SECONDARY set must have no check, and
+ * neither may have EvaluateTargetHealth turned on. */
 static bool follows_health_check(const struct zone_record *record, const char *health_check_id) {
     bool is_first = strcmp(record->failover, "PRIMARY") == 0;
     return strcmp(record->health_check_id, is_first ? health_check_id : "") == 0 &&
            strcmp(record->alias_health, "true") != 0;
 }
 
-/* Returns true if there are records, and all belong to failover pairs that follow the health
- * check. If health_check_id is NULL, the health checks don't matter. */
+/* Returns true if `as_read` has at least one record set, and all its sets belong to failover pairs.
+ * Unless health_check_id is NULL, that health check alone must also decide which set of each pair
+ * is served. */
 static bool all_are_pairs(const struct driver_blob *as_read, const char *health_check_id) {
     struct zone_records *records = NULL;
     if (zone_records_from_blob(as_read, &records, NULL) != ERROR_OK) {

@@ -37,14 +37,16 @@ enum error_code zone_fence_make(const char *fence_name, const char *fence,
     return ERROR_OK;
 }
 
-/* A CNAME counts too, because DNS allows no other record at a CNAME's name. */
+/* A CNAME blocks the fence's TXT record too, because DNS allows no other record with the same name
+ * as a CNAME. */
 bool zone_type_blocks_fence(const char *type) {
     return strcmp(type, "TXT") == 0 || strcmp(type, "CNAME") == 0;
 }
 
-/* Decodes a TXT value into fence characters. Letters become lower case, because names of groups
- * and services have no capitals. A byte that no fence may contain becomes a colon, which never
- * occurs in a fence that Noctua writes. */
+/* Decodes a TXT value into a text that has only the characters that a fence may have. Letters
+ * become lower case, because names of groups and services have no capitals. Any byte that a fence
+ * may not contain becomes a colon. Noctua never writes a colon into a fence, so such a text can't
+ * be mistaken for one of its fences. */
 static void decode_fence_text(const char *value, char text[DRIVER_FENCE_MAX]) {
     size_t length = 0;
     bool quoted = false;
@@ -62,7 +64,8 @@ static void decode_fence_text(const char *value, char text[DRIVER_FENCE_MAX]) {
     text[length] = '\0';
 }
 
-/* Returns true if the text is a well-formed fence of any group. */
+/* Returns true if the text is a well-formed fence of any Noctua group, not only of this node's
+ * group. */
 static bool is_fence(const char *text) {
     char group[NAME_SIZE];
     struct fence fence;
@@ -76,8 +79,9 @@ static bool is_fence(const char *text) {
     return fence_parse(text, group, &fence);
 }
 
-/* Collects the values of all sets at the fence's name. `fence` is the last fence among them, and
- * `all` has every value, each after a colon. */
+/* The values of all record sets that have the fence's DNS name. `fence_count` is the number of
+ * values that are well-formed fences, and `fence` is the last of those. `all` is a text with every
+ * value, each preceded by a colon. */
 struct reading {
     char fence[DRIVER_FENCE_MAX];
     uint32_t fence_count;

@@ -2,7 +2,8 @@
  * and a timer drives the timeouts and delivers the result. */
 #include "name_query.h"
 
-/* The replacements for ares_query and its parsers don't exist in Debian 12's c-ares. */
+/* Newer versions of c-ares deprecate ares_query and its parsers. Turn those warnings off, because
+ * Debian 12's c-ares doesn't have the replacements. */
 #define CARES_NO_DEPRECATED
 #include <ares.h>
 #include <arpa/inet.h>
@@ -13,7 +14,7 @@
 #include "base/allocate.h"
 #include "base/text.h"
 
-#define TIMEOUT_MS 1500 /* for each server */
+#define TIMEOUT_MS 1500 /* how long a query waits for each name server */
 #define TICK_MS 250
 
 struct watched_socket {
@@ -104,7 +105,7 @@ static void on_timer(uv_timer_t *timer) {
         ares_process_fd(query->channel, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
         return;
     }
-    name_query_cancel(query); /* the query is freed only in a later turn of the loop */
+    name_query_cancel(query); /* `query` stays valid until a later iteration of the loop */
     if (query->status == ARES_SUCCESS) {
         query->on_reply(query->context, NULL, &query->values);
         return;
@@ -138,7 +139,8 @@ struct name_query *name_query_start(uv_loop_t *loop, const char *server, const c
                                     const char *type, name_query_cb on_reply, void *context) {
     struct name_query *query = allocate_zeroed(sizeof *query);
     struct ares_options options = {
-        /* With NOCHECKRESP, a server's refusal reaches us with its own status. */
+        /* If one server is named, set NOCHECKRESP. c-ares then reports that server's error (such as
+         * REFUSED) as the query's status, instead of discarding the reply. */
         .flags = server[0] == '\0' ? 0 : ARES_FLAG_NOCHECKRESP,
         .timeout = TIMEOUT_MS,
         .tries = 1,

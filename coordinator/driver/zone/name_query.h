@@ -11,14 +11,16 @@
 
 #define NAME_VALUE_MAX 16 /* further values in a reply are dropped */
 
-/* Addresses as inet_ntop(3) writes them, or the name that a CNAME points to. */
+/* The values of a DNS reply: addresses as inet_ntop(3) writes them, or the name that a CNAME points
+ * to. */
 struct name_values {
     uint32_t count;
     char items[NAME_VALUE_MAX][DNS_NAME_SIZE];
 };
 
-/* `error` is NULL if there are values, and ERROR_NOT_FOUND if the server says that there are
- * none. Both arguments are valid only during the call. */
+/* Receives the result of a query. On success `error` is NULL, and on failure `values` is NULL. The
+ * error is ERROR_NOT_FOUND if the server says that the name has no value of the queried type. Both
+ * arguments are valid only during the call. */
 typedef void (*name_query_cb)(void *context, const struct error *error,
                               const struct name_values *values);
 

@@ -11,9 +11,10 @@
 
 #include "base/text.h"
 
-/* An XML element that holds plain text. `parent` is the enclosing element, or NULL directly
- * inside the set. field_table lists the elements in the order that a request must have;
- * ResourceRecords goes between TTL and AliasTarget. */
+/* An XML element of a record set that holds plain text, and the member of struct zone_record that
+ * stores the text. `parent` is the enclosing element, or NULL if the element is directly inside
+ * <ResourceRecordSet>. field_table lists the elements in the order that Route 53 requires in a
+ * request. <ResourceRecords> isn't in the table; it is written between TTL and AliasTarget. */
 struct field {
     const char *parent, *element;
     size_t offset, size;
@@ -51,7 +52,7 @@ static const char *field_text_const(const struct zone_record *record, const stru
     return (const char *)record + field->offset;
 }
 
-/* A name that is being built. The buffer has a fixed size, so that no allocation can fail. */
+/* A DNS name that is being built. The buffer has a fixed size, so that no allocation can fail. */
 struct name_writer {
     char text[ZONE_NAME_SIZE];
     size_t length;
@@ -351,8 +352,8 @@ void zone_record_describe_value(const struct zone_record *record, struct buffer 
         buffer_append_format(buffer, "alias %.*s", length_without_dot(record->alias_name),
                              record->alias_name);
     }
-    /* Separate TXT values with commas, because one value may be several strings with spaces
-     * between. */
+    /* Separate TXT values with commas and not with spaces, because a single TXT value may itself
+     * consist of several strings with spaces between them. */
     const char *between = strcmp(record->type, "TXT") == 0 ? ", " : " ";
     for (const char *v = zone_record_value(record, NULL); v != NULL;
          v = zone_record_value(record, v)) {

@@ -1,9 +1,10 @@
-/* Resource record sets as Route 53 lists them, for the code in zone/ and route53/. All fields
- * stay text and are never converted to numbers and back, because a DELETE must match the stored
- * set exactly. A list of sets has one canonical form, a blob, which is also its XML: elements
- * are in the API's order, sets are sorted by name, type and identifier, and values are sorted,
- * since Route 53 ignores their order. All functions are pure. Source: Route 53 API reference,
- * ResourceRecordSet; developer guide, "DNS domain name format". */
+/* Resource record sets as Route 53 lists them, for the code in zone/ and route53/. All fields stay
+ * text and are never converted to numbers and back, because a DELETE must match the stored set
+ * exactly. A list of record sets has one canonical encoding, which is stored in a struct
+ * driver_blob. That encoding is XML in which elements are in the API's order, sets are sorted by
+ * name, type and identifier, and values are sorted, since Route 53 ignores their order. All
+ * functions are pure. Source: Route 53 API reference, ResourceRecordSet; developer guide, "DNS
+ * domain name format". */
 #ifndef DRIVER_ZONE_RECORD_H
 #define DRIVER_ZONE_RECORD_H
 
@@ -15,14 +16,17 @@
 #include "driver/driver.h"
 #include "aws/xml_document.h"
 
-/* Includes the NUL; each byte of a name may be a four-character escape. */
+/* The size of a DNS name's text, with its NUL. Each byte of the name may take four characters, as
+ * the escape \ooo. */
 #define ZONE_NAME_SIZE 1025
 #define ZONE_VALUE_COUNT_MAX 400
 #define ZONE_FENCE_TTL "60"
 
 /* One record set. An empty string means that the set lacks that element. */
 struct zone_record {
-    char name[ZONE_NAME_SIZE]; /* as read; canonical in sets that Noctua creates */
+    /* Spelled as Route 53 listed it. In a record set that Noctua creates, the name has the form
+     * that zone_name_canonicalize gives it. */
+    char name[ZONE_NAME_SIZE];
     char type[8];
     char set_identifier[513]; /* 128 characters of UTF-8 */
     char weight[8];
@@ -46,9 +50,10 @@ struct zone_records {
 
 /* Returns the next byte of a name, and advances *at. An octal escape \ooo counts as one byte. */
 unsigned char zone_next_byte(const char **at);
-/* Reads the next byte of a TXT value, whose strings are joined as a DNS client joins them. An
- * escape such as \" counts as one byte. Returns false at the end of the value. *quoted must be
- * false before the first call. */
+/* Reads the next byte of a TXT value, and advances *at. A value may consist of several quoted
+ * strings, which are read as one text, as a DNS client would read them. An escape such as \" counts
+ * as one byte. Returns false at the end of the value. *quoted must be false before the first
+ * call. */
 bool zone_next_txt_byte(const char **at, bool *quoted, unsigned char *ret_byte);
 
 /* Writes the canonical form of a name: lower case, with one trailing dot, and with every byte
@@ -85,16 +90,17 @@ bool zone_record_write(const struct zone_record *record, struct buffer *buffer);
 bool zone_record_has_key(const struct zone_record *record, const char *key_name, const char *type,
                          const char *set_identifier);
 
-/* Appends a description such as "nocturnal.com A [us-east-1] weight 100 alias
- * dualstack.web-1...". The next two functions append only its first part (name, type and set
- * identifier), and only its last part (the value). */
+/* zone_record_describe appends a description such as "nocturnal.com A [us-east-1] weight 100 alias
+ * dualstack.web-1...". zone_record_describe_key appends only the name, type and set identifier, and
+ * zone_record_describe_value appends only the value. */
 void zone_record_describe(const struct zone_record *record, struct buffer *buffer);
 void zone_record_describe_key(const struct zone_record *record, struct buffer *buffer);
 void zone_record_describe_value(const struct zone_record *record, struct buffer *buffer);
 
 struct zone_records *zone_records_create(void);
 void zone_records_destroy(struct zone_records *records); /* accepts NULL */
-/* Sorts the list and writes its canonical form. Fails with ERROR_LIMIT if that doesn't fit. */
+/* Sorts the record sets, and writes their canonical XML into ret_blob. Fails with ERROR_LIMIT if
+ * the XML doesn't fit into a blob. */
 enum error_code zone_records_to_blob(struct zone_records *records, struct driver_blob *ret_blob,
                                      struct error *error);
 enum error_code zone_records_from_blob(const struct driver_blob *blob,
@@ -104,19 +110,19 @@ enum error_code zone_records_from_blob(const struct driver_blob *blob,
 enum error_code zone_fence_make(const char *fence_name, const char *fence,
                                 struct zone_record *ret_record, struct error *error);
 
-/* Returns true if a set of this type at the fence's name would keep a new fence from being
- * created. */
+/* Returns true if Route 53 would refuse to create the fence's TXT record while a record set of this
+ * type exists with the same DNS name. */
 bool zone_type_blocks_fence(const char *type);
-/* Reads the fence from `sets`, which are all sets at the fence's name that would keep a new
- * fence from being created. There must be at least one set; the list is sorted as a side effect.
- * If the sets contain exactly one fence, in any spelling, ret_fence is that fence. Otherwise
- * ret_fence is a text that no group takes for its own fence.
+/* Reads the fence from `sets`, which are all TXT and CNAME record sets that have the fence's DNS
+ * name. There must be at least one set; the list is sorted as a side effect. If the sets' values
+ * contain exactly one fence, in any spelling, ret_fence receives that fence. Otherwise ret_fence
+ * receives a text that isn't a well-formed fence, so that no Noctua group takes it for its own.
  *
- * ret_form receives the sets themselves, for the change that replaces them. Fails with
- * ERROR_LIMIT if they don't fit. */
+ * ret_form receives the record sets themselves as XML, so that the change that replaces the fence
+ * can delete them exactly. Fails with ERROR_LIMIT if they don't fit into ret_form. */
 enum error_code zone_fence_read(struct zone_records *sets, char ret_fence[DRIVER_FENCE_MAX],
                                 char ret_form[DRIVER_FENCE_FORM_MAX], struct error *error);
-/* Parses a `form` from zone_fence_read back into record sets. */
+/* Parses `form`, the XML that zone_fence_read wrote into ret_form, back into record sets. */
 enum error_code zone_fence_sets(const char *form, struct zone_records **ret_sets,
                                 struct error *error);
 

@@ -36,8 +36,8 @@ bool zone_next_txt_byte(const char **at, bool *quoted, unsigned char *ret_byte) 
     return true;
 }
 
-/* Appends one byte of a TXT value, escaped if necessary. `length` is the number of bytes before
- * it; a new quoted string begins after every 255 bytes. */
+/* Appends one byte of a TXT value, escaped if necessary. `length` is the number of the value's
+ * bytes that were appended before this one. A new quoted string begins after every 255 bytes. */
 static void append_quoted(struct buffer *to, size_t length, unsigned char byte) {
     if (length % TXT_STRING_MAX == 0) {
         buffer_append_text(to, length == 0 ? "\"" : "\" \"");
@@ -88,7 +88,7 @@ static void append_normalized(const char *type, const char *value, struct buffer
 }
 
 /* Stores the record's normalized values, without duplicates, in *ret_normalized. The caller must
- * finish that record, also after a failure. */
+ * call zone_record_finish on that record, also after a failure. */
 static enum error_code normalize_values(const struct zone_record *record,
                                         struct zone_record *ret_normalized, struct error *error) {
     struct buffer lines;
@@ -149,15 +149,18 @@ enum error_code zone_record_update_values(struct zone_record *record, const char
     }
     if (code == ERROR_OK) {
         code = normalize_values(record, &current, error);
-        /* The current values are far longer than the wanted values, so they differ. */
+        /* ERROR_LIMIT means that the record's current values are too long to normalize. The wanted
+         * values did fit, so the two differ. Leave `current` empty, so that the values are replaced
+         * below. */
         if (code == ERROR_LIMIT) {
             code = ERROR_OK;
             zone_record_finish(&current);
         }
     }
     if (code == ERROR_OK && !has_same_values(&current, &normalized)) {
-        /* Route 53 refuses a duplicate value, even in another spelling. If the wanted values
-         * contain such a duplicate, use their normalized form. */
+        /* Route 53 refuses a record that has the same value twice, even in two spellings. If the
+         * wanted values contain such a duplicate, store the normalized values, which have no
+         * duplicates. Otherwise store the wanted values as they are spelled. */
         move_values(record, normalized.value_count == wanted.value_count ? &wanted : &normalized);
     }
     zone_record_finish(&wanted);

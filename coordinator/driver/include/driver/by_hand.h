@@ -1,7 +1,7 @@
 /* Writes a move as a shell script of `aws`, `kubectl` and `mongosh` commands, for the day when
- * Noctua is gone (docs/operate.md). People keep the script for months, so it contains only what
- * the spec says, and reads each target when it runs. Each kind of target writes its commands in
- * its folder's by_hand.c. The code is pure, and `noctuactl` links it. */
+ * Noctua is gone (docs/operate.md). People keep the script for months, so it contains only what the
+ * spec says, and reads each target when it runs. Each kind of target writes its commands in its
+ * folder's by_hand.c. The code is pure (it does no I/O), and `noctuactl` links it. */
 #ifndef DRIVER_BY_HAND_H
 #define DRIVER_BY_HAND_H
 
@@ -16,7 +16,8 @@ struct by_hand {
     const char *cluster;
     struct buffer *script;
     uint32_t service, to; /* indexes in the spec of the service and the destination */
-    /* For each capacity, the copies that a move would ask for today. */
+    /* For each of the service's capacities, the number of copies (pods, tasks or instances) that a
+     * move would ask for today. */
     uint32_t copies[CAPACITY_MAX];
 };
 
@@ -25,17 +26,20 @@ enum error_code by_hand_write(const struct by_hand *move, struct error *error);
 
 /* --- for the kinds of target --- */
 
-/* Declares route53_by_hand() and so on. Each appends the commands for the target with the given
- * target number (core/limits.h). The commands run in a subshell with `set -eu`, and may use the
- * directory $work and the function `larger A B`. */
+/* Declares WORD_by_hand() for each kind of target, such as route53_by_hand(). Each function appends
+ * to move->script the commands that change one target. `target_number` says which of the service's
+ * zones, replica set, capacities and latch that target is (core/limits.h). The commands run in a
+ * subshell with `set -eu`. They may use the temporary directory $work, and the shell function
+ * `larger A B`, which prints the larger of two numbers. */
 #define X(number, NAME, word, ...)                                                                 \
     enum error_code word##_by_hand(const struct by_hand *move, uint32_t target_number,             \
                                    struct error *error);
 #include "core/target_kinds.def"
 
-/* Appends the line NAME=VALUE, with the value quoted for the shell. */
+/* Appends the line NAME=VALUE to the script, with the value quoted for the shell. */
 void by_hand_set(const struct by_hand *move, const char *name, const char *value);
-/* Appends a line that makes later `aws` commands use the role. Does nothing if `role` is "". */
+/* Appends a line that makes later `aws` commands assume the IAM role `role`. Does nothing if `role`
+ * is "". */
 void by_hand_assume(const struct by_hand *move, const char *role, const char *external_id);
 
 #endif

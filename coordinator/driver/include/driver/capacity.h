@@ -1,6 +1,7 @@
 /* The interface that the drivers of all kinds of capacity (core/target_kinds.def) offer to the
- * executor. Capacity has no fence: a driver reads how many copies run in a region, and asks for
- * another number. */
+ * executor. A capacity is something that runs copies of a service (pods, tasks or instances), such
+ * as a Kubernetes Deployment. It has no fence: a driver reads how many copies run in a region, and
+ * asks the platform for another number of copies. */
 #ifndef DRIVER_CAPACITY_H
 #define DRIVER_CAPACITY_H
 
@@ -9,13 +10,15 @@
 #include "driver/driver.h"
 
 enum capacity_aim {
-    /* At least `number` copies are requested, and no autoscaler may go below that number. For
-     * this aim, `act` never lowers anything. */
+    /* The target is configured to run at least capacity_target.number copies, and no autoscaler may
+     * go below that number. With this aim, `act` (struct capacity_ops) never lowers a setting. */
     CAPACITY_RAISED,
-    /* At most `number` copies are requested. If there is an autoscaler, it is enough that its
-     * minimum is at most `number`. */
+    /* The target is configured to run at most capacity_target.number copies. If the target has an
+     * autoscaler, it is enough that the autoscaler's minimum is at most that number. */
     CAPACITY_LOWERED,
-    CAPACITY_RESTARTED, /* every copy was restarted for this eid, and is ready */
+    /* Every copy is ready, and was restarted for the step that `eid` (the step's unique ID)
+     * names. */
+    CAPACITY_RESTARTED,
 };
 
 /* What runs in a region. */
@@ -29,8 +32,8 @@ struct driver_copies {
     bool is_stuck;
     char obstacle[256]; /* what keeps copies from starting; "" if nothing is known */
     char manager[64];   /* who last set the number of copies; "" if the target doesn't say */
-    bool lacks_ready;   /* the answer doesn't say how many copies are ready, so `ready` is 0 */
-    uint32_t ceiling;   /* the autoscaler's maximum; valid only if there is a floor */
+    bool lacks_ready;   /* the target doesn't report its ready copies, so `ready` is 0 */
+    uint32_t ceiling;   /* the autoscaler's maximum; valid only if floor != NONE_INDEX */
     struct restart_strategy restart;
 };
 
@@ -38,22 +41,32 @@ struct capacity_seen {
     bool holds;
     char words[256]; /* for people: what runs, or why the aim doesn't hold */
     struct driver_copies copies;
-    /* RAISED: the target has backed off, and another `act` makes it retry at once. */
+    /* Only for CAPACITY_RAISED: the platform failed to start a copy, and is waiting before it tries
+     * again. Another call of `act` makes it try at once. */
     bool needs_waking;
-    bool is_undone; /* RESTARTED: the restart that `act` began can never finish; `words` says why */
-    char warning[256]; /* rehearsals only: why a raise would fail; "" if no reason is known */
-    bool lacks_rights; /* the warning is about this node's permissions, not about the object */
-    char caution[256]; /* rehearsals only: what a person should check, although a raise may work */
+    /* Only for CAPACITY_RESTARTED: true if the restart that `act` began can never finish. `words`
+     * then says why. */
+    bool is_undone;
+    /* Only after a dry run (capacity_target.rehearses): why raising the number of copies would
+     * fail. It is "" if no reason is known. */
+    char warning[256];
+    /* True if `warning` is about this node's permissions, and not about the scaled object
+     * itself. */
+    bool lacks_rights;
+    /* Only after a dry run: what a person should check, although raising the number of copies may
+     * work. */
+    char caution[256];
 };
 
-/* On success `error` is NULL, and on failure `seen` is NULL. Both are valid only during the
- * call. */
+/* Receives the result of `look`. On success `error` is NULL, and on failure `seen` is NULL. Both
+ * are valid only during the call. */
 typedef void (*capacity_look_cb)(void *context, const struct error *error,
                                  const struct capacity_seen *seen);
 
-/* `look` reads the target and tells whether an aim holds. `act` reads the target too, and then
- * makes a single attempt to reach the aim, which it never repeats. A later `look` shows the
- * result. */
+/* The operations of a capacity's driver. `look` reads the target, and tells whether `aim` is
+ * reached. `act` reads the target too, and then makes a single attempt to reach the aim. It never
+ * repeats that attempt, and only a later `look` shows whether the aim was reached. `eid` (effect
+ * ID) is the unique ID of the step that makes the call. */
 struct capacity_ops {
     void (*look)(struct driver *driver, const struct capacity_target *target, enum capacity_aim aim,
                  const char *eid, capacity_look_cb on_look, void *context);
@@ -83,7 +96,8 @@ struct capacity_options {
     const struct clock *clock;
     struct aws_session *aws;
     const char *secrets; /* the directory of the secrets that the spec names as `file:NAME` */
-    const char *data;    /* the directory where a driver keeps what it needs after a restart */
+    /* the directory where a driver stores the data that must survive a restart of noctuad */
+    const char *data;
 };
 
 /* Declares WORD_create() for each kind of capacity, such as ecs_create(). */
@@ -94,17 +108,19 @@ struct capacity_options {
 #include "core/target_kinds.def"
 #undef CAPACITY_KINDS_ONLY
 
-/* Clamps a number from a target's reply to the range from 0 to COPIES_MAX. */
+/* Clamps a number of copies from a target's reply to the range from 0 to COPIES_MAX. */
 uint32_t driver_count(int64_t number);
 /* Copies a message from a target, cleaned up as one printable line. */
 void driver_copy_words(char *to, size_t size, const char *words);
-/* Describes seen->copies in seen->words. Unless `more` is "", that text (such as ", 3 started
- * again") replaces the remark about the autoscaler's minimum. */
+/* Writes a description of seen->copies, such as "3 asked for, 2 ready", into seen->words. If `more`
+ * is "" and there is an autoscaler, the description also states the autoscaler's minimum. If `more`
+ * isn't "", that text (such as ", 3 started again") is added instead of the minimum. */
 void driver_describe_copies(struct capacity_seen *seen, const char *more);
 /* Adds a sentence to seen->caution. */
 __attribute__((format(printf, 2, 3))) void driver_caution(struct capacity_seen *seen,
                                                           const char *format, ...);
-/* Adds a caution if the autoscaler's maximum is below the wanted number. */
+/* Adds a sentence to seen->caution if the target has an autoscaler whose maximum is below `number`,
+ * the wanted number of copies. */
 void driver_check_ceiling(struct capacity_seen *seen, uint32_t number);
 
 #endif

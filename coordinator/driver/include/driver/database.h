@@ -1,18 +1,22 @@
 /* The interface of a database's driver, which the executor calls. The database's config has a
- * fence, and is changed with `read` and `send` (driver/driver.h). This header adds the steps
- * that no fence can protect: a promotion, and the write that proves the promotion. */
+ * fence, and is changed with `read` and `send` (driver/driver.h). This header adds the two steps
+ * that no fence can protect: making a member the primary (a promotion), and a test write that
+ * proves that the new primary works. */
 #ifndef DRIVER_DATABASE_H
 #define DRIVER_DATABASE_H
 
 #include "driver/driver.h"
 
 enum database_aim {
-    DATABASE_PROMOTED, /* the set's writable primary is in the destination region */
-    /* The same, and a majority has acknowledged a write of that primary's term. The write is the
-     * eid in the spec's write_check or, without a write_check, any write of the set itself. */
+    DATABASE_PROMOTED, /* the replica set has a writable primary in the destination region */
+    /* Like DATABASE_PROMOTED, and a majority of the members has also acknowledged a write from that
+     * primary's MongoDB election term. If the spec has a `write_check`, the driver writes the
+     * step's ID (eid) there. Otherwise any write that the replica set makes by itself counts. */
     DATABASE_WRITTEN,
-    /* The members in other regions that were frozen for the two aims above may stand for
-     * election again. This aim is only for `act`, because no read shows a freeze. */
+    /* While the driver works towards the two aims above, it freezes members in other regions, which
+     * keeps them out of elections (replSetFreeze). This aim is to let them stand for election
+     * again. It is valid only for `act`, and not for `look`, because no read shows whether a member
+     * is frozen. */
     DATABASE_UNFROZEN,
 };
 
@@ -21,13 +25,15 @@ struct database_seen {
     char words[256]; /* for people: which member is primary, or why the aim doesn't hold */
 };
 
-/* On success `error` is NULL, and on failure `seen` is NULL. Both are valid only during the
- * call. */
+/* Receives the result of `look`. On success `error` is NULL, and on failure `seen` is NULL. Both
+ * are valid only during the call. */
 typedef void (*database_look_cb)(void *context, const struct error *error,
                                  const struct database_seen *seen);
 
-/* `look` reads the set and tells whether an aim holds. `act` reads the set too, and then makes a
- * single attempt to reach the aim, which it never repeats. A later `look` shows the result. */
+/* The operations of a database's driver. `look` reads the replica set, and tells whether `aim` is
+ * reached. `act` reads the replica set too, and then makes a single attempt to reach the aim. It
+ * never repeats that attempt, and only a later `look` shows whether the aim was reached. `eid`
+ * (effect ID) is the unique ID of the step that makes the call. */
 struct database_ops {
     void (*look)(struct driver *driver, const struct database_target *target, enum database_aim aim,
                  const char *eid, database_look_cb on_look, void *context);

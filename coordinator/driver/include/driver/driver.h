@@ -15,8 +15,10 @@
 #include "base/error.h"
 #include "driver/target.h"
 
-/* A fence is "<group>/<eid>" or "void(<group>/<eid>)", and has only the characters
- * [-A-Za-z0-9_./():]. The size includes the NUL, because a TXT string holds at most 255 bytes. */
+/* The size of a fence's text. A fence is "<group>/<eid>", where the eid (effect ID) is the unique
+ * ID of the step that wrote it. A burnt fence is "void(<group>/<eid>)". A fence has only the
+ * characters [-A-Za-z0-9_./():]. The size is 255 bytes, the most that a TXT string holds, plus the
+ * NUL. */
 #define DRIVER_FENCE_MAX 256
 #define DRIVER_STATE_MAX 16384 /* size limit of a target's state, as read or as wanted */
 #define DRIVER_CHANGE_ID_MAX 64
@@ -35,33 +37,42 @@ enum driver_sync {
 };
 
 struct zone_reading {
-    /* Bit i is set if the zone has other weighted sets with the name and type of the target's
-     * records[i], which the target doesn't list. Their TTL matters, because all sets of a name
-     * must have the same TTL. */
+    /* Bit i is set if the zone has weighted record sets that have the same name and type as the
+     * target's records[i], but that the target doesn't list. Noctua then can't change that record's
+     * TTL, because all record sets of one name and type must have the same TTL. */
     uint32_t ttl_is_shared;
-    uint32_t traffic_is_shared; /* the same, if one of those other sets has a weight above 0 */
+    /* Like ttl_is_shared, but bit i is set only if one of the unlisted record sets has a weight
+     * above 0, and so gets traffic. */
+    uint32_t traffic_is_shared;
 };
 
 struct database_reading {
     uint32_t primary_region; /* index in the spec; NONE_INDEX if no region has the primary */
-    /* The primary's default write concern, judged as if the set had an arbiter. */
+    /* Whether the primary reports a cluster-wide default write concern. That matters only in a
+     * replica set with an arbiter, but this field is filled in as if there were always an
+     * arbiter. */
     enum mongo_concern write_concern;
     bool has_arbiter, has_primary;
 };
 
 /* One consistent read of a target that has a fence. */
 struct driver_reading {
-    enum driver_sync sync; /* the change's status, fetched *before* the records were listed */
+    /* Whether the change whose change_id was passed to `read` is in sync, that is, has reached all
+     * of the provider's servers. This status is fetched *before* the records are listed. */
+    enum driver_sync sync;
     bool fence_present;
     char fence[DRIVER_FENCE_MAX];
     /* Zones only: the fence's record sets exactly as they are in the zone, where somebody may
      * have edited them (another TTL or quoting, a second value, a weight). The caller passes
      * this opaque text on to the change that replaces the fence. */
     char fence_form[DRIVER_FENCE_FORM_MAX];
-    struct driver_blob state; /* canonical: the same records give the same bytes */
-    char summary[256];        /* for people: "nocturnal.com A alias dualstack.web-1..." */
-    /* Why a change can't be sent now, or "" if nothing prevents it. In a zone, the obstacle is a
-     * record that is missing or that a move couldn't preserve, and `state` is then empty. */
+    /* The target's content, such as a zone's records or a replica set's config. The encoding is
+     * canonical: the same content always gives the same bytes. */
+    struct driver_blob state;
+    char summary[256]; /* for people: "nocturnal.com A alias dualstack.web-1..." */
+    /* Why a change can't be sent now, or "" if nothing prevents it. In a zone, an obstacle is a
+     * record that is missing, or that has a setting which Noctua couldn't write back. If a zone has
+     * an obstacle, `state` is empty. */
     char obstacle[256];
     bool obstacle_is_temporary; /* the obstacle may go away by itself */
     union {
@@ -82,9 +93,13 @@ struct driver_sent {
     char change_id[DRIVER_CHANGE_ID_MAX]; /* only with ACCEPTED */
     bool retry_later; /* the request was throttled, or collided with another change */
     bool for_good;    /* REFUSED because of the change's content, so a retry would be refused too */
-    bool retry_now;   /* promotions only: an election was lost, but the next one may be won */
-    bool asked_step_down; /* promotions only: the attempt may have stopped writes for a while */
-    char message[256];    /* for people; quotes the target's own message if there is one */
+    /* Only for the promotion of a database member: the member lost an election, but may win the
+     * next one. */
+    bool retry_now;
+    /* Only for the promotion of a database member: the driver asked the old primary to step down,
+     * which may have stopped writes for a while. */
+    bool asked_step_down;
+    char message[256]; /* for people; quotes the target's own message if there is one */
 };
 
 /* A conditional change. It names the fence and state that it expects, as they were read, and
@@ -95,23 +110,24 @@ struct driver_sent {
 struct driver_change {
     const char *fence_before; /* the expected fence; NULL if none is expected, as in an adoption */
     const char *fence_after;  /* the new fence; NULL deletes the fence and changes nothing else */
-    /* The fence_form of the reading that showed fence_before. If it is NULL or "", the driver
-     * expects the fence in the form in which Noctua writes it. */
+    /* Zones only: the fence's record sets exactly as they are in the zone, copied from the
+     * driver_reading that showed fence_before. If this is NULL or "", the driver expects the
+     * fence's record in the form in which Noctua writes it. */
     const char *fence_form;
-    /* Both are NULL if only the fence changes (burn, adopt, touch, unmark). Otherwise both hold
-     * the same records, and state_before is the unmodified state of a reading. Such a change
-     * always expects a fence. */
+    /* The expected and the wanted state. Both are NULL if the change only adds, rewrites, burns or
+     * deletes the fence. Otherwise both list the same records, state_before is the unmodified state
+     * of a reading, and fence_before must not be NULL. */
     const struct driver_blob *state_before, *state_after;
-    const char *comment;           /* the eid; at most 256 characters */
+    const char *comment;           /* the step's ID (eid); at most 256 characters */
     uint64_t deadline_boottime_ms; /* after this time nothing is sent, and the reply is NOT_SENT */
 };
 
-/* Receives the result of a read. On success `error` is NULL, and on failure `reading` is NULL.
- * Both are valid only during the call.
+/* Receives the result of a read. On success `error` is NULL, and on failure `reading` is NULL. Both
+ * are valid only during the call.
  *
- * ERROR_NOT_FOUND means that the provider itself says that there is no such zone. A permanent
- * error (see error_retryable) may end a step, so a driver returns such an error only if the
- * target's own answer or the spec is the cause. */
+ * ERROR_NOT_FOUND means that the provider itself says that there is no such zone. The executor may
+ * give up a step after a permanent error (one for which error_retryable is false). A driver
+ * therefore returns a permanent error only if the target's own answer or the spec is the cause. */
 typedef void (*driver_read_cb)(void *context, const struct error *error,
                                const struct driver_reading *reading);
 typedef void (*driver_send_cb)(void *context, const struct driver_sent *sent);
@@ -128,8 +144,8 @@ struct driver;
  * Every operation copies its arguments, and runs on the driver's loop. Each callback fires
  * exactly once, and never from inside the call that requested it. */
 struct driver_ops {
-    /* Reads the target's fence and state. Unless change_id is "", the reading also says whether
-     * that change is in sync. */
+    /* Reads the target's fence and state. Unless change_id is "", the reading also says whether the
+     * change with that ID is in sync, that is, has reached all of the provider's servers. */
     void (*read)(struct driver *driver, const struct driver_target *target, const char *change_id,
                  driver_read_cb on_read, void *context);
     /* Sends the change at most once, whatever happens. */
@@ -138,16 +154,18 @@ struct driver_ops {
     /* Finds out whether this node may change the target, without changing anything. May be NULL. */
     void (*test_write)(struct driver *driver, const struct driver_target *target,
                        driver_tested_cb on_tested, void *context);
-    /* Fetches what is needed to reach the target, such as credentials, and keeps it fresh, so
-     * that a new leader doesn't depend on another control plane in the middle of an outage.
-     * Every node must call this for every target, at startup and then every minute. The data of
-     * a target that hasn't been prepared for a day may expire. May be NULL. */
+    /* Fetches what is needed to reach the target, such as credentials, and keeps it fresh. A node
+     * that becomes the leader during an outage then doesn't depend on another API, such as STS,
+     * which may be down too. Every node must call this for every target, at startup and then every
+     * minute. If it isn't called for a target for a day, what was fetched may expire. May be
+     * NULL. */
     void (*prepare)(struct driver *driver, const struct driver_target *target);
-    /* Closes the driver; no other operation may follow. Pending callbacks fire first, with
-     * ERROR_CANCELLED or with a reply that says what is known. The driver has been freed when
-     * on_closed fires. on_closed may be NULL. */
+    /* Closes the driver; no other operation may follow. The callbacks of unfinished operations fire
+     * first. Each gets ERROR_CANCELLED or, for a change, a reply that says what is known about that
+     * change. The driver has been freed when on_closed fires. on_closed may be NULL. */
     void (*close)(struct driver *driver, driver_closed_cb on_closed, void *context);
-    /* The interface of the driver's family; the others are NULL. The latch needs none. */
+    /* The further operations of one family of targets. Only the pointer for the driver's own family
+     * is set, and the others are NULL. In the latch's driver all three are NULL. */
     const struct zone_ops *zone;
     const struct database_ops *database;
     const struct capacity_ops *capacity;

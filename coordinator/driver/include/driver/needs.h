@@ -1,6 +1,6 @@
-/* Lists what every node needs for a spec: permissions, secrets, and hosts that it must reach.
- * Each kind of target declares its own needs in its folder's needs.c. The code is pure, and
- * `noctuactl` links it for `spec needs`. */
+/* Lists what every node needs for a spec: permissions, secrets, and hosts that it must reach. Each
+ * kind of target declares its own needs in its folder's needs.c. The code is pure (it does no I/O),
+ * and `noctuactl` links it for the command `noctuactl spec needs`. */
 #ifndef DRIVER_NEEDS_H
 #define DRIVER_NEEDS_H
 
@@ -13,16 +13,17 @@
 
 /* A statement of an IAM policy. */
 struct aws_need {
-    /* The role whose policy needs the statement, and its external ID. NULL or "" means the
-     * node's own identity, and no external ID. */
+    /* The IAM role whose policy needs the statement, and the external ID for assuming that role. If
+     * `role` is NULL or "", the node's own identity needs the statement. If `external_id` is NULL
+     * or "", there is no external ID. */
     const char *role, *external_id;
     const char *actions[NEED_WORD_MAX]; /* unused entries are NULL */
     const char *resource;
-    /* A StringEquals condition; NULL if there is none. */
+    /* The statement's StringEquals condition. Both are NULL if it has no condition. */
     const char *condition_key, *condition_value;
 };
 
-/* A rule of an RBAC Role in a cluster. */
+/* A rule of an RBAC Role in a Kubernetes cluster. */
 struct rbac_need {
     const char *cluster, *namespace;
     const char *group, *resource;
@@ -50,22 +51,25 @@ struct needs {
     void *context;
 };
 
-/* Calls back for every need of a valid spec and of its receivers of messages. */
+/* Calls the callbacks in `needs` for every need of needs->spec, which must be valid, and for every
+ * need of the receivers of messages in `notify`. */
 void needs_list(const struct needs *needs, const struct notify *notify);
 
 /* --- for the kinds of target --- */
 
-/* Declares route53_needs() and so on. Each lists the needs of one service, and lists nothing if
- * the service has no target of that kind. */
+/* Declares WORD_needs() for each kind of target, such as route53_needs(). Each function lists the
+ * needs of one service, and lists nothing if the service has no target of that kind. */
 #define X(number, NAME, word, ...) void word##_needs(const struct needs *needs, uint32_t service);
 #include "core/target_kinds.def"
 
-/* Calls back for each of the service's capacities of that kind, in each region that may serve. */
+/* Calls on_capacity for each of the service's capacities of the given kind, once for each region
+ * that may serve the service. */
 void needs_each_capacity(const struct needs *needs, uint32_t service, enum target_kind kind,
                          void (*on_capacity)(const struct needs *needs, const char *settings,
                                              const char *region));
 
-/* Lists the IAM statement. If it belongs to a role, also lists what assuming the role needs. */
+/* Passes the IAM statement to needs->on_aws. If the statement belongs to a role, also lists what a
+ * node needs to assume that role: the permission sts:AssumeRole, and the STS hosts. */
 void needs_aws(const struct needs *needs, const struct aws_need *need);
 /* Lists the host API.REGION.amazonaws.com, or its equivalent in the region's partition. Does
  * nothing if the region isn't an AWS region. */
@@ -73,12 +77,14 @@ void needs_aws_host(const struct needs *needs, const char *api, const char *regi
                     const char *words);
 /* Lists the host of Route 53's API, which is the same for all regions of a partition. */
 void needs_route53_host(const struct needs *needs, const char *key);
-/* Returns the partition of the spec's regions as ARNs spell it: "aws", "aws-cn" and so on. */
+/* Returns the AWS partition of the spec's regions as ARNs spell it: "aws", "aws-cn" and so on. */
 const char *needs_partition(const struct needs *needs);
 
-/* Lists a secret file that a check or a URI names. Does nothing if `name` is "". */
+/* Lists the secret file `name`, which a check or a URI in the spec refers to. `key` is the spec key
+ * that causes the need. Does nothing if `name` is "". */
 void needs_file(const struct needs *needs, const char *name, const char *key);
-/* Lists the secret that `text` refers to. Does nothing if `text` isn't such a reference. */
+/* Lists the secret that `text` refers to, if `text` is a reference such as "env:NAME" or
+ * "file:NAME". Does nothing for any other text. */
 void needs_secret(const struct needs *needs, const char *text, const char *key);
 
 #endif

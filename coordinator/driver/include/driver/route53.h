@@ -1,8 +1,9 @@
-/* The driver of Amazon Route 53 zones, which implements driver/zone.h. One ChangeBatch deletes
- * the fence's TXT record and each of the service's records exactly as they were read, and
- * creates their replacements. A DELETE must match and a batch is atomic, so the batch is a
- * compare-and-swap at the target. The driver never uses UPSERT, which has no condition. Source:
- * Route 53 API reference, ChangeResourceRecordSets, ListResourceRecordSets, GetChange. */
+/* The driver of Amazon Route 53 zones, which implements driver/zone.h. One ChangeBatch deletes the
+ * fence's TXT record and each of the service's records exactly as they were read, and creates their
+ * replacements. Route 53 refuses a DELETE that doesn't match the stored record, and applies a batch
+ * either in full or not at all. So the batch is a compare-and-swap. The driver never uses UPSERT,
+ * which has no condition. Source: Route 53 API reference, ChangeResourceRecordSets,
+ * ListResourceRecordSets, GetChange. */
 #ifndef DRIVER_ROUTE53_H
 #define DRIVER_ROUTE53_H
 
@@ -19,9 +20,9 @@ struct route53_options {
     const struct clock *clock;
     const struct entropy *entropy;
     struct aws_session *aws;
-    /* The name server that verifies the records: "IP:port", or "zone" for each zone's own name
-     * servers. "none", "" and NULL turn the queries off. So does "zone" if the API endpoint
-     * isn't Route 53's own. */
+    /* The name server that the driver queries to verify the records: "IP:port", or "zone" for each
+     * zone's own name servers. "none", "" and NULL turn the queries off. "zone" also turns them off
+     * if the API endpoint isn't the real Route 53. */
     const char *name_server;
     uint32_t request_timeout_ms; /* the limit for one HTTP request, from its start; 0 means 15 s */
     uint32_t read_timeout_ms;    /* the limit for a whole read, with its retries; 0 means 60 s */
@@ -34,9 +35,9 @@ struct route53_options {
 enum error_code route53_create(const struct route53_options *options, struct driver **ret_driver,
                                struct error *error);
 
-/* Writes a change batch, as JSON for the AWS CLI, that turns each simple record in `as_read`
- * into a failover pair. Both sets keep the record's value, and the PRIMARY set gets the health
- * check. */
+/* Writes a change batch, as JSON for the AWS CLI, that turns each simple record in `as_read` into a
+ * failover pair. Both record sets of a pair keep the record's value, and the PRIMARY set gets the
+ * health check `health_check_id`. */
 enum error_code route53_write_pairs(const struct driver_blob *as_read, const char *health_check_id,
                                     struct buffer *ret_json, struct error *error);
 

@@ -17,7 +17,7 @@ struct driver_record_key {
 /* The records of one service in one zone. */
 struct zone_target {
     char service[NAME_SIZE];
-    struct spec_zone spec; /* as the spec or a debt names the zone */
+    struct spec_zone spec; /* the zone's settings, taken from the spec or from a debt */
     uint32_t record_count; /* 0 if only the fence is read or changed */
     struct driver_record_key records[DRIVER_RECORD_MAX];
 };
@@ -25,46 +25,57 @@ struct zone_target {
 /* The kinds of change to a replica set's config. */
 enum driver_set_change {
     DRIVER_SET_PREFER, /* give one region's members priority over all others */
-    /* The same, but leave some members out, and force the config on one member, because the
-     * majority is lost. */
+    /* Like DRIVER_SET_PREFER, but for a replica set that has lost its majority: leave some members
+     * out of the config, and force that config on one member. */
     DRIVER_SET_FORCE,
-    DRIVER_SET_READMIT, /* add a left-out member again: first without a vote, then with it */
+    /* Add a member that a forced config left out: first without a vote, then with its vote. */
+    DRIVER_SET_READMIT,
 };
 
 /* The replica set of a service. */
 struct database_target {
     char service[NAME_SIZE];
-    uint32_t voteless_count; /* FORCE: the surviving members that get no vote */
+    /* Only for DRIVER_SET_FORCE: the surviving members that get no vote in the forced config. */
+    uint32_t voteless_count;
     char voteless[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
     struct spec_mongo set;
     struct roster roster;
     char regions[REGION_MAX][NAME_SIZE]; /* the names of the spec's regions */
     uint32_t region_count;
     uint32_t to; /* index in `regions` of the region that is to have the primary */
-    /* The version that the latest forced config was requested with, counting the change that is
-     * being sent. 0 if no config was ever forced. */
+    /* The config version that Noctua requested for the latest forced config. If the change that is
+     * being sent is a forced config, this is that change's version. 0 if no config was ever
+     * forced. */
     uint64_t forced_version;
-    /* The epoch of the last forced config that took effect. A fence of an older epoch comes from
-     * the old side, that is, from the members that this config left out. */
+    /* The epoch of the last forced config that took effect. If a read shows a fence of an older
+     * epoch, the answer came from members that this forced config left out (the "old side"). */
     uint64_t forced_epoch;
     enum driver_set_change change;
-    uint32_t host_count; /* FORCE: the members to leave out; READMIT: those that come back */
+    /* For DRIVER_SET_FORCE, `hosts` lists the members to leave out. For DRIVER_SET_READMIT, it
+     * lists the members that come back. */
+    uint32_t host_count;
     char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
     char pinned[MONGO_HOST_SIZE]; /* FORCE: the member that receives the forced config */
-    /* READMIT: the member's saved entry of the config. It has no bytes if the member is already
-     * in the config. */
+    /* Only for DRIVER_SET_READMIT: the entry that the returning member had in the config before it
+     * was left out. Its size is 0 if the member is already back in the config. */
     struct left_out left_out;
-    bool writes_alone; /* DATABASE_WRITTEN: w:1 is enough (mongo_writes_alone) */
-    /* Call an election even if the primary doesn't step down. This rolls back the primary's last
-     * w:1 writes. */
+    /* Only for DATABASE_WRITTEN: the test write needs only the primary's acknowledgement (w:1), and
+     * not a majority's. See mongo_writes_alone. */
+    bool writes_alone;
+    /* If true, the driver calls an election even if the old primary doesn't step down. That rolls
+     * back the last writes that only the old primary has acknowledged (w:1). */
     bool may_depose;
-    bool pauses_step_down; /* a step-down has just failed, so let the primary take writes for now */
+    /* True if a step-down has just failed. The driver then doesn't ask the primary to step down in
+     * this attempt, so that the primary can take writes for a while. */
+    bool pauses_step_down;
 };
 
 /* One of a service's capacities, in one region. */
 struct capacity_target {
     char service[NAME_SIZE];
-    bool rehearses; /* `look` with RAISED also does a dry run of the raise, if the API has one */
+    /* If true, `look` with the aim CAPACITY_RAISED also does a dry run of raising the number of
+     * copies, if the platform's API offers dry runs. */
+    bool rehearses;
     char settings[CAPACITY_SETTINGS_SIZE]; /* from the spec; the driver expands $region */
     char region[NAME_SIZE];
     uint32_t number;
@@ -75,7 +86,9 @@ struct capacity_target {
 /* The object in S3 that is a service's latch. */
 struct latch_target {
     char service[NAME_SIZE];
-    struct spec_zone bucket; /* `id` is the bucket's name, and `fence_name` is its host */
+    /* The S3 bucket, stored in a zone's struct: `id` is the bucket's name, and `fence_name` is the
+     * bucket's host name. */
+    struct spec_zone bucket;
     char home[NAME_SIZE]; /* the region that the object's keyword names, as in "EVICT-us-east-1" */
     bool evicts;          /* the wanted state: true if traffic is to leave the home region */
 };

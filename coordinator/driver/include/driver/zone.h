@@ -11,8 +11,8 @@
 #define ZONE_SERVER_MAX 4
 #define ZONE_ADDRESS_SIZE 64 /* "[IPv6]:port" */
 
-/* The name servers of one zone. Every node learns them ahead of time, because the provider's API
- * may be down when the node becomes the leader. */
+/* The name servers of one zone. Every node fetches their names ahead of time, because the DNS
+ * provider's API may be down when the node becomes the leader. */
 struct zone_servers {
     struct zone_servers *next;
     uint32_t count; /* 0 if the servers aren't known yet */
@@ -20,7 +20,7 @@ struct zone_servers {
     bool is_being_read, is_private;
     char zone[64];
     char names[ZONE_SERVER_MAX][DNS_NAME_SIZE];
-    char trouble[REASON_SIZE]; /* why the last read failed; "" if it didn't */
+    char trouble[REASON_SIZE]; /* why the last fetch of `names` failed; "" if it didn't */
 };
 
 /* Says which name servers this node queries. */
@@ -28,24 +28,29 @@ struct zone_lookup {
     struct uv_loop_s *loop;
     struct zone_servers *zones;
     uint16_t port; /* the port of the zones' own servers */
-    bool of_zones; /* if true, query each zone's own servers; otherwise `address`, if it is set */
-    /* The configured name server. It also resolves all other names, such as those of aliases. If
-     * it is "", the machine's resolvers do that. */
+    /* If true, queries go to each zone's own name servers. If false, they go to `address`, and if
+     * that is "" too, no record is queried. */
+    bool of_zones;
+    /* The name server from the node's configuration, as "IP:port". It is also asked for all other
+     * names, such as the names that alias records point to. If this is "", the machine's resolvers
+     * are asked for those names. */
     char address[ZONE_ADDRESS_SIZE];
 };
 
-/* Receives the status of a health check. `error` is set only for a temporary failure, and
- * `check` is then NULL. Missing permissions give a check with the result SET_CHECK_UNREAD. */
+/* Receives the status of a health check. `error` is set only for a temporary failure, and `check`
+ * is then NULL. If the node lacks the permission to read the health check, `error` is NULL, and
+ * check->result is SET_CHECK_UNREAD. */
 typedef void (*zone_check_cb)(void *context, const struct error *error,
                               const struct set_check *check);
 
 struct zone_ops {
-    /* Starts to fetch the zone's name servers. When the answer comes, the driver stores either
-     * the names and their count or `trouble` in `ret`, and clears `is_being_read`. `ret` lives
-     * as long as the driver. */
+    /* Starts to fetch the names of the zone's name servers. On success the driver stores them in
+     * ret->names and ret->count, and on failure it stores the reason in ret->trouble. In both cases
+     * it clears ret->is_being_read. `ret` lives as long as the driver. */
     void (*name_servers)(struct driver *driver, const struct zone_target *zone,
                          struct zone_servers *ret);
-    /* Reads one health check. NULL if the provider has no health checks. */
+    /* Reads the status of one health check. This pointer is NULL if the DNS provider has no health
+     * checks. */
     void (*read_check)(struct driver *driver, const struct zone_target *zone, const char *check_id,
                        zone_check_cb on_read, void *context);
 };
@@ -58,13 +63,15 @@ struct zone_driver {
 
 /* --- for the drivers --- */
 
-/* `configured` is "IP:port" for one name server, "zone" for each zone's own name servers, or
- * "none" or NULL to turn queries off. Without `has_real_servers`, "zone" turns them off too. */
+/* Sets up which name servers this node queries. `configured` is "IP:port" for one name server,
+ * "zone" for each zone's own name servers, or "none" or NULL to turn queries off. If
+ * `has_real_servers` is false, as with a simulated provider, "zone" turns queries off too. */
 void zone_lookup_init(struct zone_lookup *lookup, struct uv_loop_s *loop, const char *configured,
                       bool has_real_servers);
 void zone_lookup_finish(struct zone_lookup *lookup);
-/* Returns the zone's entry, and starts to fetch its name servers unless they are known. Returns
- * NULL if this node doesn't query the zones' own servers. */
+/* Returns the driver's list of this zone's name servers. If the servers aren't known yet, the list
+ * is empty, and the driver starts to fetch them. Returns NULL if this node doesn't query the zones'
+ * own servers. */
 struct zone_servers *zone_servers_learn(struct driver *driver, const struct zone_target *zone);
 
 /* --- for the executor; `driver` is the driver of a zone --- */
