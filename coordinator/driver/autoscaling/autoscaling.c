@@ -13,8 +13,9 @@ static const struct aws_service auto_scaling = {.name = "autoscaling", .variable
 
 enum { GROUP, ACTIVITY, REFRESH, POLICY, QUESTION_COUNT };
 
-/* Each launch is an activity. Several are read, because launches in other availability zones may be
- * listed before a failed launch. */
+/* How many of a group's latest scaling activities are read. Each launch of an instance is one
+ * activity. Reading only the newest isn't enough, because launches in other availability zones may
+ * be listed before a failed launch. */
 #define ACTIVITIES_READ "20"
 
 /* Writes the request's form. The first two entries of `parameters` must be free: this function
@@ -64,7 +65,9 @@ static enum error_code read_number(const struct xml_document *xml, const struct 
     return ERROR_OK;
 }
 
-/* Instances may have weights, and the group's numbers then mean their sums. */
+/* Counts the group's healthy instances that are in service, and notes whether any instance is
+ * starting. An instance with a weight counts that many times, because the group's minimum, maximum
+ * and desired capacity are then sums of weights too. */
 static void count_instances(const struct xml_document *xml, const struct xml_node *instances,
                             struct scaler_reading *reading) {
     const struct xml_node *item = xml_first_child(xml, instances);

@@ -3,7 +3,8 @@
 #include "driver/by_hand.h"
 #include "place.h"
 
-/* The group raises its desired capacity to its new minimum. */
+/* These lines raise only the group's minimum and maximum. The group then raises its desired
+ * capacity to the new minimum by itself. */
 static const char raise_lines[] =
     "    bounds=$(aws autoscaling describe-auto-scaling-groups --region \"$region\" \\\n"
     "      --auto-scaling-group-names \"$name\" \\\n"

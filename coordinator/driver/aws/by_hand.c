@@ -1,5 +1,6 @@
-/* Writes the part of `plan --shell` that ECS and Auto Scaling share: the variables and the role.
- * Each kind's by_hand.c calls this with its own commands (place.h). */
+/* Writes the part of `plan --shell` that ECS and Auto Scaling share: the lines that set the shell
+ * variables and assume the IAM role. ecs/by_hand.c and autoscaling/by_hand.c call this with their
+ * own commands (place.h). */
 #include "driver/by_hand.h"
 
 #include <inttypes.h>

@@ -1,5 +1,6 @@
-/* Checks the values of an ECS or Auto Scaling capacity, stores them as settings, and reads the
- * settings back for one region. The functions are declared in place.h and section.h. */
+/* Checks the values of an ECS or Auto Scaling capacity, stores them as text in the capacity's
+ * `settings`, and reads that text back for one region. The functions are declared in place.h and
+ * section.h. */
 #include "place.h"
 
 #include <string.h>
@@ -9,12 +10,14 @@
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS "0123456789"
 
-/* ECS API reference, CreateCluster and CreateService. */
+/* Whether `value` is a valid name of an ECS cluster or service. Source: ECS API reference,
+ * CreateCluster and CreateService. */
 static bool is_ecs_name(const char *value) {
     return value[0] != '\0' && value[strspn(value, LETTERS DIGITS "_-")] == '\0';
 }
 
-/* Auto Scaling API reference, CreateAutoScalingGroup: ASCII 33 to 126 without a colon. */
+/* Whether `value` is a valid name of an Auto Scaling group: ASCII 33 to 126, without a colon.
+ * Source: Auto Scaling API reference, CreateAutoScalingGroup. */
 static bool is_group(const char *value) {
     size_t length = strlen(value);
     for (size_t i = 0; i < length; i++) {
@@ -30,7 +33,7 @@ bool aws_is_role(const char *value) {
            text_is_line(value) && strchr(value, ' ') == NULL;
 }
 
-/* STS API reference, AssumeRole. */
+/* Whether `value` is a valid external ID for a role. Source: STS API reference, AssumeRole. */
 bool aws_is_external_id(const char *value) {
     return strlen(value) >= 2 && value[strspn(value, LETTERS DIGITS "_+=,.@:/-")] == '\0';
 }

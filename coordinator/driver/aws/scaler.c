@@ -1,6 +1,7 @@
-/* The driver that ECS services and Auto Scaling groups share (scaler.h). An operation asks its
- * kind's questions one after the other. A look then returns the answers, and an act sends at most
- * one change. */
+/* The driver that ECS services and Auto Scaling groups share (scaler.h). An operation first sends,
+ * one after the other, the read requests ("questions") that ECS or Auto Scaling needs. If the
+ * operation is a `look` (driver/capacity.h), it then returns what it has read. If it is an `act`,
+ * it then sends at most one change. */
 #include "scaler.h"
 
 #include <assert.h>
@@ -14,10 +15,12 @@
 
 enum { BODY_MAX = 4096, REQUEST_TIMEOUT_MS = 5000, CONNECT_TIMEOUT_MS = 2000 };
 
-/* AWS's Date and some of its times are in whole seconds. */
+/* The Date header of AWS's replies, and some of the timestamps in them, are in whole seconds. So a
+ * comparison of such times must allow for this much rounding. */
 #define CLOCK_STEP_MS 1000
-/* A group retries a failed launch within minutes. So a failure older than STUCK_MS doesn't mean
- * that the group is stuck, and a failure older than OBSTACLE_MAX_AGE_MS isn't shown at all. */
+/* An Auto Scaling group retries a failed launch within minutes. So a failure older than STUCK_MS
+ * doesn't mean that the group is stuck, and a failure older than OBSTACLE_MAX_AGE_MS isn't shown at
+ * all. */
 #define STUCK_MS 300000
 #define OBSTACLE_MAX_AGE_MS 1800000
 
@@ -31,17 +34,21 @@ struct scaler {
 struct operation {
     struct scaler scaler; /* a copy, because the driver is freed as soon as it begins to close */
     struct aws_location location;
-    struct error
-        settings_error; /* why the operation can't begin; its first call ends with this error */
+    /* Set if the capacity's settings can't be read. The operation's first call to AWS then sends
+     * nothing, and ends with this error. */
+    struct error settings_error;
     enum capacity_aim aim;
     uint32_t number;
-    unsigned question; /* the current question; question_count stands for the change */
+    /* The index of the current read request. It equals the kind's question_count once all reads are
+     * done and the change is being sent. */
+    unsigned question;
     struct scaler_reading reading;
-    struct scaler_request request; /* the one under way */
+    struct scaler_request request; /* the request that is under way */
     char target_header[128];
     bool rehearses;
     uint64_t begun_ms, deadline_ms; /* CLOCK_BOOTTIME */
-    uint64_t asked_ms_ago;          /* target->asked_ms_ago, which counts back from begun_ms */
+    /* How long before begun_ms a person or a schedule asked for the restart. */
+    uint64_t asked_ms_ago;
     /* By AWS's clock: the time of the last answer, and the time when the restart was requested. */
     uint64_t now_ms, asked_ms;
     capacity_look_cb on_look; /* set for a look; an act has on_sent instead */
@@ -68,7 +75,8 @@ bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim 
         }
     } else if (has_floor && (reading->floor < number || reading->desired < number)) {
         ret->floor = greater(reading->floor, number);
-        /* On any write, AWS removes the copies above the ceiling. */
+        /* On any write of the limits, AWS removes the copies above the ceiling (the maximum). So
+         * raise the ceiling too, if it is below the desired count or the new floor. */
         uint32_t most = greater(reading->desired, ret->floor);
         ret->ceiling = reading->ceiling < most ? most : NONE_INDEX;
     } else if (!has_floor && reading->desired < number) {
@@ -77,8 +85,8 @@ bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim 
     return ret->floor != NONE_INDEX || ret->desired != NONE_INDEX;
 }
 
-/* Whether a restart has begun since Noctua requested one. A restart that something else began, such
- * as a deployment, counts too. */
+/* Whether a restart of all copies has begun since Noctua requested one. A restart that something
+ * else began, such as a deployment, counts too. */
 static bool has_restart(const struct operation *op) {
     return op->reading.restart_ms + CLOCK_STEP_MS >= op->asked_ms;
 }
@@ -89,7 +97,9 @@ static bool aim_holds(const struct operation *op) {
     if (op->aim == CAPACITY_RESTARTED) {
         return has_restart(op) && reading->is_restarted;
     }
-    /* A floor alone proves nothing: a deployment may set ECS's desired count below it. */
+    /* The aim holds if nothing is left to change. For a raise, it is not enough that the
+     * autoscaler's minimum is high enough, because a deployment may set ECS's desired count below
+     * that minimum. */
     return !scaler_find_change(reading, op->aim, op->number, &numbers);
 }
 
@@ -120,8 +130,8 @@ static void find_obstacle(const struct operation *op, struct driver_copies *copi
     }
 }
 
-/* Adds a rehearsal's warnings. AWS has no dry run for these changes, so they come from the reading
- * alone. */
+/* Adds the warnings of a rehearsal, which checks whether a raise would work without making it. AWS
+ * has no dry run for these changes, so the warnings come only from what was read. */
 static void add_rehearsal_warnings(const struct operation *op, struct capacity_seen *seen) {
     (void)TEXT_COPY(seen->warning, op->reading.blocked);
     if (op->reading.caution != NULL) {
@@ -176,8 +186,8 @@ static bool is_changing(const struct operation *op) {
     return op->question == op->scaler.kind->question_count;
 }
 
-/* Tells what a failed call means for an act. As long as the act has only read, no change was
- * sent. */
+/* Tells whether the change of an `act` was not sent, was refused, or has an unknown outcome, after
+ * a call to AWS has failed. If the failed call was one of the reads, no change was sent. */
 static struct driver_sent classify_failure(const struct operation *op,
                                            const struct aws_reply *reply) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_NOT_SENT};
@@ -210,8 +220,9 @@ static void end_failed(struct operation *op, const struct aws_reply *reply, stru
 
 static void send_next_request(struct operation *op);
 
-/* Takes the time from AWS's reply. Restarts are compared with AWS's timestamps, and this machine's
- * clock may be wrong. */
+/* Takes the current time from AWS's reply, and works out when the restart was requested by AWS's
+ * clock. That time is compared with AWS's timestamps, so this machine's clock, which may be wrong,
+ * is used only if the reply has no date. */
 static void learn_time(struct operation *op, const struct http_response *response) {
     op->now_ms = response->has_date ? response->date_wall_ms : clock_wall_ms(op->scaler.clock);
     uint64_t passed_ms = clock_boottime_ms(op->scaler.clock) - op->begun_ms + op->asked_ms_ago;
@@ -223,7 +234,9 @@ static void on_scaler_reply(void *context, const struct aws_reply *reply) {
     const struct http_response *http = reply->http;
     struct error error = reply->error;
     if (op->settings_error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
-        error = op->settings_error; /* wrong settings matter more than missing keys */
+        /* If the capacity's settings are invalid, report that rather than another error, such as
+         * missing AWS credentials. */
+        error = op->settings_error;
     } else if (reply->outcome == AWS_UNANSWERED) {
         error = driver_error_as_retryable(&reply->error);
     }
@@ -268,7 +281,8 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     request->timeout_ms = REQUEST_TIMEOUT_MS;
     request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
     request->effect = is_changing(op);
-    /* These changes have no fence, and AWS has not applied a request whose keys it refused. */
+    /* The request may be sent again if AWS refuses its credentials. AWS has not applied such a
+     * request, and these changes have no fence. */
     request->is_safe_to_repeat = true;
     request->deadline_boottime_ms = op->deadline_ms;
     return ERROR_OK;
@@ -276,8 +290,9 @@ static enum error_code write_request(void *context, struct aws_call_request *req
 
 /* --- from one request to the next --- */
 
-/* Runs after the last question, and writes the change request. Returns false for a look, or if
- * there is nothing to change. The operation has then ended. */
+/* Runs after the last read request. Writes the request that makes the change, and returns true. If
+ * the operation only reads (a `look`), or if there is nothing to change, it ends the operation
+ * instead and returns false. */
 static bool prepare_change(struct operation *op) {
     struct scaler_numbers numbers;
     if (op->on_look != NULL) {
@@ -296,7 +311,8 @@ static bool prepare_change(struct operation *op) {
     return true;
 }
 
-/* Writes the request for the next question that isn't skipped. Returns false if none is left. */
+/* Writes the next read request ("question") that this operation needs. Returns false if none is
+ * left. */
 static bool prepare_question(struct operation *op) {
     const struct buffer *body = &op->request.body;
     for (; !is_changing(op); op->question++) {
@@ -322,8 +338,9 @@ static void send_next_request(struct operation *op) {
 
 /* --- starting an operation --- */
 
-/* Creates an operation and sends its first request. Unless the client is closing, aws_call doesn't
- * call back from inside the call, so the caller can still fill in the callback. */
+/* Creates an operation and sends its first request. Unless the AWS client is closing, aws_call
+ * doesn't call back from inside the call, so the caller can still set the operation's callback
+ * afterwards. */
 static struct operation *begin_operation(struct driver *driver,
                                          const struct capacity_target *target,
                                          enum capacity_aim aim, void *context) {

@@ -5,14 +5,16 @@
 
 #include "spec/settings.h"
 
-/* The last rows in the table of keys of ECS and of Auto Scaling. */
+/* The rows for the keys `role` and `external_id`. They end the tables that list and document the
+ * keys of the spec's sections `ecs:` and `autoscaling:`. */
 #define AWS_ROLE_ROWS                                                                              \
     {"role", VALUE_OTHER, .doc = "the IAM role to assume"}, {                                      \
         "external_id", VALUE_OTHER, .doc = "the external ID for that role"                         \
     }
 
-/* The rows for the same two keys in a table of settings. `type` is the struct that the settings are
- * read into, and must have the members `role` and `external_id`. */
+/* The rows for the keys `role` and `external_id` in a `struct settings_table`, which checks the
+ * values and says where they are stored. `type` is the struct that the values are read into, and
+ * must have the members `role` and `external_id`. */
 #define AWS_ROLE_SETTING(type)                                                                     \
     {                                                                                              \
         "role", SETTING_AT(type, role), aws_is_role,                                               \

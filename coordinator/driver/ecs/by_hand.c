@@ -3,7 +3,8 @@
 #include "driver/by_hand.h"
 #include "place.h"
 
-/* Application Auto Scaling would take the tasks away again, so its bounds are raised first. */
+/* If Application Auto Scaling scales the service, it would take the added tasks away again. So
+ * these lines raise its minimum and maximum first, and then the service's desired count. */
 static const char raise_lines[] =
     "    bounds=$(aws application-autoscaling describe-scalable-targets --region \"$region\" \\\n"
     "      --service-namespace ecs --resource-ids \"service/$cluster/$name\" \\\n"

@@ -60,8 +60,10 @@ static enum error_code read_number(const json_t *json, const char *key, uint32_t
     return ERROR_OK;
 }
 
-/* Events come newest first. ECS doesn't repeat a complaint for hours, so every complaint since the
- * last steady state may still be true. */
+/* Finds the newest event in which ECS says that it is unable to do something, or has failed, and
+ * stores it as the obstacle. Events come newest first. ECS doesn't repeat such a complaint for
+ * hours, so even an old one may still be true, unless the service has reached a steady state
+ * since. */
 static void find_obstacle(const json_t *service, struct scaler_reading *reading) {
     size_t i;
     const json_t *event;
@@ -77,7 +79,8 @@ static void find_obstacle(const json_t *service, struct scaler_reading *reading)
     }
 }
 
-/* Without a rollback, a failed deployment stays PRIMARY and starts no more tasks. */
+/* Records that a failed deployment blocks the service. If ECS doesn't roll a failed deployment
+ * back, the deployment keeps the status PRIMARY and starts no more tasks. */
 static void note_failed_deployment(const json_t *deployment, struct scaler_reading *reading) {
     char words[sizeof reading->blocked];
     (void)snprintf(words, sizeof words, "the deployment has failed and starts no tasks. %.200s",
@@ -85,9 +88,9 @@ static void note_failed_deployment(const json_t *deployment, struct scaler_readi
     driver_copy_words(reading->blocked, sizeof reading->blocked, words);
 }
 
-/* Finds the latest restart. A deployment replaces every task, and is finished when no older
- * deployment is left. After a rollback the newest deployment is the failed one, and an older
- * deployment is PRIMARY again. */
+/* Finds the latest restart among the service's ECS deployments. A deployment counts as a restart
+ * because it replaces every task. It is finished when no older deployment is left. After a rollback
+ * the newest deployment is the failed one, and an older deployment is PRIMARY again. */
 static void find_deployment(const json_t *service, struct scaler_reading *reading) {
     const json_t *deployments = json_object_get(service, "deployments");
     size_t i;

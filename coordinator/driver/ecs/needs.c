@@ -23,8 +23,9 @@ static void list_ecs_needs(const struct needs *needs, const char *settings, cons
         {location.role, location.external_id,
          .actions = {"application-autoscaling:RegisterScalableTarget"}, .resource = "*",
          .condition_key = "application-autoscaling:service-namespace", .condition_value = "ecs"},
-        /* Noctua never calls these. RegisterScalableTarget checks that its caller has them
-         * (Application Auto Scaling user guide, "Permissions validation"). */
+        /* Noctua never calls these CloudWatch actions. But RegisterScalableTarget checks that its
+         * caller has the permission for them (Application Auto Scaling user guide, "Permissions
+         * validation"). */
         {location.role, location.external_id,
          .actions = {"cloudwatch:DescribeAlarms", "cloudwatch:PutMetricAlarm",
                      "cloudwatch:DeleteAlarms"},

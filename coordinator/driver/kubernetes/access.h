@@ -15,7 +15,7 @@ struct kubernetes_connection {
     char server[512]; /* https://HOST[:PORT][/PATH], without a slash at its end */
     /* "Authorization: Bearer ..."; NULL if there is no such header, as with a client certificate */
     const char *authorization;
-    const char *namespace; /* of the kubeconfig's context; NULL if there is none */
+    const char *namespace; /* the namespace of the kubeconfig's context; NULL if there is none */
     struct http_tls tls;   /* see http/client.h */
 };
 
@@ -29,8 +29,9 @@ enum error_code kubernetes_access_create(const struct capacity_options *options,
                                          struct kubernetes_access **ret_access,
                                          struct error *error);
 
-/* Calls on_connection exactly once, perhaps from inside this call. Set `refused` if the API
- * answered 401 to the previous credentials, so that a cached token is replaced. */
+/* Finds the address and credentials for the cluster in `place`, and calls on_connection exactly
+ * once, perhaps from inside this call. Set `refused` if the API answered 401 to the previous
+ * credentials, so that a cached token is replaced. */
 void kubernetes_access_get(struct kubernetes_access *access,
                            const struct kubernetes_location *place, bool refused,
                            kubernetes_connection_cb on_connection, void *context);

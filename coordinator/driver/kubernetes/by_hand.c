@@ -9,7 +9,8 @@
 #include "base/text.h"
 #include "settings.h"
 
-/* An autoscaler would take the copies away again, so its bounds are raised first. */
+/* An autoscaler would take the added replicas away again. So these lines raise its minimum and
+ * maximum first, and then scale the Deployment or StatefulSet. */
 static const char raise_lines[] =
     "    kubectl \"$@\" get horizontalpodautoscalers -o jsonpath='{range .items[*]}'\\\n"
     "'{.spec.scaleTargetRef.kind}/{.spec.scaleTargetRef.name} {.metadata.name} '\\\n"

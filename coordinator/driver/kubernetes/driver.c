@@ -2,9 +2,10 @@
  * of a Deployment or StatefulSet in a region. want.c interprets the replies and writes the patches.
  *
  * An operation reads the object, then the namespace's autoscalers, and then sends the patches. A
- * rehearsal sends the same patches with dryRun=All, so that they pass authorization, validation and
- * admission webhooks but are not stored, and then reads the quotas. An operation waits for one
- * thing at a time: for credentials (access.h), or for the HTTP client. */
+ * rehearsal checks whether a raise would work. It sends the same patches with dryRun=All, so that
+ * they pass authorization, validation and admission webhooks but are not stored. Then it reads the
+ * namespace's quotas. An operation waits for one thing at a time: for credentials (access.h), or
+ * for the HTTP client. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -41,20 +42,24 @@ struct operation {
     struct kubernetes_location location;
     struct kubernetes_want want;
     char eid[EID_SIZE];
-    /* The kubeconfig's namespace, if it differs and Noctua uses `default`; else "". */
+    /* If Noctua uses the namespace `default` but the kubeconfig names another namespace, this is
+     * that other namespace, for a warning. Otherwise it is "". */
     char other_namespace[KUBERNETES_NAMESPACE_SIZE];
     enum step step;
-    unsigned turn;             /* selects the next part to change: see kubernetes_part_in_turn */
-    bool rehearses;            /* a look that tries the patches */
+    /* How many of the two parts (the object and its autoscaler) have been dealt with.
+     * kubernetes_part_in_turn gives their order. */
+    unsigned turn;
+    bool rehearses;            /* the patches are sent only as a dry run */
     bool lacks_v2;             /* the server is older than 1.23, and has autoscaling/v1 */
     bool asked_again;          /* a request was repeated with fresh credentials after a 401 */
     bool has_reread;           /* the objects were read again after a conflict */
     bool has_changed;          /* one of the changes was accepted */
-    json_t *object, *scalers;  /* as read */
+    json_t *object, *scalers;  /* the Deployment or StatefulSet, and the list of autoscalers */
     struct capacity_seen seen; /* what `object` and `scalers` show */
     struct buffer patch;
     uint64_t deadline_ms;
-    capacity_look_cb on_look; /* set for a look; an act has on_sent instead */
+    /* Set if the operation is a `look`, which changes nothing. An `act` has on_sent instead. */
+    capacity_look_cb on_look;
     driver_send_cb on_sent;
     void *context;
 };
@@ -68,8 +73,10 @@ static void free_operation(struct operation *op) {
     free(op);
 }
 
-/* kubectl would use the kubeconfig's namespace, so the spec's author may expect Noctua to do the
- * same. The settings don't show whether the spec names `default` or names no namespace. */
+/* The warning for a kubeconfig that names a namespace while Noctua uses `default`. kubectl would
+ * use the kubeconfig's namespace, so the spec's author may expect Noctua to do the same. The
+ * warning is given even if the spec says `namespace: default`, because the stored settings look the
+ * same as when the spec names no namespace. */
 #define OTHER_NAMESPACE "Noctua uses the namespace default, but the kubeconfig means %s"
 
 static void end_look(struct operation *op, const struct error *error) {
@@ -93,9 +100,9 @@ static void end_act(struct operation *op, const struct driver_sent *sent) {
     on_sent(context, sent);
 }
 
-/* Ends a rehearsal whose dry run failed. The reading is still valid, so the look succeeds, with a
- * warning. A conflict with another change says nothing about the next patch, and gives no
- * warning. */
+/* Ends a rehearsal of a raise after the dry run of a patch has failed. What was read is still
+ * valid, so the operation succeeds, and reports the failure as a warning. A conflict with somebody
+ * else's change gives no warning, because it doesn't mean that a real patch would fail. */
 static void end_rehearsal(struct operation *op, const struct kubernetes_refusal *refusal) {
     char *warning = op->seen.warning;
     if (refusal->error.code != ERROR_CONFLICT) {
@@ -107,8 +114,8 @@ static void end_rehearsal(struct operation *op, const struct kubernetes_refusal 
     end_look(op, NULL);
 }
 
-/* Ends a rehearsal that couldn't read the quotas. A raise needs no permission to read them, so the
- * look still succeeds. */
+/* Ends a rehearsal of a raise that couldn't read the namespace's quotas. The operation still
+ * succeeds, because a real raise doesn't read them. */
 static void end_without_quotas(struct operation *op, const struct error *error) {
     if (error->code == ERROR_DENIED) {
         driver_caution(&op->seen,
@@ -225,7 +232,7 @@ static void send_request(struct operation *op, const struct kubernetes_connectio
 static const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
 
 /* This callback may run inside the call that began the operation. So an error goes through
- * http_client_fail, which delivers it on the loop's next turn. */
+ * http_client_fail, which delivers it in the next iteration of the event loop. */
 static void on_connection(void *context, const struct error *error,
                           const struct kubernetes_connection *connection) {
     struct operation *op = context;
@@ -255,8 +262,9 @@ static void start_step(struct operation *op, enum step step, bool refused) {
 
 /* --- from one request to the next --- */
 
-/* Sends the patch for the next part that needs one. If no part is left, the operation ends, or a
- * rehearsal goes on to read the quotas. */
+/* Sends the next patch that is needed, to the object or to its autoscaler. If no patch is left, the
+ * operation ends. But a rehearsal (a dry run of a raise) first reads the quotas, if fewer replicas
+ * are ready than wanted. */
 static void change_next(struct operation *op) {
     const struct kubernetes_reading reading = {op->object, autoscaler_of(op)};
     struct driver_sent sent = {.reply = DRIVER_REPLY_ACCEPTED};
@@ -332,8 +340,10 @@ static void handle_read_reply(struct operation *op, const struct http_response *
     }
 }
 
-/* If a raise conflicts with another change, the operation starts again once, and this function
- * returns true. A raise can't undo the other change. A lowering could, so it is not repeated. */
+/* If the patch of a raise was refused because somebody else changed the object at the same time,
+ * starts the operation again and returns true. This happens at most once per operation. Repeating a
+ * raise is safe, because it can't undo the other change. A lowering could undo that change, so it
+ * is not repeated. */
 static bool retry_after_conflict(struct operation *op, const struct kubernetes_refusal *refusal) {
     if (refusal->error.code != ERROR_CONFLICT || op->want.aim != CAPACITY_RAISED ||
         op->has_reread) {
@@ -370,8 +380,8 @@ static void on_response(void *context, const struct http_response *response) {
 
 /* --- starting an operation --- */
 
-/* Starts an operation from the template `initial`. The callback must be called even if the settings
- * are invalid, but never from inside this call. */
+/* Starts an operation that is a copy of `initial`. The operation's callback must be called even if
+ * the capacity's settings are invalid, but never from inside this call. */
 static void begin_operation(struct driver *base, const struct capacity_target *target,
                             const struct operation *initial, const char *eid) {
     struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
@@ -414,7 +424,8 @@ static void act_on_workload(struct driver *driver, const struct capacity_target 
     begin_operation(driver, target, &initial, eid);
 }
 
-/* Preparing only fills the caches of credentials and addresses, so the result is ignored. */
+/* prepare_credentials asks for a connection only to fill the caches of credentials and addresses,
+ * so this callback ignores the result. */
 static void on_prepared(void *context, const struct error *error,
                         const struct kubernetes_connection *connection) {
     (void)context;
@@ -445,8 +456,8 @@ static void on_part_closed(void *context) {
     }
 }
 
-/* The access and the HTTP client cancel their open calls, and no new request starts. So every
- * operation ends. */
+/* Closing driver->access and driver->http cancels their open calls, and `closing` keeps new
+ * requests from starting. So every operation ends without further action here. */
 static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
     struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
     driver->closing = true;

@@ -27,8 +27,9 @@ enum {
     CONNECT_TIMEOUT_MS = 3000,
     REFRESH_MS = 10 * 60 * 1000, /* between refreshes of a cluster's address */
     RETRY_MS = 60 * 1000,        /* after a failed refresh, while the old address is in use */
-    INVALIDATE_AGAIN_MS =
-        60 * 1000,              /* limits refreshes after a 401: a cluster may refuse every key */
+    /* The least time between two refreshes of the keys and the address that a 401 causes. Without
+     * it, a cluster that refuses every key would cause a refresh on each request. */
+    INVALIDATE_AGAIN_MS = 60 * 1000,
     TOKEN_SPARE_MS = 60 * 1000, /* time for a token to reach the cluster and be checked at STS */
 };
 
@@ -46,7 +47,8 @@ struct entry {
     bool is_old;                              /* the last refresh failed, and that was logged */
     uint64_t refresh_at_ms, invalidate_at_ms; /* CLOCK_BOOTTIME, like all times here */
     struct call *waiters;
-    /* "Authorization: Bearer TOKEN", and the ID of the key that signed the token. */
+    /* The header line "Authorization: Bearer TOKEN", and the ID of the AWS access key that signed
+     * the token. */
     struct buffer authorization;
     char access_key_id[AWS_ACCESS_KEY_SIZE];
     uint64_t token_until_ms;
@@ -161,9 +163,9 @@ static void call_end(struct call *call, const struct error *error) {
 
 static void on_keys(void *context, const struct error *error, const struct aws_keys *keys);
 
-/* Resumes the calls that waited for DescribeCluster. On success each call fetches the keys again,
- * because its token must be signed with current keys and with AWS's time, which the reply may have
- * corrected. */
+/* Resumes the calls that waited for DescribeCluster. If `error` is NULL, each call fetches the AWS
+ * keys again before it signs its token. The token must be signed with current keys, and with the
+ * time by AWS's clock, and the reply may have corrected this node's estimate of that time. */
 static void resume_waiters(struct entry *entry, const struct error *error) {
     struct call *call = entry->waiters;
     entry->waiters = NULL;
@@ -217,8 +219,9 @@ static enum error_code write_describe_cluster(void *context, struct aws_call_req
 
 /* --- a call --------------------------------------------------------------------------------- */
 
-/* Finishes the call at once if the cluster's address is known, and otherwise queues the call. Also
- * starts DescribeCluster if the address is missing or due for a refresh. */
+/* Continues a call of eks_get when the AWS keys have arrived. If the cluster's address is known,
+ * the call ends at once with a signed token. Otherwise the call waits for the address. Also starts
+ * DescribeCluster if the address is missing or due for a refresh. */
 static void on_keys(void *context, const struct error *error, const struct aws_keys *keys) {
     struct call *call = context;
     struct entry *entry = call->entry;
@@ -272,8 +275,9 @@ static struct entry *find_entry(struct eks *eks, const struct eks_name *name,
     return entry;
 }
 
-/* Called after a 401: the cluster may have been recreated, or the node's keys may no longer be
- * valid. Drops the token, and at most once a minute also refreshes the keys and the address. */
+/* Called after the cluster has answered 401: the cluster may have been recreated, or the node's AWS
+ * keys may no longer be valid. Drops the token, and at most once a minute also refreshes the keys
+ * and the address. */
 static void invalidate_after_refusal(struct entry *entry) {
     struct eks *eks = entry->owner;
     uint64_t now = now_ms(eks);

@@ -14,7 +14,8 @@
 #include "http/client.h"
 #include "settings.h"
 
-/* The same value as in the AWS CLI. STS accepts such a URL for 15 minutes regardless. */
+/* The lifetime that the signed URL in a token states. The AWS CLI uses the same value. STS accepts
+ * such a URL for 15 minutes, whatever this value is. */
 #define EKS_URL_LIFE_S 60
 
 /* --- names ---------------------------------------------------------------------------------- */
@@ -88,7 +89,8 @@ static enum error_code read_cluster(const json_t *object, const struct eks_name 
     for (size_t end = strlen(endpoint); end > 0 && cluster->endpoint[end - 1] == '/'; end--) {
         cluster->endpoint[end - 1] = '\0';
     }
-    /* http:// is for loopback only (http_check_url), and has no certificates. */
+    /* http_check_url allows http:// only for a loopback address. Such an endpoint has no CA
+     * certificate to read. */
     return text_starts_with(endpoint, "http://") ? ERROR_OK : read_ca(object, cluster, error);
 }
 

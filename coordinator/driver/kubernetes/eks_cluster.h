@@ -15,7 +15,7 @@
 struct eks_name {
     char region[AWS_REGION_SIZE]; /* an AWS region */
     char cluster[101];
-    char arn[256]; /* as in the spec; "" if the spec has eks/NAME */
+    char arn[256]; /* the cluster's ARN as the spec gives it; "" if the spec has eks/NAME */
 };
 
 /* Parses "eks/NAME", a cluster in `region`, or a cluster's ARN, which names its own region. Returns
@@ -40,8 +40,8 @@ bool eks_cluster_write(const struct eks_cluster *cluster, struct buffer *json);
 
 #define EKS_TOKEN_LIFE_MS ((uint64_t)14 * 60 * 1000)
 
-/* Appends the token. It is a signed GetCallerIdentity request, which the cluster sends to STS to
- * learn this node's identity. */
+/* Appends the bearer token for the cluster's API to `token`. The token is a signed
+ * GetCallerIdentity request, which the cluster sends to STS to learn this node's identity. */
 enum error_code eks_append_token(const struct eks_name *name, const struct aws_keys *keys,
                                  uint64_t wall_ms, struct buffer *token, struct error *error);
 

@@ -18,9 +18,10 @@
 
 enum {
     PLUGIN_MAX = 1024,
-    ENVIRONMENT_MAX = 1024,   /* variables that a program gets */
+    ENVIRONMENT_MAX = 1024,   /* the most environment variables that a program gets */
     RUN_AGAIN_MS = 10 * 1000, /* the least time between runs if the API refuses every credential */
-    /* A token is renewed early: the service that issues it may be down when it expires. */
+    /* A token is renewed this long before it expires, because the service that issues tokens may be
+     * down at the moment of expiry. */
     EARLY_MS = 2 * 60 * 1000,
 };
 
@@ -33,8 +34,9 @@ struct waiter {
 struct plugin {
     struct exec_plugins *owner;
     struct plugin *next;
-    struct buffer run; /* the command's words and then its variables, each ending in a NUL */
-    char name[64];     /* for messages */
+    /* The words of the command line, and then the environment variables. Each ends in a NUL. */
+    struct buffer run;
+    char name[64]; /* for messages */
     char api_version[64];
     struct credential_program *program; /* NULL unless the program is running */
     struct waiter *waiters;
@@ -240,8 +242,9 @@ static void append_info(struct buffer *run, const struct kubeconfig *config, con
     json_decref(root);
 }
 
-/* Appends the command line and the variables. A relative path starts at the kubeconfig's directory;
- * a bare name is looked up in PATH. */
+/* Appends the plugin's command line and environment variables to `run`. If the command is a
+ * relative path, it starts at the kubeconfig's directory. A command without a slash is looked up in
+ * PATH. */
 static void append_run(struct buffer *run, const struct kubeconfig *config, const char *ca,
                        const char *directory) {
     const struct kubeconfig_exec *exec = &config->exec;

@@ -1,7 +1,8 @@
 /* Runs the program that a kubeconfig names for a user (`exec`), on behalf of login.c. The program
  * prints a token or a client certificate, which is cached and renewed shortly before it expires.
- * Contexts that run a program in the same way share one run and its result. Source: Kubernetes,
- * "client-go credential plugins"; client.authentication.k8s.io/v1. */
+ * Kubeconfig contexts whose programs have the same command line and environment share one run and
+ * its result. Source: Kubernetes, "client-go credential plugins";
+ * client.authentication.k8s.io/v1. */
 #ifndef DRIVER_KUBERNETES_EXEC_PLUGIN_H
 #define DRIVER_KUBERNETES_EXEC_PLUGIN_H
 
@@ -12,7 +13,8 @@
 
 #define EXEC_PLUGIN_TIMEOUT_MS 10000
 
-/* There is a token, a certificate with its key (both PEM), or all three. The others are NULL. */
+/* What a plugin has printed: a token, or a certificate with its key (both PEM), or all three.
+ * Fields that it didn't print are NULL. */
 struct exec_credential {
     char *token, *certificate, *key;
 };

@@ -13,7 +13,8 @@
 #include "http/client.h"
 
 #define EXEC_API "client.authentication.k8s.io/"
-#define NAME_MAX_COUNT 64 /* the most names from which an error message suggests one */
+/* When a name isn't found, the error suggests the nearest among at most this many names. */
+#define NAME_MAX_COUNT 64
 
 struct reader {
     const char *file_name;
@@ -24,8 +25,10 @@ struct reader {
 
 /* --- messages ------------------------------------------------------------------------------- */
 
-/* Returns the parser's finding on that line, or NULL. A character that looks like another is only a
- * warning, since names may contain it. But it is the likely cause of an error on its line. */
+/* Returns the YAML parser's finding on that line, or NULL. The parser only warns about a character
+ * that looks like another character, because a name may really contain it. But if there is an error
+ * on the same line, that character is the likely cause, so record_error shows the warning
+ * instead. */
 static const struct finding *find_warning(const struct reader *reader, uint32_t line) {
     for (uint32_t i = 0; i < reader->findings.count; i++) {
         if (reader->findings.items[i].line == line) {
@@ -76,7 +79,8 @@ static const struct yaml_node *find_value(struct reader *reader, const struct ya
     return node;
 }
 
-/* Returns NULL if the value is missing, or is empty: kubectl writes "" for what is left out. */
+/* Returns the text of `key`, or NULL if the value is missing or empty. An empty value counts as
+ * missing because kubectl writes "" for a value that isn't set. */
 static const char *read_text(struct reader *reader, const struct yaml_node *mapping,
                              const char *key) {
     const struct yaml_node *node = find_value(reader, mapping, key, YAML_SCALAR);
@@ -237,8 +241,9 @@ static void read_exec(struct reader *reader, const struct yaml_node *node) {
     }
 }
 
-/* Refuses features that kubectl has and Noctua lacks. If they were ignored, requests would be made
- * as another user. */
+/* Refuses the ways to log in that kubectl has and Noctua lacks: `auth-provider` and impersonation.
+ * If these keys were ignored, requests would be made as a different user than the kubeconfig
+ * intends. */
 static void refuse_unsupported_login(struct reader *reader, const struct yaml_node *user) {
     static const char *const impersonation[] = {"as", "as-uid", "as-groups", "as-user-extra"};
     const struct yaml_node *provider = yaml_find(user, "auth-provider");

@@ -8,7 +8,8 @@
 #include "yaml/tree.h"
 
 #define KUBECONFIG_SIZE_MAX ((size_t)1024 * 1024)
-#define KUBECONFIG_EXEC_MAX 64 /* the most arguments, and the most variables, of an `exec` */
+/* The most arguments that a user's `exec` may have, and also the most environment variables. */
+#define KUBECONFIG_EXEC_MAX 64
 
 struct kubeconfig_exec {
     const char *command; /* NULL if the user has no `exec` */
@@ -21,8 +22,8 @@ struct kubeconfig_exec {
     bool wants_cluster; /* provideClusterInfo */
 };
 
-/* The settings of one context. The strings point into `tree`, and are NULL if not given. File names
- * are as the kubeconfig writes them. */
+/* The cluster and the user of one context of a kubeconfig. The strings point into `tree`, and are
+ * NULL if not given. File names are as the kubeconfig writes them. */
 struct kubeconfig {
     struct yaml_tree tree;
     /* https://HOST[:PORT][/PATH], or http:// to this machine, without a final slash */

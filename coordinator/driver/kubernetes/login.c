@@ -19,7 +19,7 @@
 
 struct login {
     struct kubeconfig config;
-    char directory[PATH_SIZE]; /* the kubeconfig's */
+    char directory[PATH_SIZE]; /* the directory that contains the kubeconfig */
     /* The first three are PEM, and `authorization` is a whole header line. Each may be empty. */
     struct buffer ca, certificate, key, authorization;
     kubernetes_connection_cb on_connection;
@@ -94,7 +94,8 @@ static enum error_code login_append_token(const char *path, struct buffer *autho
     return code;
 }
 
-/* A relative path starts at the kubeconfig's directory. */
+/* Writes the path of the file `name` to `path`. A relative name starts at the kubeconfig's
+ * directory. */
 static enum error_code find_path(const struct login *login, const char *name, char path[PATH_SIZE],
                                  struct error *error) {
     int length = snprintf(path, PATH_SIZE, "%s%s%s", name[0] == '/' ? "" : login->directory,
@@ -128,7 +129,8 @@ static enum error_code read_authorization(struct login *login, struct error *err
     const struct kubeconfig *config = &login->config;
     char path[PATH_SIZE];
     enum error_code code = ERROR_OK;
-    if (config->token_file != NULL) { /* preferred to `token`: the file is more recent */
+    /* The token file is preferred to `token`, because the file may hold a newer token. */
+    if (config->token_file != NULL) {
         code = find_path(login, config->token_file, path, error);
         code = code == ERROR_OK ? login_append_token(path, &login->authorization, error) : code;
     }

@@ -9,7 +9,7 @@
 #include "base/buffer.h"
 #include "exec_plugin.h"
 
-/* Like kubernetes_access_get, for settings with a `kubeconfig`. */
+/* Like kubernetes_access_get, for the case that location->kubeconfig is set. */
 void kubeconfig_login(struct exec_plugins *plugins, const char *secrets,
                       const struct kubernetes_location *location, bool refused,
                       kubernetes_connection_cb on_connection, void *context);

@@ -57,7 +57,8 @@ static void list_workload_needs(const struct needs *needs, const char *settings,
     needs->on_rbac(needs->context,
                    &(struct rbac_need){label, location.namespace, "apps", location.resource,
                                        location.name, .verbs = {"get", "patch"}});
-    /* The spec doesn't name the autoscaler: the driver finds it in the list. */
+    /* The permission covers all autoscalers of the namespace, because the spec doesn't name the
+     * autoscaler. The driver lists them all to find the right one. */
     needs->on_rbac(needs->context,
                    &(struct rbac_need){label, location.namespace, "autoscaling", AUTOSCALERS, NULL,
                                        .verbs = {"list", "patch"}});

@@ -1,6 +1,6 @@
-/* Estimates whether a namespace's ResourceQuotas have room for a raise. driver.c calls this at the
- * end of a rehearsal (want.h). Pure. Source: Kubernetes documentation, "Resource Quotas"; API
- * reference, Quantity. */
+/* Estimates whether a namespace's ResourceQuotas have room for the pods that a raise would add.
+ * driver.c calls this at the end of a rehearsal, which is a dry run of a raise (want.h). Pure.
+ * Source: Kubernetes documentation, "Resource Quotas"; API reference, Quantity. */
 #include "want.h"
 
 #include <inttypes.h>
@@ -9,7 +9,9 @@
 
 #include "base/text.h"
 
-#define ROUNDING 1e-6 /* in pods: 0.3 / 0.1 is a little less than 3 in binary */
+/* Added to a number of pods before it is rounded down, because in floating point 0.3 / 0.1 is a
+ * little less than 3. */
+#define ROUNDING 1e-6
 
 /* Parses a quantity such as "500m", "2Gi" or "1e3". Returns -1 if the value is not a quantity. */
 static double read_quantity(const json_t *json) {
@@ -39,7 +41,7 @@ static const json_t *part_of(const json_t *json, const char *part, const char *k
 }
 
 /* Returns how much one pod uses of a quota's resource, such as "pods", "cpu", "requests.memory" or
- * "limits.cpu". A container without a request requests its limit. */
+ * "limits.cpu". If a container has no request for the resource, its limit counts as its request. */
 static double use_of_pod(const json_t *object, const char *resource) {
     if (text_equal(resource, "pods") || text_equal(resource, "count/pods")) {
         return 1;

@@ -9,10 +9,13 @@
 #include "base/text.h"
 
 #define WORDS_SIZE 512
-#define NO_REASON "no reason given" /* no Status object: a proxy may have answered */
+/* Stands in for the server's message if the reply has no Status object, as when a proxy has
+ * answered. */
+#define NO_REASON "no reason given"
 
-/* Reads the message of the server's Status object. *ret_is_invalid tells whether the server
- * complains about invalid values rather than a failed `test` in the patch; both have status 422. */
+/* Reads the message of the server's Status object. The HTTP status 422 can mean that the patch has
+ * invalid values, or that a `test` in the patch has failed. *ret_is_invalid is true in the first
+ * case. */
 static void read_status(const struct http_response *response, char words[WORDS_SIZE],
                         bool *ret_is_invalid) {
     json_t *status = json_loadb(response->body, response->body_size_bytes, 0, NULL);

@@ -4,7 +4,8 @@
 
 #include "spec/settings.h"
 
-/* The settings get one line for each key, in the order of these rows. */
+/* The keys of the section. The capacity's stored settings have one "KEY VALUE" line for each key
+ * that has a value, in the order of these rows. */
 static const struct value_row rows[] = {
     {"cluster", VALUE_OTHER,
      .doc = "`eks/NAME`: the EKS cluster of that name in each region; or an EKS cluster's ARN; or "
@@ -24,7 +25,8 @@ static const struct value_row rows[] = {
 const struct value_table kubernetes_keys = {rows, ARRAY_LENGTH(rows), "a Kubernetes object"};
 extern const struct settings_table kubernetes_settings; /* settings.c */
 
-/* Requires exactly one of two keys. `missing` and `both` go into the two error messages. */
+/* Reports an error unless the section has exactly one of the keys `one` and `other`. The text
+ * `missing` goes into the error if it has neither key, and `both` if it has both. */
 static void check_choice(const struct service_reader *service_reader, const struct yaml_node *node,
                          const char *one, const char *other, const char *missing,
                          const char *both) {
@@ -37,8 +39,10 @@ static void check_choice(const struct service_reader *service_reader, const stru
     }
 }
 
-/* Only eks/NAME means a different cluster in each region by itself. Any other form needs $region in
- * some value, or all regions share one object. */
+/* Checks that each region gets its own object to scale. `cluster: eks/NAME` means a different
+ * cluster in each region, so Noctua's regions must then be AWS regions. With any other way to name
+ * the cluster, some value must contain $region. Otherwise all regions share one object, which
+ * causes a warning. */
 static void check_regions(const struct service_reader *service_reader, const struct yaml_node *node,
                           const char *settings) {
     const struct yaml_node *cluster = yaml_find(node, "cluster");

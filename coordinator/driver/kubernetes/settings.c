@@ -26,7 +26,8 @@ static bool is_label(const char *value) {
            is_alphanumeric(value[length - 1]);
 }
 
-/* An object's name consists of such labels, each of any length, separated by dots. */
+/* Whether `value` is a valid name of a Deployment or StatefulSet: DNS labels separated by dots.
+ * Only the length of the whole name is limited, not that of a label. */
 static bool is_subdomain(const char *value) {
     size_t length = strlen(value);
     for (size_t i = 0; i < length; i++) {
@@ -72,7 +73,7 @@ static bool is_file(const char *value) {
            secret_reference_parse(value, &reference, NULL) == ERROR_OK;
 }
 
-/* A context may have any name that is one line without surrounding spaces. */
+/* A kubeconfig's context may have any name that is one line without surrounding spaces. */
 static bool is_context(const char *value) {
     size_t length = strlen(value);
     return length > 0 && text_is_line(value) && value[0] != ' ' && value[length - 1] != ' ';
@@ -114,7 +115,7 @@ enum error_code kubernetes_settings_read(const char *settings, const char *regio
     if (!has_cluster || location.namespace[0] == '\0' || location.name[0] == '\0') {
         return error_set(error, ERROR_INVALID, "the settings name no cluster, or no object in it");
     }
-    /* This key is never on the first line, so a newline precedes it. */
+    /* The key `statefulset` is never on the first line of `settings`, so a newline precedes it. */
     bool is_stateful = strstr(settings, "\nstatefulset ") != NULL;
     (void)TEXT_COPY(location.resource, is_stateful ? "statefulsets" : "deployments");
     *ret = location;

@@ -10,7 +10,7 @@
 #define KUBERNETES_NAMESPACE_SIZE 64
 #define KUBERNETES_NAME_SIZE 254
 
-/* The settings for one region, with $region expanded. */
+/* The cluster and the object that are scaled in one region, with $region expanded. */
 struct kubernetes_location {
     /* "eks/NAME", an EKS cluster's ARN or "in-cluster"; "" if `kubeconfig` is used */
     char cluster[URL_SIZE];
@@ -24,11 +24,13 @@ struct kubernetes_location {
     char external_id[128];
 };
 
-/* Checks a key's value, whose variables must be expanded already. Returns ERROR_INVALID with a
- * message that says what to write. The check is strict because names go into URLs. */
+/* Checks the value of one key of the spec's section `kubernetes:`. Variables such as $region must
+ * be expanded already. Returns ERROR_INVALID with a message that says what to write instead. The
+ * check is strict because the names go into URLs. */
 enum error_code kubernetes_check_value(const char *key, const char *value, struct error *error);
 
-/* Returns ERROR_INVALID if the settings are malformed, or were written by a later version. */
+/* Reads a capacity's stored `settings` into *ret, with the values for `region`. Returns
+ * ERROR_INVALID if the settings are malformed, or were written by a later version of Noctua. */
 enum error_code kubernetes_settings_read(const char *settings, const char *region,
                                          struct kubernetes_location *ret, struct error *error);
 

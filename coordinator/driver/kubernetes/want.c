@@ -1,6 +1,7 @@
 /* Interprets a Deployment or StatefulSet and its autoscaler, and writes the JSON Patches that
  * raise, lower or restart it. want.h documents the functions, which driver.c calls. A "mark" is an
- * annotation that holds the eid of Noctua's last change to an object. */
+ * annotation that holds the eid (the ID of a move's or run's step) of Noctua's last change to an
+ * object. */
 #include "want.h"
 
 #include <assert.h>
@@ -23,7 +24,8 @@ static const json_t *part_of(const json_t *json, const char *part, const char *k
     return json_object_get(json_object_get(json, part), key);
 }
 
-/* A missing number counts as 0, because the API server omits zeros. */
+/* Returns the number at json[part][key]. A missing number counts as 0, because the API server omits
+ * zeros. */
 static uint32_t number_in(const json_t *json, const char *part, const char *key) {
     return driver_count(json_integer_value(part_of(json, part, key)));
 }
@@ -67,9 +69,9 @@ static bool is_observed(const json_t *object) {
                json_integer_value(part_of(object, "metadata", "generation"));
 }
 
-/* Copies the name of the last writer of a field below `spec` into `manager`, and returns the time
- * of that write, or "" if it is unknown. The times are in UTC and have one format, so they can be
- * compared as strings. */
+/* Finds out from managedFields who last wrote `field` in the object's `spec`, and copies that
+ * writer's name into `manager`. Returns the time of that write, or "" if it is unknown. The times
+ * are in UTC and have one format, so they can be compared as strings. */
 static const char *find_manager(const json_t *json, const char *field, char manager[64]) {
     const char *last = "";
     size_t i;
@@ -109,25 +111,29 @@ static const json_t *find_standstill(const json_t *object) {
     return find_condition(object, "Progressing", "False");
 }
 
-/* Finds out why pods are missing. A standstill may be left over from an older rollout, so it counts
- * only if it is no older than `written`, the time when the replica count was set. A StatefulSet has
- * no conditions. */
+/* Finds out from a Deployment's conditions why pods are missing: the cluster refuses them, or the
+ * rollout has passed its progress deadline (a "standstill"). A standstill may be left over from an
+ * older rollout. So it counts only if it was recorded at or after `written`, the time when the
+ * replica count was set. A StatefulSet has no conditions, so nothing is found for it. */
 static void find_obstacle(const json_t *object, const char *written, struct driver_copies *copies) {
     const json_t *obstacle = find_refusal(object);
     const json_t *standstill = find_standstill(object);
     if (obstacle == NULL && strcmp(json_member_text(standstill, "lastUpdateTime"), written) >= 0) {
         obstacle = standstill;
     }
-    /* Pods that exist and aren't ready are starting, unless they have stood still for minutes. */
+    /* Pods that exist but aren't ready count as starting, and then the object isn't stuck. But if
+     * the obstacle is the passed progress deadline, they have had minutes to start, and the object
+     * is stuck all the same. */
     bool is_starting = number_in(object, "status", "replicas") > copies->ready;
     copies->is_stuck = obstacle != NULL && (obstacle == standstill || !is_starting);
     driver_copy_words(copies->obstacle, sizeof copies->obstacle,
                       json_member_text(obstacle, "message"));
 }
 
-/* A Deployment with a stuck rollout divides new pods between the old version and the version that
- * doesn't come up. A StatefulSet starts no pod after a pod that isn't ready, unless its policy is
- * Parallel. */
+/* Warns of two cases in which added pods wouldn't all become ready. A Deployment with a stuck
+ * rollout divides new pods between the old version and the new version, which doesn't come up. A
+ * StatefulSet starts no further pod while an earlier pod isn't ready, unless its
+ * podManagementPolicy is Parallel. */
 void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
                                   size_t size) {
     const json_t *object = reading->object;
@@ -158,30 +164,36 @@ static void count_copies(const struct kubernetes_reading *reading, struct driver
     const char *written = find_manager(object, "f:replicas", ret->manager);
     if (reading->autoscaler != NULL) {
         ret->floor = floor_of(reading->autoscaler);
-        /* An autoscaler that is awake raises the replicas to its floor within seconds. */
+        /* Unless the object has 0 replicas, the autoscaler raises the replicas to its minimum
+         * (`floor`) within seconds. So that minimum already counts as requested. */
         ret->asked = replicas > 0 && ret->floor > replicas ? ret->floor : replicas;
         ret->ceiling = number_in(reading->autoscaler, "spec", "maxReplicas");
-        if (replicas > 0) { /* 0 is never the autoscaler's number */
+        /* An autoscaler never sets 0 replicas. So at 0, the manager to report is whoever wrote the
+         * object's replicas. Above 0, it is whoever wrote the autoscaler's minimum. */
+        if (replicas > 0) {
             (void)find_manager(reading->autoscaler, "f:minReplicas", ret->manager);
         }
     }
     if (is_observed(object)) {
         ret->ready = number_in(object, "status",
                                is_stateful(object) ? "readyReplicas" : "availableReplicas");
-        /* Look for an obstacle only if the object has the full number already. Otherwise its
-         * conditions are about a lower number. */
+        /* Look for an obstacle only if the object's spec.replicas has reached the requested number.
+         * Until the autoscaler has raised it, the object's conditions describe a smaller number of
+         * replicas. */
         if (ret->ready < ret->asked && replicas == ret->asked) {
             find_obstacle(object, written, ret);
         }
     }
 }
 
-/* Returns the eid of Noctua's last change, or "" if there was none. */
+/* Returns the eid (the step's ID) of Noctua's last change to the object or autoscaler, from its
+ * annotation. Returns "" if there was no such change. */
 static const char *mark_of(const json_t *json) {
     return json_member_text(part_of(json, "metadata", "annotations"), MARK);
 }
 
-/* Whether a move of the same service has changed the object since the change `eid` was decided. */
+/* Whether a move of the same service has changed the object since the step with the ID `eid` was
+ * decided. The object's annotation then names a step of a later epoch or a newer group. */
 static bool is_marked_later(const json_t *json, const char *eid) {
     struct fence own;
     struct fence last;
@@ -202,7 +214,8 @@ static bool is_marked_restarted(const struct kubernetes_reading *reading, const 
     return text_equal(json_member_text(template_annotations(reading->object), RESTART_MARK), eid);
 }
 
-/* Whether all pods come from the new template, no older pod is left, and all can serve. */
+/* Whether the restart `eid` has finished: all pods come from the pod template that it has
+ * annotated, no older pod is left, and all pods can serve. */
 static bool is_restarted(const struct kubernetes_reading *reading, const char *eid,
                          const struct driver_copies *copies) {
     const json_t *object = reading->object;
@@ -250,7 +263,9 @@ static struct restart_strategy read_strategy(const json_t *object) {
 static const char *find_restart_obstacle(const struct kubernetes_reading *reading,
                                          const struct kubernetes_want *want) {
     struct restart_strategy strategy = read_strategy(reading->object);
-    bool has_begun = is_marked_restarted(reading, want->eid); /* under an earlier leader */
+    /* The restart may have begun already, under an earlier leader. In that case it isn't refused
+     * any more for the outage that it causes. */
+    bool has_begun = is_marked_restarted(reading, want->eid);
     return restart_refusal(&strategy, replicas_of(reading),
                            has_begun ? RUN_OUTAGE_ACCEPT : want->outage);
 }
@@ -278,15 +293,17 @@ enum kubernetes_part kubernetes_part_in_turn(enum capacity_aim aim, unsigned tur
     return (aim == CAPACITY_LOWERED) == (turn == 0) ? KUBERNETES_OBJECT : KUBERNETES_AUTOSCALER;
 }
 
-/* The API takes no floor below 1. */
+/* Returns the minReplicas to write to the autoscaler. The API accepts no value below 1. */
 static uint32_t floor_for(const struct kubernetes_want *want) {
     return want->number > 0 ? want->number : 1;
 }
 
-/* Whether a lowering must lower the autoscaler's floor. The floor of an autoscaler that sleeps, or
- * is being put to sleep, keeps no pod running. Such a floor is lowered only if Noctua has marked
- * the autoscaler: otherwise a person who later starts one pod would get as many pods as the move
- * asked for. */
+/* Whether a lowering must also lower the autoscaler's floor (minReplicas). A floor above the wanted
+ * number must be lowered if the object has replicas and is to keep some. If the object has 0
+ * replicas, or is lowered to 0, the autoscaler is inactive and its floor keeps no pod running. The
+ * floor is then lowered only if the autoscaler has the annotation of a change by Noctua. Left as it
+ * is, that floor would give a person who later starts one pod as many pods as the move asked
+ * for. */
 static bool is_floor_too_high(const struct kubernetes_reading *reading,
                               const struct kubernetes_want *want) {
     bool stays_awake = want->number > 0 && replicas_of(reading) > 0;
@@ -294,8 +311,10 @@ static bool is_floor_too_high(const struct kubernetes_reading *reading,
            (stays_awake || mark_of(reading->autoscaler)[0] != '\0');
 }
 
-/* Whether the wanted number must be written to this part. An autoscaler that is awake raises the
- * replicas by itself, but never lowers them to 0. At 0 replicas the autoscaler sleeps. */
+/* Whether the wanted number of replicas must be written to `part`: to the autoscaler's minimum, or
+ * to the object itself. An autoscaler adjusts the object's replicas by itself, with two exceptions:
+ * it never lowers them to 0, and it does nothing while they are 0. So an object that has an
+ * autoscaler is written only in those two cases. */
 static bool is_to_change(const struct kubernetes_reading *reading,
                          const struct kubernetes_want *want, enum kubernetes_part part) {
     uint32_t replicas = replicas_of(reading);
@@ -378,8 +397,9 @@ static void add_text(struct buffer *patch, const char *name, const char *path, c
     add_operation(patch, name, path, value);
 }
 
-/* Appends a test of the number's old value, and then the new value. A field with a default
- * (minReplicas) may be missing, and then can't be tested. */
+/* Appends two operations to the patch: a test that the field `key` of the `spec` still has its old
+ * value, and the write of `number`. A field with a default (minReplicas) may be missing. It then
+ * can't be tested, and is only written. */
 static void add_number(struct buffer *patch, const json_t *json, const char *key, uint32_t number) {
     const json_t *old_value = part_of(json, "spec", key);
     char path[64];
@@ -393,10 +413,12 @@ static void add_number(struct buffer *patch, const json_t *json, const char *key
     add_operation(patch, "add", path, value);
 }
 
-/* Appends a test of the annotation's old value, and then the new value. No test for "the annotation
- * is absent" works on every version of Kubernetes. A test of resourceVersion covers that case, but
- * also fails after any update of the status. So a raise omits this test, unless the patch creates
- * the map of annotations and could thereby erase another writer's annotations. */
+/* Appends two operations to the patch: a test that the annotation `key` still has its old value,
+ * and the write of this step's eid to that annotation. If the annotation doesn't exist yet,
+ * resourceVersion is tested instead, because no test for a missing annotation works on every
+ * version of Kubernetes. But that test also fails after any update of the object's status. So a
+ * raise omits it, unless the patch creates the whole map of annotations and could thereby erase
+ * another writer's annotations. */
 static void add_mark(struct buffer *patch, const json_t *json, const json_t *annotations,
                      const char *path, const char *key, const struct kubernetes_want *want) {
     char value[2 * DRIVER_FENCE_MAX];
@@ -427,14 +449,16 @@ static void write_restart(const struct kubernetes_reading *reading,
     }
 }
 
-/* A raise also marks an object whose number is high enough already. A lowering that arrives late
- * tests the mark that it has read, and is then refused. */
+/* Whether a raise still has to write its eid to the annotation MARK. It does so even if the object
+ * has enough replicas already. This protects the object from an earlier lowering whose patch
+ * arrives late: that patch tests the annotation's old value, and so is refused. */
 static bool is_to_mark(const json_t *json, const struct kubernetes_want *want) {
     return want->aim == CAPACITY_RAISED && json != NULL && !text_equal(mark_of(json), want->eid);
 }
 
-/* After each refused pod the ReplicaSet's controller doubles its pause, up to 17 minutes, and a
- * higher quota doesn't end the pause. Any new annotation of the Deployment does. */
+/* Whether a raise must make a Deployment retry the pods that the cluster has refused. After each
+ * refused pod, the ReplicaSet's controller doubles its pause before the next try, up to 17 minutes.
+ * Raising the quota doesn't end that pause, but any new annotation on the Deployment does. */
 static bool is_to_wake(const json_t *json, const struct kubernetes_want *want) {
     return want->aim == CAPACITY_RAISED && find_refusal(json) != NULL;
 }

@@ -1,9 +1,10 @@
-/* The pure part of the Kubernetes driver: what the API's replies show, and which patch achieves an
- * aim. driver.c sends the requests.
+/* The pure part of the Kubernetes driver: what the API's replies show, and which patch raises,
+ * lowers or restarts a Deployment or StatefulSet (the "object"). driver.c sends the requests.
  *
- * Two objects, or parts, can hold the number of replicas. An autoscaler (HPA) that is awake keeps
- * the object at or above its own floor, so Noctua changes that floor. At 0 replicas the autoscaler
- * sleeps, and Noctua changes the object itself. Source: Kubernetes API reference, apps/v1 and
+ * Two "parts" can hold the number of replicas: the object, and its autoscaler (HPA). While the
+ * object has replicas, the autoscaler is "awake": it keeps the object at or above its minReplicas
+ * (the "floor"), so Noctua changes that floor. At 0 replicas the autoscaler "sleeps" and does
+ * nothing, so Noctua changes the object itself. Source: Kubernetes API reference, apps/v1 and
  * autoscaling/v2; RFC 6902 (JSON Patch). */
 #ifndef DRIVER_KUBERNETES_WANT_H
 #define DRIVER_KUBERNETES_WANT_H
@@ -16,7 +17,7 @@
 #include "settings.h"
 #include "driver/driver.h"
 
-/* The objects as the API server sent them. */
+/* The Deployment or StatefulSet (`object`) and its autoscaler, as the API server sent them. */
 struct kubernetes_reading {
     const json_t *object;
     const json_t *autoscaler; /* NULL if no autoscaler scales the object */
@@ -31,10 +32,11 @@ struct kubernetes_want {
 
 enum kubernetes_part { KUBERNETES_AUTOSCALER, KUBERNETES_OBJECT, KUBERNETES_PART_COUNT };
 
-/* Returns the part to change first (turn 0) or second (turn 1). A raise begins with the autoscaler,
- * which then wakes up to its new floor. A lowering begins with the object, because an autoscaler
- * that is awake could react to a lower floor by changing the number that the object's patch
- * tests. */
+/* Returns whether the autoscaler or the object (the Deployment or StatefulSet) is patched first
+ * (`turn` 0) or second (`turn` 1). A raise begins with the autoscaler, so that its new minimum is
+ * in place when the object leaves 0 replicas and the autoscaler becomes active. A lowering begins
+ * with the object. Otherwise an active autoscaler could react to its lower minimum by changing the
+ * object's replicas, and the object's patch, which tests the old number of replicas, would fail. */
 enum kubernetes_part kubernetes_part_in_turn(enum capacity_aim aim, unsigned turn);
 
 /* Returns the autoscaler in `list` (autoscaling/v2 or v1) that scales the object, or NULL. */
@@ -46,34 +48,35 @@ enum error_code kubernetes_interpret_reading(const struct kubernetes_reading *re
                                              const struct kubernetes_want *want,
                                              struct capacity_seen *ret, struct error *error);
 
-/* Why the object can't, or must not, be changed for the aim. */
+/* Why the Deployment or StatefulSet can't, or must not, be lowered or restarted as wanted. */
 struct kubernetes_objection {
     const char *words; /* NULL if there is no known objection */
-    bool for_good;     /* waiting is of no use */
+    bool for_good;     /* the objection won't go away by waiting */
 };
 struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading *reading,
                                                  const struct kubernetes_want *want);
 
-/* Writes why additional replicas wouldn't all become ready although the API accepts the number, or
- * "" if no reason is known. */
+/* Writes to `text` why additional replicas wouldn't all become ready, even if the API accepts a
+ * higher number of replicas. Writes "" if no reason is known. */
 void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
                                   size_t size);
 
-/* Appends the JSON Patch for one part, or nothing if that part needs no change.
- * kubernetes_interpret_reading must have accepted the reading. A raise lowers nothing, and a
- * lowering raises nothing.
+/* Appends the JSON Patch for `part` (the object or its autoscaler), or nothing if that part needs
+ * no change. kubernetes_interpret_reading must have accepted the reading. A raise never lowers a
+ * number of replicas, and a lowering never raises one.
  *
- * The patch tests each number that it replaces, and the mark of Noctua's last change, so it takes
- * effect at most once. If there is no mark yet, a lowering or a restart tests that the whole object
- * is unchanged; a repeated raise is harmless. A raise always writes its mark, and wakes a
- * Deployment whose pods were refused. */
+ * The patch takes effect at most once, because it tests the old value of each number that it
+ * replaces, and of the "mark": the annotation that names Noctua's last change. If there is no mark
+ * yet, a lowering or a restart tests instead that the whole object is unchanged. A raise doesn't
+ * need that test, because repeating it is harmless. A raise always writes its mark. If the cluster
+ * has refused a Deployment's pods, a raise also makes the Deployment try again at once. */
 void kubernetes_write_patch(const struct kubernetes_reading *reading,
                             const struct kubernetes_want *want, enum kubernetes_part part,
                             struct buffer *patch);
 
 /* quota.c: if the quotas in `list` don't let the object reach `number` pods, adds a caution to
- * `seen` that names the tightest quota. The estimate errs towards silence: it ignores quotas with
- * scopes, init containers, and what a LimitRange or a webhook adds to a pod. */
+ * `seen` that names the tightest quota. The estimate may miss a shortage, because it ignores init
+ * containers, quotas that have scopes, and what a LimitRange or a webhook adds to a pod. */
 void kubernetes_check_quotas(const json_t *list, const json_t *object, uint32_t number,
                              struct capacity_seen *seen);
 

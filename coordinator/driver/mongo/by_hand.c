@@ -12,7 +12,8 @@
 #include "core/mongo_region.h"
 #include "yaml/mongo_uri.h"
 
-/* 1000 is the highest priority that MongoDB takes. */
+/* The mongosh lines that raise the priorities of the destination's members above all others. 1000
+ * is the highest priority that MongoDB accepts, so the others get at most 999. */
 static const char prefer_lines[] =
     "const config = rs.conf();\n"
     "const heirs = config.members.filter((member) => isThere(member) && member.priority > 0);\n"
@@ -23,9 +24,10 @@ static const char prefer_lines[] =
     "heirs.forEach((member) => { member.priority = Math.max(member.priority, above); });\n"
     "rs.reconfig(config);\n";
 
-/* A member stands for election only at a command to that member, so the first mongosh writes the
- * member's host into a file, and a second mongosh connects there. With split horizons, that is the
- * member's name in the horizon of the first connection. */
+/* The mongosh lines that choose the new primary, the `heir`. The command to stand for election must
+ * be sent to that member itself. So the first mongosh writes the member's host into a file, and a
+ * second mongosh connects to that host. With split horizons, the file gets the member's name in the
+ * horizon that the first connection uses. */
 static const char choose_lines[] =
     "const able = rs.conf().members.filter((m) => isThere(m) && m.priority > 0);\n"
     "able.sort((a, b) => b.priority - a.priority);\n"
@@ -38,8 +40,10 @@ static const char choose_lines[] =
     "const horizon = names.find(([, name]) => name === me)?.[0];\n"
     "require('fs').writeFileSync(process.env.HEIR, heir.horizons?.[horizon] ?? heir.host);\n";
 
-/* `force` keeps the primary from handing over to a member of its own choice. The primary still
- * waits for the secondaries first, and may stand again before the set would elect by itself. */
+/* The mongosh lines that step the primary down. `force` keeps the primary from handing over to a
+ * member of its own choice. Even with `force`, the primary first waits for the secondaries to catch
+ * up. It may stand for election again after 10 s, before the set would hold an election by
+ * itself. */
 static const char step_down_lines[] =
     "if (!isIn(1)(heir)) {\n"
     "  const lag = states.find((s) => s.state === 1).optimeDate -\n"

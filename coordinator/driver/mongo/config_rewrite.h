@@ -10,7 +10,9 @@
 /* The changes to one member. A zeroed struct leaves the member as it is. */
 struct member_rewrite {
     double priority;
-    const char *was;        /* the new value of the tag MONGO_WAS_TAG; NULL removes the tag */
+    /* The new value of the tag MONGO_WAS_TAG, which records the member's former votes and priority.
+     * NULL removes the tag. Used only if sets_was is true. */
+    const char *was;
     const char *delay_name; /* the new name of the member's delay field; NULL keeps the name */
     int32_t votes;
     bool left_out;
@@ -24,7 +26,8 @@ struct rewrite {
     bool keeps_term;                      /* if false, the field `term` is left out */
     uint64_t version;                     /* 0 keeps the version */
     const struct member_rewrite *members; /* in the config's order; NULL changes no member */
-    /* An array of further members to append, or NULL, and the changes to those members. */
+    /* `others` is a BSON array of further members to append to the config, or NULL.
+     * `others_rewrite` has the changes to those members. */
     const bson_t *others;
     const struct member_rewrite *others_rewrite;
 };
@@ -38,16 +41,17 @@ enum error_code config_keep_state(const bson_t *config, struct driver_blob *ret,
 /* Sets and returns ERROR_CORRUPT, with the message that the config can't be read. */
 enum error_code config_unreadable_error(struct error *error);
 
-/* These functions copy nothing: a result is valid only as long as the data that it was taken from.
- * They return false or NULL if the value is missing or has another type. */
+/* These functions read a part of a config without copying it, so a result is valid only as long as
+ * the data that it was taken from. They return false or NULL if the value is missing or has another
+ * type. */
 bool config_view_state(const struct driver_blob *state, bson_t *ret);
 bool config_view_members(const bson_t *config, bson_t *ret);
 bool config_view_inner(const bson_iter_t *iter, bson_t *ret);
 const char *config_text(const bson_t *document, const char *key);
 const char *config_tag(const bson_t *member, const char *name);
 bool config_is_arbiter(const bson_t *member);
-/* Whether `key` names a member's delay. The field is slaveDelay before MongoDB 5.0, and
- * secondaryDelaySecs from then on. Each server refuses the other name. */
+/* Whether `key` names the field that holds a member's replication delay. That field is slaveDelay
+ * before MongoDB 5.0, and secondaryDelaySecs from then on. Each server refuses the other name. */
 bool config_is_delay_name(const char *key);
 double config_priority(const bson_t *member);
 int32_t config_votes(const bson_t *member);

@@ -12,11 +12,13 @@
 #include "core/mongo_count.h"
 #include "op.h"
 
-/* MongoDB 4.4 answers ok when a majority has the config, which takes one or two heartbeats of 2 s.
- * Before that, the primary contacts every member, and a hung member costs 32 to 64 s. A second
- * request would start this wait again, so the timeout is long. */
+/* The timeout of replSetReconfig. MongoDB 4.4 answers ok only when a majority has the new config,
+ * which takes one or two heartbeats of 2 s. Before that, the primary contacts every member, and a
+ * hung member costs 32 to 64 s. A second request would start this wait again, so the timeout is
+ * long. */
 #define RECONFIG_TIMEOUT_MS 100000
-/* Opening a new connection may take this many blocking steps, each as long as the set's timeout. */
+/* Opening a new connection may take this many blocking steps. Each step may last as long as the
+ * timeout that the spec gives for the replica set. */
 #define CONNECT_STEPS 2
 /* A server adds between this number and MONGO_FORCE_JUMP to the version of a forced config. */
 #define FORCE_JUMP_LEAST 10000
@@ -148,8 +150,9 @@ bool mongo_op_open_sender(struct mongo_op *op, const char *host) {
 
 static void schedule_listener(struct mongo_op *op, uint32_t wait_ms);
 
-/* Handles the reply to the listener's `hello`. After `fall` silences in a row, the operation stops
- * waiting for its request, and ends with an unknown outcome. */
+/* Handles the reply to a `hello` that checks whether the member which got the operation's request
+ * still answers. If `fall` such checks in a row get no answer, the operation stops waiting for the
+ * reply to its request, and ends with an unknown outcome. */
 static void on_listener_reply(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
     char message[256];
@@ -212,17 +215,19 @@ void mongo_op_send_once(struct mongo_op *op, const char *database, const bson_t 
     if (mongo_op_ends_too_late(op)) {
         return;
     }
-    /* The member may need a long time, for example because other members hang. The listener ends
-     * the wait if the member itself hangs. */
+    /* The member may need a long time to reply, for example because other members hang. So a second
+     * link, the listener, keeps checking that the member still answers, and ends the wait if the
+     * member itself hangs. */
     schedule_listener(op, op->scan.target.timeout_ms);
     mongo_link_ask(op->sender, database, command, MONGO_ONCE, timeout_ms, callback, op);
 }
 
 /* --- the fence and the config --- */
 
-/* From MongoDB 4.4 on, a primary accepts a new config only when a majority has the primary's
- * writes. Until then the primary would keep each request waiting, even after the sender has given
- * up. So this state is recorded as an obstacle. */
+/* Sets ret->obstacle if too few members are alive to acknowledge the primary's writes, and no
+ * majority has a write of its term. From MongoDB 4.4 on, a primary accepts a new config only when a
+ * majority has its writes. Until then it would keep each replSetReconfig waiting, even after the
+ * sender has given up. The obstacle keeps such a request from being sent. */
 static void find_stalled_writes(const struct mongo_op *op, const struct scan_member *primary,
                                 struct driver_reading *ret) {
     struct mongo_view view;
@@ -238,9 +243,11 @@ static void find_stalled_writes(const struct mongo_op *op, const struct scan_mem
     }
 }
 
-/* A readmission beside an arbiter takes two configs (mongo_config_readmit), and the first carries
- * the fence. Until the set has the second config, the driver says that the fence is not in sync.
- * The executor then touches the fence, and that touch sends the second config. */
+/* Whether a readmission has restored the member's vote, but not yet its priority. In a set with an
+ * arbiter, this can take two configs (mongo_config_readmit), and the first config already carries
+ * the step's fence. Until the set has the second config, the driver reports that the fence is not
+ * in sync. The executor then asks the driver to write the same fence again (a "touch"), and the
+ * driver sends the second config with that write. */
 static bool lacks_second_config(const struct mongo_op *op, const struct driver_reading *reading) {
     struct fence fence;
     return op->target.change == DRIVER_SET_READMIT && reading->fence_present &&
@@ -295,26 +302,31 @@ static bool same_blob(const struct driver_blob *a, const struct driver_blob *b) 
     return a->size_bytes == b->size_bytes && memcmp(a->bytes, b->bytes, a->size_bytes) == 0;
 }
 
-/* Whether the set still has the fence and the state that the change expects. MongoDB only checks
- * the version, so the driver compares the rest. */
+/* Whether the set still has the fence and the rest of the config that the change expects. MongoDB
+ * itself checks only the config's version, so the driver must make this comparison. */
 static bool is_as_expected(const struct mongo_op *op, const struct driver_reading *reading) {
     return reading->fence_present == op->expects_fence &&
            text_equal(reading->fence, op->fence_before) &&
            (!op->has_states || same_blob(&reading->state, op->before));
 }
 
-/* Returns the next version, which is also above any version that an earlier forced config may have
- * got. A server with the new config then refuses the forced config if it compares versions. And if
- * a returning member has the forced config, the new config wins. */
+/* Returns the version for the next config. It is above the version in `state`. It is also above any
+ * version that a server may have given to the earlier forced config, which was sent with
+ * `forced_version` (0 if there was none). So a server that has the new config refuses the forced
+ * config, if it compares versions. And if a returning member has the forced config, the new config
+ * wins. */
 static uint64_t next_version(const struct driver_blob *state, uint64_t forced_version) {
     uint64_t next = mongo_config_version(state) + 1;
     uint64_t least = forced_version == 0 ? 0 : forced_version + MONGO_FORCE_JUMP + 1;
     return next > least ? next : least;
 }
 
-/* When a person adopts the old side of a forced reconfiguration, its config must also win against
- * the forced side, whose versions have continued from next_version. Before MongoDB 4.4 only
- * versions decide, and two configs with equal versions would both stay. */
+/* Returns the version for a config that isn't forced. Usually that is next_version. But a forced
+ * config can split a set in two: the forced side, and the old side (the members that were left
+ * out). If a person adopts the old side, its config must win against the forced side, whose
+ * versions have themselves continued from next_version. So the old side gets a still higher
+ * version. Before MongoDB 4.4 only versions decide, and of two configs with equal versions neither
+ * would replace the other. */
 static uint64_t version_to_send(const struct mongo_op *op, const struct driver_blob *state) {
     uint64_t forced_version = op->target.forced_version;
     uint64_t next = next_version(state, forced_version);
@@ -323,8 +335,8 @@ static uint64_t version_to_send(const struct mongo_op *op, const struct driver_b
     return is_old_side ? next + MONGO_FORCE_JUMP : next;
 }
 
-/* Sends replSetReconfig to `host`. That is the primary, or for a forced config the member that the
- * step has pinned. */
+/* Sends replSetReconfig to `host`. Normally `host` is the primary. For a forced config, it is the
+ * one surviving member that was chosen for this step (target.pinned). */
 static void send_config(struct mongo_op *op, const struct driver_blob *state, const char *host) {
     const char *fence = op->writes_fence ? op->fence_after : NULL;
     bool forces = op->target.change == DRIVER_SET_FORCE;
@@ -374,7 +386,8 @@ static void after_scan_to_send(struct mongo_op *op) {
     if (code != ERROR_OK) {
         mongo_op_answer_error(op, &error);
     } else if (op->has_states && reading.obstacle[0] != '\0') {
-        /* An obstacle doesn't stop a burn, which has no states and adds no member. */
+        /* An obstacle stops only a change of the config's content (has_states). A burn only
+         * replaces the fence and adds no member, so it is sent in spite of an obstacle. */
         mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, reading.obstacle_is_temporary,
                              reading.obstacle);
     } else if (!is_as_expected(op, &reading)) {
@@ -427,9 +440,9 @@ static void start_scan(uv_timer_t *timer) {
                op->driver->options.client, &op->target, op->driver->secrets, on_scanned, op);
 }
 
-/* Creates an operation, which starts on the loop's next turn. The callback must be called, but not
- * from inside this call. So if there is no memory for the operation, the process aborts, as it does
- * in libuv, and the next leader continues. */
+/* Creates an operation, which starts in the next iteration of the event loop. The operation's
+ * callback must be called, but not from inside this call, so a lack of memory can't be reported. In
+ * that case the process aborts, as it does in libuv, and the next leader continues the work. */
 static struct mongo_op *begin_op(struct driver *base, enum op_kind kind,
                                  const struct database_target *target, void *context) {
     struct mongo_driver *driver = (struct mongo_driver *)base;
@@ -449,7 +462,9 @@ static struct mongo_op *begin_op(struct driver *base, enum op_kind kind,
 
 static void read_set(struct driver *base, const struct driver_target *target, const char *change_id,
                      driver_read_cb on_read, void *context) {
-    (void)change_id; /* a read on a majority needs no further proof */
+    /* The ID of the last change isn't needed: a config that was read from a majority of the voters
+     * is known to be in effect. */
+    (void)change_id;
     begin_op(base, OP_READ, &target->database, context)->on_read = on_read;
 }
 
@@ -506,7 +521,7 @@ static void close_driver(struct driver *base, driver_closed_cb on_closed, void *
     const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
     driver->on_closed = on_closed;
     driver->closed_context = context;
-    driver->open_count++; /* the timer of the kept links */
+    driver->open_count++; /* counts the timer of `kept`, which is closed below */
     driver->closing = true;
     while (!TAILQ_EMPTY(&driver->ops)) {
         struct mongo_op *op = TAILQ_FIRST(&driver->ops);
@@ -540,8 +555,8 @@ enum error_code mongo_driver_create(const struct mongo_driver_options *options,
     return ERROR_OK;
 }
 
-/* Computes the state for a forced config: without the dead members, and without the votes of
- * target->voteless. */
+/* Computes the content of a forced config. The dead members (target->hosts) are removed, and the
+ * members in target->voteless stay but lose their votes. */
 static enum error_code compute_forced_state(const struct database_target *target,
                                             const struct mongo_region *region,
                                             const struct driver_blob *as_read,

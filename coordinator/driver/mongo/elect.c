@@ -19,7 +19,8 @@
 #include "op.h"
 
 #define READ_AGAIN_MS 100
-/* How long one attempt tries in a set that had no primary. The next attempt chooses anew. */
+/* For how long one attempt keeps trying to get its candidate elected, if no primary was asked to
+ * step down. The next attempt chooses a candidate again. */
 #define ELECTION_TRIES_MS 2000
 /* A member with a higher priority takes over by itself if it lags by no more than this
  * (MongoDB's priorityTakeoverFreshnessWindowSeconds). */
@@ -79,9 +80,10 @@ static bool can_catch_up(const struct mongo_view *view, const struct mongo_membe
     return false;
 }
 
-/* The verdict names the member with the newest data. After a step-down no member lacks data, so a
- * handover prefers a higher priority: that member would otherwise take over some seconds later, by
- * an election that rolls `w: 1` writes back. */
+/* Chooses the member to promote. The default is verdict->member, the destination's member with the
+ * newest data. But in a handover no member lacks data once the primary has stepped down. So a
+ * member with a higher priority is chosen instead, if its lag is small. That member would otherwise
+ * take over some seconds later, in an election that rolls back `w: 1` writes. */
 static const struct mongo_member *choose_candidate(const struct mongo_op *op,
                                                    const struct mongo_view *view,
                                                    const struct mongo_verdict *verdict) {
@@ -106,9 +108,9 @@ static const struct mongo_member *choose_candidate(const struct mongo_op *op,
     return chosen;
 }
 
-/* Returns a member that may take writes at any moment although the view has no writable primary, or
- * NULL. Such a member was just elected, is still stepping down, or answers the other members but
- * not this node. */
+/* Returns a member that may take writes at any moment although no member has answered as the
+ * writable primary. Returns NULL if there is no such member. Such a member was just elected, is
+ * still stepping down, or answers the other members but not this node. */
 static const struct mongo_member *find_possible_primary(const struct mongo_op *op,
                                                         const struct mongo_view *view) {
     uint32_t heard = 0; /* bit i is set if some member with data hears member i */
@@ -148,7 +150,8 @@ static void on_pause_over(uv_timer_t *timer) {
     read_again(timer->data);
 }
 
-/* A reply proves nothing, whatever it says: the members are read again. */
+/* Handles the reply to a request of the election, such as a step-down or a step-up. No reply proves
+ * which member is primary, so the members are read again to find out. */
 static void on_request_answered(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
     struct driver_sent sent = {0};
@@ -163,16 +166,17 @@ static void on_request_answered(void *context, const struct mongo_reply *reply) 
     mongo_refusal_explain(op->host, reply, &sent);
     note_obstacle(op, "%s", sent.message);
     if (sent.retry_later && text_equal(op->host, op->election.candidate)) {
-        /* A missing right, for example. Asking again at once won't help. */
+        /* The candidate has refused for a reason that lasts, such as a right that Noctua's user
+         * lacks. Asking again at once won't help. */
         give_up_election(op, RETRY_AFTER_BACK_OFF);
         return;
     }
     (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
 }
 
-/* Sends the command `name` to the candidate. This uses the scan's connection, since a new login
- * would lengthen the time without writes. A request that arrives twice does no harm, and an
- * election continues even if the reply takes too long. */
+/* Sends the command `name` to the candidate. This uses the scan's connection, because a new login
+ * would lengthen the time in which the set takes no writes. That is safe: a request that arrives
+ * twice does no harm, and an election continues even if the reply takes too long. */
 static void ask_candidate(struct mongo_op *op, const char *name) {
     if (mongo_op_ends_too_late(op)) {
         return;
@@ -185,9 +189,10 @@ static void ask_candidate(struct mongo_op *op, const char *name) {
     bson_destroy(&command);
 }
 
-/* Called when the set has a writable primary. Returns false if the election continues, because this
- * is still the old primary and it may be deposed. Otherwise the election is over, and the operation
- * has succeeded or given up. */
+/* Called when the set has a writable primary. Returns false if the election must continue:
+ * `primary` is still the old primary, and this move is a failover, which may depose it. Otherwise
+ * returns true. The election is then over: it has succeeded if `primary` is in the destination, and
+ * was given up if not. */
 static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *primary) {
     const struct election_try *election = &op->election;
     bool has_stayed = primary->term == election->old_term;
@@ -225,8 +230,9 @@ static void continue_election(void *context) {
     if (candidate->state == MONGO_PRIMARY) {
         note_obstacle(op, "%.120s is elected, and takes no writes yet", candidate->host);
         if (!election->has_ended_catch_up && !can_catch_up(&view, candidate)) {
-            /* A new primary takes no writes until every member has answered its heartbeat. A member
-             * whose packets vanish would cost 10 s. */
+            /* A new primary takes no writes until every member has answered its heartbeat, so a
+             * member whose packets vanish would cost 10 s. No live member has newer writes to
+             * fetch, so end this wait. */
             election->has_ended_catch_up = true;
             ask_candidate(op, "replSetAbortPrimaryCatchUp");
             return;
@@ -266,7 +272,9 @@ static void step_down(struct mongo_op *op) {
     BSON_APPEND_INT32(&command, "replSetStepDown", (int32_t)mongo_hold_s(&view.facts));
     BSON_APPEND_INT32(&command, "secondaryCatchUpPeriodSecs", (int32_t)wait_s);
     if (verdict.data_alive < verdict.data_need) {
-        /* No majority can get the last writes. The candidate gets them during the wait. */
+        /* Too few members with data are alive for a majority to get the primary's last writes, so
+         * only a forced step-down can succeed. The candidate still gets these writes while the
+         * primary waits for the secondaries. */
         BSON_APPEND_BOOL(&command, "force", true);
     }
     note_obstacle(op, "%.120s hasn't stepped down", primary);
@@ -295,11 +303,14 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
                            const struct mongo_member *candidate) {
     uint64_t hold_ms = UINT64_C(1000) * mongo_hold_s(&view->facts);
     bool has_primary = view->primary != NONE_INDEX;
-    /* A step-down for a candidate that can't catch up in time would stop the writes in vain. */
+    /* The primary is asked to step down only if the candidate is near enough to catch up within
+     * hold_ms. Otherwise the step-down would stop the application's writes in vain. */
     bool is_near = mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
     bool hands_over = has_primary && is_near && !op->target.pauses_step_down;
     if (has_primary && !hands_over && !op->target.may_depose) {
-        if (!is_near) { /* otherwise the executor keeps the obstacle of the last handover */
+        /* If the candidate is near, the executor has only paused the step-downs. No reason is noted
+         * then, so that the executor keeps the reason why the last handover failed. */
+        if (!is_near) {
             note_obstacle(op,
                           "%.120s is more than %u s behind the primary, which goes on taking "
                           "writes until that member has caught up",

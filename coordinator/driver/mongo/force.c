@@ -1,7 +1,8 @@
-/* Checks the conditions for a forced config, and for readmitting a member that was left out.
- * driver.c calls these checks after a scan. A config may be forced only if the majority is lost,
- * and a person has named the dead members. MongoDB never refuses a forced config, so all conditions
- * are checked again right before the request. */
+/* Checks the conditions for a forced config (replSetReconfig with `force`, which leaves dead
+ * members out), and for readmitting a member that was left out. driver.c calls these checks after a
+ * scan. A config may be forced only if the majority is lost, and a person has named the dead
+ * members. MongoDB never refuses a forced config, so all conditions are checked again right before
+ * the request. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -79,8 +80,9 @@ enum error_code mongo_op_read_survivors(const struct mongo_op *op, struct driver
 
 /* --- readmission --- */
 
-/* Whether the member's config names the host. Without a login, only the reply to `hello` lists the
- * hosts, by their names in the connection's horizon. */
+/* Whether the config that `member` runs with includes `host`. If Noctua couldn't log in to the
+ * member, only its reply to `hello` lists the hosts. That list may use the members' names in a
+ * split horizon, so the address book translates them to the names in the config. */
 static bool config_names_host(const struct scan_member *member, const struct address_book *book,
                               const char *host) {
     const struct set_answer *answer = &member->answer;
@@ -94,9 +96,9 @@ static bool config_names_host(const struct scan_member *member, const struct add
     return named;
 }
 
-/* Finds the scanned member that is `wanted`, by any of its names: the `uri` may have a left-out
- * member under a name that the address book doesn't know. Returns NULL unless that member runs with
- * a config that names `returning`. */
+/* Returns the scanned member that is the same server as `wanted`, if it runs with a config that
+ * includes `returning`. Otherwise returns NULL. All names of `wanted` are compared, because the
+ * spec's `uri` may list a left-out member under a name that the address book doesn't know. */
 static const struct scan_member *find_running(const struct mongo_scan *scan,
                                               const struct mongo_config_member *wanted,
                                               const struct scan_member *returning) {
@@ -109,9 +111,10 @@ static const struct scan_member *find_running(const struct mongo_scan *scan,
     return NULL;
 }
 
-/* Any other member that still names the returning member has the old config, too. Returns the host
- * of such a member if the running members of the old config could elect a primary together.
- * Otherwise returns NULL. */
+/* Checks whether left-out members could elect a primary among themselves. `returning` still has the
+ * old config, from before it was left out, and so has any other member whose config includes
+ * `returning`. If the running members with the old config are a majority of its voters, returns the
+ * host of one such voter other than `returning`. Otherwise returns NULL. */
 static const char *find_partner(const struct mongo_op *op, const struct scan_member *returning) {
     const struct mongo_config *config = &returning->answer.config;
     const char *partner = NULL;
@@ -130,12 +133,13 @@ static const char *find_partner(const struct mongo_op *op, const struct scan_mem
 /* Checks whether a left-out member that answers may safely rejoin, and writes any obstacle to
  * `ret`.
  *
- * MongoDB orders optimes by term and then by time, and assumes that equal optimes mean the same
- * oplog entry on all members. So the member must have no writes of a term that the set went through
- * without it. Such writes either differ from the set's entries at that position, or count as newer
- * than everything acknowledged since. The member would keep writes that it must roll back, or other
- * members would roll back to match it, even if it has no vote. A member that hangs would hold up
- * the reconfiguration for up to 90 s.
+ * MongoDB orders positions in the oplog by election term and then by time, and assumes that equal
+ * positions mean the same oplog entry on all members. So the member must have no writes of a term
+ * that the set went through without it. Such writes either differ from the set's entries at that
+ * position, or count as newer than everything acknowledged since. The member would keep writes that
+ * it must roll back, or other members would roll back to match it, even if it has no vote. The
+ * member must also answer, because a member that hangs would hold up the reconfiguration for up to
+ * 90 s.
  *
  * A member with an empty data directory accepts the first config that it hears, even the old config
  * of another left-out member. So operators must start these members one at a time. Left-out members

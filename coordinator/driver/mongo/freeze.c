@@ -1,14 +1,18 @@
 /* Keeps members out of elections with replSetFreeze, and lets them stand again, for elect.c,
- * promote.c and driver.c. No read shows a freeze, and every freeze ends by itself. So the request
- * is not repeated if a member is silent, or refuses as a primary does. */
+ * promote.c and driver.c. No read shows whether a member is frozen, and every freeze ends by
+ * itself. So a failed request is not repeated, whether the member is silent or refuses. A primary
+ * always refuses. */
 #include "op.h"
 
 #include <assert.h>
 
-/* Somewhat longer than a reconfiguration can take when a hung member holds it up. */
+/* For how long the secondaries that could take over from the new primary are kept out of elections.
+ * This is somewhat longer than the reconfiguration that lowers their priorities can take when a
+ * hung member holds it up. */
 #define RIVAL_FREEZE_S 120
-/* Without `prefer` nothing ends a freeze early, and a frozen member can't replace a primary that
- * fails. So the freeze lasts only until the next attempt of the write. */
+/* The shorter freeze for a service whose moves don't change the set's config, and so have no step
+ * `prefer`. Nothing then ends a freeze early, and a frozen member can't replace a primary that
+ * fails. So the freeze lasts only until the next attempt of the test write. */
 #define RIVAL_SHORT_FREEZE_S 20
 
 static void continue_if_answered(struct mongo_op *op) {
@@ -59,8 +63,9 @@ static void answer_unfrozen(struct mongo_op *op) {
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "members elsewhere may stand again");
 }
 
-/* Thaws all members outside the destination, not only the rivals. Another leader may have frozen
- * other members, and a member that is rolling back now will be able to stand later. */
+/* Lets all members outside the destination stand for election again, not only those that
+ * mongo_op_freeze_rivals would freeze now. Another leader may have frozen other members. And a
+ * member that is rolling back now must be thawed too, because it will be able to stand later. */
 void mongo_op_thaw_rivals(struct mongo_op *op) {
     struct mongo_view view;
     mongo_op_view(op, &view);

@@ -11,7 +11,8 @@
 #include "base/allocate.h"
 #include "base/text.h"
 
-/* A link is closed after one to two such periods: long before a NAT gateway would forget it. */
+/* An unused link is closed after one to two of these periods. That is long before a NAT gateway
+ * would forget the connection. */
 #define PERIOD_MS 5000
 
 struct kept_link {

@@ -1,10 +1,11 @@
 /* The private types and functions of the replica set driver (driver/mongo.h). Each call of the
- * driver creates an operation, which scans the set (scan.h) and then continues in one of these
- * files.
+ * driver creates an operation, which first reads all members of the set (scan.h) and then continues
+ * in one of the files below.
  *
  * driver.c owns the operations, and reads and changes the config. force.c checks the conditions for
- * a forced config and for a readmission. promote.c finds the primary, and sends the test write.
- * elect.c changes the primary. freeze.c keeps members out of elections. */
+ * a forced config and for a readmission. promote.c finds the primary, and sends the test write,
+ * which proves that the new primary takes writes. elect.c changes the primary. freeze.c keeps
+ * members out of elections. */
 #ifndef DRIVER_MONGO_OP_H
 #define DRIVER_MONGO_OP_H
 
@@ -20,7 +21,8 @@ enum op_kind { OP_READ, OP_SEND, OP_LOOK, OP_ACT };
 /* One attempt to promote a member. */
 struct election_try {
     char candidate[MONGO_HOST_SIZE];
-    uint64_t old_term; /* the term of the primary that is to hand over; 0 if there was none */
+    /* The election term of the primary that is to hand over; 0 if the set had no primary. */
+    uint64_t old_term;
     uint64_t until_ms; /* when this attempt ends; the next attempt starts from the beginning */
     bool asked_step_down, has_stood, has_ended_catch_up;
     char obstacle[256]; /* for people: why the candidate isn't primary yet */
@@ -33,12 +35,12 @@ struct mongo_op {
     struct database_target target;
     struct mongo_scan scan;
     struct mongo_link *sender;
-    /* While a slow request is open on `sender`, this second link checks that the member which got
-     * the request still answers. */
+    /* While a slow request is waiting for its reply on the link `sender`, this second link checks
+     * that the member which got the request still answers. */
     struct mongo_link *listener;
-    uint32_t silences; /* the listener's unanswered checks in a row */
-    /* Starts the operation from the event loop. Later it paces the listener's checks, or an
-     * election. */
+    uint32_t silences; /* how many checks in a row on `listener` got no answer */
+    /* The timer first starts the operation from the event loop. Later it times the checks on
+     * `listener`, or the pauses between the reads of the members during an election. */
     uv_timer_t timer;
     union {
         driver_read_cb on_read;
@@ -91,8 +93,9 @@ bool mongo_op_ends_too_late(struct mongo_op *op);
  * and ends the operation instead of calling `callback`. */
 void mongo_op_send_once(struct mongo_op *op, const char *database, const bson_t *command,
                         uint32_t timeout_ms, mongo_reply_cb callback);
-/* Stops checking that the member still answers, which makes op->timer available again. Call this if
- * the operation continues after the reply to mongo_op_send_once. */
+/* Stops the periodic checks (on op->listener) that the member which got a request still answers.
+ * op->timer is then free for other uses. Call this if the operation continues after the reply to
+ * mongo_op_send_once. */
 void mongo_op_stop_listening(struct mongo_op *op);
 /* A callback for mongo_op_send_once that ends the operation with the result of the command. */
 void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply);
@@ -111,33 +114,36 @@ enum error_code mongo_op_read_survivors(const struct mongo_op *op, struct driver
 void mongo_op_find_obstacle_to_return(const struct mongo_op *op, const struct scan_member *primary,
                                       struct driver_reading *ret);
 
-/* promote.c. These functions need a finished scan. mongo_op_view converts the scan for the rules of
- * `core`. The next two continue an OP_LOOK and an OP_ACT. */
+/* promote.c. These functions need a finished scan. mongo_op_view converts the members' answers to a
+ * `struct mongo_view`, the summary of a replica set that the rules in `core` judge. mongo_op_look
+ * continues an operation of the kind OP_LOOK, and mongo_op_act one of the kind OP_ACT. */
 void mongo_op_view(const struct mongo_op *op, struct mongo_view *ret);
 void mongo_op_look(struct mongo_op *op);
 void mongo_op_act(struct mongo_op *op);
-/* Call this when the destination has the writable primary. It freezes the rivals, and then ends the
- * operation or sends the test write. */
+/* Call this when the writable primary is in the destination. It keeps the secondaries that could
+ * take over from that primary out of elections (mongo_op_freeze_rivals). Then it ends the
+ * operation, or sends the test write if the aim is DATABASE_WRITTEN. */
 void mongo_op_on_promoted(struct mongo_op *op);
 
 /* elect.c: makes a member in the destination primary, or ends the operation with the reason why
  * that failed. */
 void mongo_op_promote(struct mongo_op *op);
 
-/* freeze.c. Asks a member that has answered the scan not to stand for election for `seconds`; 0
- * thaws the member. Several requests may run side by side. The caller must then call
- * mongo_op_after_freezes, which runs `next` when all of the requests have ended. */
+/* freeze.c. mongo_op_freeze asks a member not to stand for election for `seconds`. A value of 0
+ * thaws the member: it may stand again. The member must have answered the scan. Several requests
+ * may run side by side. The caller must then call mongo_op_after_freezes, which runs `next` when
+ * all of the requests have ended. */
 void mongo_op_freeze(struct mongo_op *op, const char *host, uint32_t seconds);
 void mongo_op_after_freezes(struct mongo_op *op, void (*next)(struct mongo_op *op));
-/* Freezes the rivals: the secondaries outside the destination that have a higher priority than the
- * new primary. Until `prefer` has changed the priorities, a rival would otherwise take over again
- * after about ten seconds. */
+/* Keeps the rivals of the new primary out of elections. A rival is a secondary outside the
+ * destination with a higher priority than the new primary. Unless it is frozen, a rival takes over
+ * after about ten seconds, as long as the move's step `prefer` hasn't changed the priorities. */
 void mongo_op_freeze_rivals(struct mongo_op *op);
-/* Thaws the members outside the destination, and ends the operation. */
+/* Lets the members outside the destination stand for election again, and ends the operation. */
 void mongo_op_thaw_rivals(struct mongo_op *op);
-/* Called when a new config can't be sent because the set has no primary. Thaws the destination's
- * best member, which the previous move may have frozen, and ends the operation with
- * ERROR_UNAVAILABLE. */
+/* Called when a new config can't be sent because the set has no primary. Lets the destination's
+ * best candidate stand for election again, because the previous move may have frozen that member.
+ * Then ends the operation with ERROR_UNAVAILABLE. */
 void mongo_op_thaw_candidate(struct mongo_op *op);
 
 #endif

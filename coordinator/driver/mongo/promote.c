@@ -9,8 +9,9 @@
 
 #define WRITE_TIMEOUT_MS 5000
 
-/* Whether, by the members' answers, the writable primary is in the destination. For a service that
- * never promotes, a primary in any region will do. `words` describes the finding for people. */
+/* Whether, by the members' answers, the writable primary is in the destination. If the service's
+ * moves never promote a member (`steer: none`), a primary in any region will do. `words` describes
+ * the finding for people. */
 static bool primary_is_there(const struct mongo_op *op, const struct scan_member **ret_primary,
                              char *words, size_t size) {
     uint32_t region;
@@ -91,9 +92,10 @@ static void find_write(struct mongo_op *op, const struct scan_member *primary) {
     bson_destroy(&question);
 }
 
-/* Whether the members that answered are the old side: those that a forced config left out. Such
- * members can elect a primary and write among themselves, but they lack everything that the set has
- * written since. If so, `error` explains this. */
+/* Whether the members that answered are the "old side": the members that a forced config has left
+ * out, still running with the old config. They can elect a primary and take writes among
+ * themselves, but they lack everything that the real set has written since. If they are the old
+ * side, `error` explains this. */
 static bool is_old_side(const struct mongo_op *op, struct error *error) {
     struct driver_reading reading;
     struct fence fence;
@@ -116,7 +118,8 @@ void mongo_op_look(struct mongo_op *op) {
     struct error error;
     const struct scan_member *primary;
     if (is_old_side(op, &error)) {
-        /* This is an answer rather than an error, so that a cancelled step can end. */
+        /* Report that the aim doesn't hold, rather than an error. A cancelled step needs an answer
+         * in order to end. */
         mongo_op_answer_look(op, false, error.message);
         return;
     }
@@ -125,8 +128,8 @@ void mongo_op_look(struct mongo_op *op) {
         mongo_op_answer_look(op, is_in_destination, words);
         return;
     }
-    /* Check this even if there is a test write, because an earlier primary may have accepted that
-     * write. */
+    /* Check that a majority has a write of this primary's own term. Finding the test write isn't
+     * enough, because an earlier primary may have accepted that write. */
     if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {
         mongo_op_answer_look(op, false, "no majority follows the new primary yet");
         return;
@@ -174,7 +177,8 @@ static void write_once(struct mongo_op *op) {
         mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "the primary writes by itself");
         return;
     }
-    if (primary == NULL) { /* two members claim one term */
+    /* This can happen if two members claim to be primary in the same election term. */
+    if (primary == NULL) {
         (void)error_set(&error, ERROR_UNAVAILABLE, "the set has no single writable primary");
         mongo_op_answer_error(op, &error);
         return;
@@ -220,8 +224,9 @@ static void answer_promoted(struct mongo_op *op) {
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, words);
 }
 
-/* The rivals are frozen even if the set has elected the primary by itself, because the test write
- * and `prefer` may both take long while members hang. */
+/* The secondaries that could take over from the new primary are frozen even if the set has elected
+ * that primary by itself. They would otherwise have time to take over, because the test write and
+ * the step `prefer`, which lowers their priorities, may both take long while members hang. */
 void mongo_op_on_promoted(struct mongo_op *op) {
     if (spec_promotes(&op->target.set)) {
         mongo_op_freeze_rivals(op);
@@ -240,7 +245,9 @@ void mongo_op_act(struct mongo_op *op) {
     } else if (op->aim == DATABASE_WRITTEN && primary_is_there(op, &primary, words, sizeof words)) {
         mongo_op_on_promoted(op);
     } else if (spec_promotes(&op->target.set)) {
-        mongo_op_promote(op); /* also for a write, if the primary has left the region again */
+        /* This is also reached with the aim DATABASE_WRITTEN, if the primary has left the
+         * destination again since the promotion. */
+        mongo_op_promote(op);
     } else {
         (void)error_set(&error, ERROR_UNAVAILABLE,
                         "the set has no writable primary, and `steer: none` promotes nobody");

@@ -9,19 +9,20 @@
 #include "base/text.h"
 
 enum remedy {
-    REMEDY_WAIT,   /* the set has to change first; the step goes on */
+    REMEDY_WAIT,   /* the replica set must change first; the step stays open */
     REMEDY_RETRY,  /* the next attempt reads the set anew, and may succeed */
     REMEDY_PERSON, /* the same request would be refused again: the step is closed */
 };
 
-/* The first row that matches counts. */
+/* The known refusals, by MongoDB's error code. The first row that matches a reply is used. */
 static const struct refusal {
     int32_t code;
     enum remedy remedy;
     const char *words; /* text that the server's message must contain; NULL matches any */
     const char *advice;
 } refusals[] = {
-    /* Closing the step takes a reconfiguration, too, which needs the same right. */
+    /* If Noctua's user lacks a right, the step waits and is not closed. Closing it would take a
+     * reconfiguration too, and that needs the same right. */
     {13, REMEDY_WAIT, NULL,
      "give Noctua's user the role of docs/topics/mongodb.md"},     /* Unauthorized */
     {74, REMEDY_WAIT, NULL, "too few members answer the primary"}, /* NodeNotFound */
@@ -42,8 +43,8 @@ static const struct refusal {
     {11602, REMEDY_RETRY, NULL, ""}, /* InterruptedDueToReplStateChange */
     {13435, REMEDY_RETRY, NULL, ""}, /* NotPrimaryNoSecondaryOk */
     {13436, REMEDY_RETRY, NULL, ""}, /* NotPrimaryOrSecondary */
-    /* NewReplicaSetConfigurationIncompatible. When another config took the version, the next read
-     * shows that config. */
+    /* 103 is NewReplicaSetConfigurationIncompatible. One cause is that another config has taken the
+     * version number. In that case the next read of the set shows that config. */
     {103, REMEDY_PERSON, "default write concern",
      "run setDefaultRWConcern as `noctuactl ready` shows"},
     {103, REMEDY_PERSON, NULL, ""},

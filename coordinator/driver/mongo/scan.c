@@ -43,8 +43,9 @@ static const struct mongo_status_member *find_heartbeat(const struct scan_member
 static void ask_remaining_members(struct mongo_scan *scan);
 static void skip_the_dead(struct mongo_scan *scan);
 
-/* Counts one part of the scan as finished. After the last part, the scan continues with the members
- * that it hasn't asked yet, or ends. */
+/* Counts one of the pending parts of the scan as finished: the requests to one member, or the
+ * adding of members. When nothing is pending any more, the scan continues with the members that it
+ * hasn't asked yet, or ends. */
 static void finish_part(struct mongo_scan *scan) {
     if (scan->skips_dead) {
         skip_the_dead(scan);
@@ -60,7 +61,9 @@ static void record_answer(struct scan_member *member) {
     if (replica_set_take(&scan->set, member->host, &member->answer)) {
         address_book_learn(&scan->book, &scan->set.config);
     }
-    /* A seed has turned out to be a name in a horizon: the members are reached in that horizon. */
+    /* The scan may have reached this member under a name from a split horizon (a further name, for
+     * clients in another network) instead of its host name in the config. If so, use the names of
+     * that horizon for the other members as well. */
     if (member->answer.has_config &&
         strcasecmp(address_book_host(&scan->book, member->host), member->host) != 0) {
         address_book_choose(&scan->book, member->host);
@@ -73,8 +76,9 @@ static void record_answer(struct scan_member *member) {
     }
 }
 
-/* Whether a majority of the voters has answered, and no member that has answered gets heartbeats
- * from this member. */
+/* Whether the set itself regards `member` as dead. That is so if a majority of the voters has
+ * answered the scan, and every member whose status lists `member` reports that its heartbeats fail.
+ * At least one status must list it. */
 static bool is_given_up(const struct mongo_scan *scan, const struct scan_member *member) {
     uint32_t voters = 0;
     uint32_t answering = 0;
@@ -130,8 +134,10 @@ static void on_stored_config(void *context, const struct mongo_reply *reply) {
     }
 }
 
-/* A server without a config lets nobody read its oplog. A server that is still loading its config
- * answers like an empty one, but has that config on disk. */
+/* Asks a server that seems uninitiated whether it has a config on disk, to find out whether its
+ * data directory is empty. The oplog can't tell, because a server without a config lets nobody read
+ * its oplog. A server that is still loading its config answers like an empty server, but has that
+ * config on disk. */
 static void ask_stored_config(struct scan_member *member) {
     bson_t question = BSON_INITIALIZER;
     bson_t filter;
@@ -207,8 +213,9 @@ static void on_status(void *context, const struct mongo_reply *reply) {
     }
 }
 
-/* The status is read after the config, so that the term in the status is not from a time before the
- * member had this config. */
+/* Stores the member's config, and then asks for its status. The order matters: because the status
+ * is read second, it shows the election term that the member knew when it already had this config.
+ * is_of_its_term relies on that. */
 static void on_config(void *context, const struct mongo_reply *reply) {
     struct scan_member *member = context;
     bson_iter_t iter;
@@ -356,7 +363,9 @@ static void on_seeds(void *context, const struct mongo_reply *reply) {
     finish_part(scan);
 }
 
-/* The roster and a left-out member's document have names that the watcher may never have read. */
+/* Adds the members' names that are stored in the group's state to the scan's address book. They
+ * come from the roster (the members as a leader last read them), and from the saved config entry of
+ * a left-out member. This node's own monitoring of the set may never have read these names. */
 static void add_stored_names(struct mongo_scan *scan, const struct left_out *left_out) {
     struct mongo_config_member member;
     bson_t document;
@@ -446,24 +455,26 @@ static bool has_config(const struct scan_member *member, const struct mongo_conf
            text_equal(member->answer.config.set_name, config->set_name);
 }
 
-/* Whether the member knows of no term newer than the term of its config.
+/* Whether the member knows of no MongoDB election term newer than the term of its config.
  *
  * From MongoDB 4.4 on, a new primary rewrites its config with its own term, and the config with the
- * higher term wins, whatever the versions are. So a config is safe from being lost only on members
- * for which its term is still the newest. A member that knows of a newer term may have voted for a
- * primary without the config, and received the config afterwards. See Schultz et al. 2021, "Design
- * and Analysis of a Logless Dynamic Reconfiguration Protocol", which requires a quorum both in the
- * config and in its term. If a config has no term, only versions decide. */
+ * higher term wins, whatever the versions are. So a member protects a config from being lost only
+ * if the config's term is still the newest term that the member knows. A member that knows of a
+ * newer term may have voted for a primary without the config, and received the config afterwards.
+ * See Schultz et al. 2021, "Design and Analysis of a Logless Dynamic Reconfiguration Protocol",
+ * which requires a quorum of members that both have the config and are in its term. If a config has
+ * no term, only versions decide. */
 static bool is_of_its_term(const struct scan_member *member) {
     const struct set_answer *answer = &member->answer;
     bool knows_term = answer->status_result == MONGO_RESULT_OK && answer->status.term != 0;
     return answer->config.term == 0 || (knows_term && answer->status.term <= answer->config.term);
 }
 
-/* Whether another member confirms that this member has the newest config. A member that stores no
- * users reveals neither its config nor its term. But its heartbeats carry both, and a member that
- * hears of a newer term adopts that term. So another member can vouch for this member, as the
- * primary does when it calls a config committed. */
+/* Whether another member confirms that `member` has the newest config. This is needed for a member
+ * that stores no users, so that Noctua can't log in there: it reveals neither its config nor its
+ * election term. But its heartbeats to the other members carry both, and a member that hears of a
+ * newer term adopts that term. So a member that has the newest config, and knows of no newer term,
+ * can vouch for `member`. The primary does the same when it calls a config committed. */
 static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_member *member) {
     const struct mongo_config *newest = &scan->set.config;
     if (member == NULL || !member->answer.is_anonymous ||
@@ -483,8 +494,8 @@ static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_memb
 }
 
 struct holders {
-    /* `have` counts the voters with the config; `safe` counts those of them that know of no newer
-     * term. */
+    /* `have` counts the voters that have the config. `safe` counts those of them that know of no
+     * election term newer than the config's. */
     uint32_t have, safe;
     uint32_t others; /* voters with a different config of the same version and term */
 };
@@ -509,7 +520,9 @@ static struct holders count_voters(const struct mongo_scan *scan, const bson_t *
             holders.others++;
         }
     }
-    if (holders.others == 0) { /* otherwise a version doesn't identify a config */
+    /* Other members vouch only for a config's version and term. So the voters that were vouched for
+     * count only if no different config has the same version and term. */
+    if (holders.others == 0) {
         holders.have += vouched;
         holders.safe += vouched;
     }
@@ -603,9 +616,11 @@ const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_commit
     return found;
 }
 
-/* Whether `host` has all writes up to the primary's commit point on disk. The primary's view of the
- * member dates from the same moment as the commit point. The member's own status may be older, and
- * then lags whenever the application writes. So either of the two is enough. */
+/* Whether `host` has on disk all writes up to the primary's commit point (the newest write that a
+ * majority has). Two sources can show this, and either is enough: the member's own status, and what
+ * the primary's status says about the member. The second source dates from the same moment as the
+ * commit point. The member's own status may have been read earlier, and then it is behind the
+ * commit point whenever the application writes. */
 static bool has_on_disk(const struct mongo_scan *scan, const struct scan_member *primary,
                         const char *host) {
     const struct mongo_optime *committed = &primary->answer.status.committed;

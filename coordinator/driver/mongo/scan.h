@@ -42,14 +42,16 @@ struct scan_member {
     char host[MONGO_HOST_SIZE];
     struct set_answer answer;
     bool awaits_hello;
-    struct mongo_target target; /* of the link */
+    struct mongo_target target; /* the address and login with which `link` was opened */
     bson_t *config;             /* as the member sent it; NULL if it sent none */
-    /* Used only for scan.other. If tells_oplog is true, oplog_term is the term of the member's last
-     * write, or 0 if the member has no write or an empty data directory. If tells_oplog is false,
-     * the oplog couldn't be read. */
+    /* These two fields are filled in only for scan.other, the member that is to be readmitted. If
+     * tells_oplog is true, oplog_term is the election term of the member's last write, or 0 if the
+     * member has no write or an empty data directory. If tells_oplog is false, the oplog couldn't
+     * be read. */
     bool tells_oplog;
     uint64_t oplog_term;
-    /* the default write concern; read only at the primary, if scan.asks_concern */
+    /* The set's default write concern. It is read only from the primary, and only if
+     * scan.asks_concern is true. */
     enum mongo_concern concern;
 };
 
@@ -60,17 +62,20 @@ struct mongo_scan {
     struct mongo_target target;
     char region_tag[NAME_SIZE];
     char other[MONGO_HOST_SIZE]; /* a host to ask even if no config names it, or "" */
-    /* The caller sets the next four members before scan_begin. asks_concern makes the scan read the
+    /* The caller sets the next four fields before scan_begin. asks_concern makes the scan read the
      * primary's default write concern as well. */
     bool asks_concern;
-    /* Don't wait for members that the set itself has given up. An election doesn't need these
-     * members, and each would cost a timeout. A change of the config must hear every member. */
+    /* If true, the scan doesn't wait for a member that the other members can't reach either. An
+     * election doesn't need such members, and each would cost a timeout. For a change of the config
+     * this must be false, because every member must be heard. */
     bool skips_dead;
     struct address_book book; /* the members' addresses; the scan adds those that it learns */
     struct kept_links *kept;  /* open links that the scan may reuse, or NULL */
     struct scan_member *members;
     struct mongo_link *seeds;
-    uint32_t pending; /* members still being asked, plus 1 while more are added */
+    /* The number of members that are still being asked. It is 1 higher while members are being
+     * added, so that the scan can't end early. */
+    uint32_t pending;
     uint64_t start_ms;
     struct roster roster;
     struct replica_set set;                          /* the members' answers, combined */
@@ -79,15 +84,16 @@ struct mongo_scan {
     void *context;
 };
 
-/* Starts a scan. The caller owns `scan`, zeroes it apart from the options above, and must not move
- * it until scan_end. */
+/* Starts a scan. The caller owns `scan`, zeroes it apart from the fields asks_concern, skips_dead,
+ * book and kept, and must not move it until scan_end. */
 void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *clock,
                 struct mongo_client *client, const struct database_target *target,
                 const char *secrets, void (*on_done)(void *context), void *context);
 /* Repeats a finished scan on the same connections. Only the members that answered are asked
  * again. */
 void scan_again(struct mongo_scan *scan, void (*on_done)(void *context));
-/* Gives the working links to scan->kept. Call this before scan_end, while no request is open. */
+/* Hands the links of the members that answered to scan->kept, so that a later scan can reuse them.
+ * Call this before scan_end, while no request is open. */
 void scan_keep_links(struct mongo_scan *scan);
 /* Frees the scan's members and links. The replies to open requests are dropped. */
 void scan_end(struct mongo_scan *scan);
@@ -95,10 +101,10 @@ void scan_end(struct mongo_scan *scan);
  * short. */
 struct mongo_link *scan_open_link(const struct mongo_scan *scan, const char *host);
 
-/* Returns the committed config: no member has a newer config, and a majority of the voters has this
- * one. From MongoDB 4.4 on, these voters must also know of no term newer than the config's.
- * Otherwise returns NULL and sets `error`, to ERROR_INVALID if the URI names no member of a replica
- * set. */
+/* Returns the set's committed config. A config is committed if no member has a newer config, and a
+ * majority of the voters has this one. From MongoDB 4.4 on, these voters must also know of no
+ * election term newer than the config's term. If no config is committed, returns NULL and sets
+ * `error`. The error is ERROR_INVALID if the URI names no member of a replica set. */
 const bson_t *scan_config(const struct mongo_scan *scan, struct error *error);
 /* Returns the newest config that any member has, or NULL with `error` set. *ret_committed tells
  * whether a majority of the voters has that config, as scan_config requires. */
@@ -109,11 +115,12 @@ const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_commit
  * config with one voter more or less. From MongoDB 4.4 on, servers check this themselves before
  * they accept a config: see "Oplog Commitment" in the paper that scan.c cites. */
 bool scan_commits_hold(const struct mongo_scan *scan, const struct scan_member *primary);
-/* Whether the primary's commit point is in the primary's own term. A new primary writes an entry of
- * its term at once, so this shows that a majority has that entry. */
+/* Whether the primary's commit point (the newest write that a majority has) is from the primary's
+ * own election term. A new primary writes an oplog entry in its term at once. So a result of true
+ * shows that a majority has that entry, and follows this primary. */
 bool scan_commits_in_its_term(const struct scan_member *primary);
-/* Returns the writable primary of the newest term, or NULL. *ret_region is NONE_INDEX if there is
- * no primary. */
+/* Returns the writable primary with the newest election term, and sets *ret_region to its region.
+ * If there is no primary, returns NULL and sets *ret_region to NONE_INDEX. */
 const struct scan_member *scan_primary(const struct mongo_scan *scan, uint32_t *ret_region);
 const struct scan_member *scan_find(const struct mongo_scan *scan, const char *host);
 

@@ -1,7 +1,7 @@
 /* Reads the fields of a replica set's config, and copies a config with changes (config_rewrite.h).
- * With these helpers, the end of the file splits a config into fence and state, and joins the two
- * again (set_config.h). Configs come from the network, so every field may be missing or
- * malformed. */
+ * With these helpers, the end of the file splits a config into its fence and the rest (the
+ * "state"), and joins the two again (set_config.h). Configs come from the network, so every field
+ * may be missing or malformed. */
 #include "config_rewrite.h"
 
 #include <inttypes.h>
@@ -63,7 +63,7 @@ const char *config_tag(const bson_t *member, const char *name) {
                : NULL;
 }
 
-/* --- a member's fields; as in the watcher, a field of the wrong type counts as missing --- */
+/* --- a member's fields; one of the wrong type counts as missing, as in the set's probes --- */
 
 static bool find_number(const bson_t *member, const char *key, bson_iter_t *ret) {
     return bson_iter_init_find(ret, member, key) && BSON_ITER_HOLDS_NUMBER(ret);

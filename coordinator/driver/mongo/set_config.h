@@ -3,8 +3,9 @@
  *
  * The fence is the value of the tag `noctua`, which is the same at every member that may carry tags
  * (an arbiter may not). The state is the rest of the config without `term`, which the servers fill
- * in themselves. A change is made for one version. If another config has taken that version,
- * replSetReconfig refuses the change, because the version must be greater than the member's own. */
+ * in themselves. Each changed config is sent with a particular version number. replSetReconfig
+ * accepts only a version greater than that of the member's current config. So if another config has
+ * taken that number in the meantime, the change is refused. */
 #ifndef DRIVER_MONGO_SET_CONFIG_H
 #define DRIVER_MONGO_SET_CONFIG_H
 
@@ -26,30 +27,32 @@ struct mongo_hosts {
 enum error_code mongo_config_split(const bson_t *config, struct driver_reading *ret,
                                    struct error *error);
 
-/* Builds the config to send from `state`, a version, and a fence (NULL for no fence). *ret is
- * initialised even on failure. */
+/* Builds the config to send to MongoDB from `state` (a config without its fence and term), a
+ * version, and a fence (NULL for no fence). *ret is initialised even on failure. */
 enum error_code mongo_config_join(const struct driver_blob *state, const char *fence,
                                   uint64_t version, bson_t *ret, struct error *error);
 
-/* Returns the version in a state, or 0 if the state has none. */
+/* Returns the config's version number from `state`, or 0 if it has none. */
 uint64_t mongo_config_version(const struct driver_blob *state);
 
-/* Copies the state, and gives the members of `region` the highest priorities. Electable members
- * elsewhere get priorities from 1 up, and those in the region from 10 up. The order within each
- * group is kept, so a second call changes nothing. `diff` describes the changes for people, as in
- * "w1:27017 1 -> 10". */
+/* Copies the config in `state`, and gives the members of `region` the highest priorities. Electable
+ * members elsewhere get priorities from 1 up, and those in the region from 10 up. Within each of
+ * these two groups, the members keep their order of priority, so a second call changes nothing.
+ * `diff` describes the changes for people, as in "w1:27017 1 -> 10". */
 enum error_code mongo_config_prefer(const struct driver_blob *state, const char *region_tag,
                                     const struct mongo_region *region, struct driver_blob *ret,
                                     char *diff, size_t diff_size, struct error *error);
 
-/* Copies the state without the `dead` members, and prefers `region` as mongo_config_prefer does. */
+/* Copies the config in `state` without the `dead` members, and gives the members of `region` the
+ * highest priorities, as mongo_config_prefer does. */
 enum error_code mongo_config_force(const struct driver_blob *state, const struct mongo_hosts *dead,
                                    const char *region_tag, const struct mongo_region *region,
                                    struct driver_blob *ret, char *diff, size_t diff_size,
                                    struct error *error);
 
-/* Copies the state, and sets the vote and priority of `hosts` to 0, except at arbiters. A member
- * that had a vote gets the tag MONGO_WAS_TAG, so that a readmission can restore both values. */
+/* Copies the config in `state`, and sets the vote and priority of the members in `hosts` to 0.
+ * Arbiters stay as they are. A member that had a vote gets the tag MONGO_WAS_TAG with both old
+ * values, so that a readmission can restore them. */
 enum error_code mongo_config_take_votes(const struct driver_blob *state,
                                         const struct mongo_hosts *hosts, struct driver_blob *ret,
                                         struct error *error);
@@ -60,15 +63,17 @@ enum error_code mongo_config_left_out(const struct driver_blob *state,
                                       struct left_out list[MONGO_MEMBER_MAX], uint32_t *ret_count,
                                       struct error *error);
 
-/* Copies the state with the next change that readmits `host`, and keeps `region` preferred.
+/* Copies the config in `state` with the next change that the readmission of `host` needs. The
+ * members of `region` keep the highest priorities.
  *
- * If `left_out` has a document, the member is appended without vote and priority, and the tag
- * MONGO_WAS_TAG records the old values. An arbiter comes back with its vote, because servers accept
- * no arbiter without a vote.
+ * If `left_out` has a document (the member's former entry in the config), the member is appended
+ * without vote and priority, and the tag MONGO_WAS_TAG records the old values. An arbiter comes
+ * back with its vote, because servers accept no arbiter without a vote.
  *
- * If `left_out` is empty, the member is in the config already. The member gets the values in its
- * tag, and loses the tag. But the second voter with data beside an arbiter gets only its vote, and
- * the next call does the rest: from MongoDB 5.0 on, servers refuse both changes in one config.
+ * If `left_out` is empty, the member is in the config already. The member gets back the vote and
+ * priority that its tag records, and loses the tag. There is one exception: if the set has an
+ * arbiter and only one voter with data, the member gets only its vote, and the next call does the
+ * rest. From MongoDB 5.0 on, servers refuse both changes in one config of such a set.
  *
  * Returns ERROR_NOT_FOUND if neither a document nor a tag has the old values, and ERROR_CONFLICT if
  * there is a document but the member has already been added in another way. */
@@ -77,7 +82,8 @@ enum error_code mongo_config_readmit(const struct driver_blob *state, const char
                                      const struct mongo_region *region, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error);
 
-/* Whether the member has its vote back, and still carries the tag MONGO_WAS_TAG. */
+/* Whether the readmitted member `host` has its vote back, but still waits for its priority. Such a
+ * member still carries the tag MONGO_WAS_TAG. */
 bool mongo_config_owes_priority(const struct driver_blob *state, const char *host);
 
 #endif

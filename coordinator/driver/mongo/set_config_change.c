@@ -1,6 +1,7 @@
-/* Computes the changes that Noctua makes to a replica set's config: preferring a region, leaving
- * dead members out, and readmitting them. set_config.h documents the functions, which driver.c
- * calls. The copying itself is done by config_write in set_config.c. */
+/* Computes the changes that Noctua makes to a replica set's config: giving a region's members the
+ * highest priorities ("preferring" the region), leaving dead members out, and readmitting them.
+ * set_config.h documents the functions, which driver.c calls. The copying itself is done by
+ * config_write in set_config.c. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -43,8 +44,9 @@ static bool read_ranks(const bson_t *members, const char *region_tag,
     return true;
 }
 
-/* Returns the member's rank, from 0, among the distinct positive priorities of its group. The
- * preferred members form one group, and all others the second. */
+/* Returns the rank of the member at `position`: how many distinct positive priorities in its group
+ * are lower than its own. The members of the preferred region form one group, and all other members
+ * form a second group. */
 static uint32_t rank_of(const struct ranked *ranked, uint32_t position) {
     assert(position < ranked->count);
     uint32_t rank = 0;
@@ -71,7 +73,8 @@ static void append_priority_change(char *diff, size_t size, const char *host, do
     }
 }
 
-/* Stores a changed copy of `config` as a state. `config` is itself a state, and so has no fence. */
+/* Copies `config` with the changes in `how`, and stores the copy's bytes in *ret. `config` has no
+ * fence, because mongo_config_split has removed it. */
 static enum error_code rewrite_state(const bson_t *config, const struct rewrite *how,
                                      struct driver_blob *ret, struct error *error) {
     bson_t written = BSON_INITIALIZER;
@@ -130,8 +133,9 @@ static void append_to_diff(char *diff, size_t size, const char *host, const char
     (void)snprintf(diff + length, size - length, "%s%s %s", length == 0 ? "" : ", ", host, what);
 }
 
-/* Calls mongo_config_prefer on a state that has other changes already, and appends the new changes
- * to `diff`. */
+/* Gives the members of `region` the highest priorities (mongo_config_prefer) in a config that has
+ * other changes already. `diff` describes those changes, and the changes of priority are appended
+ * to it. */
 static enum error_code prefer_in(const struct driver_blob *changed, const char *region_tag,
                                  const struct mongo_region *region, struct driver_blob *ret,
                                  char *diff, size_t diff_size, struct error *error) {
@@ -184,7 +188,8 @@ enum error_code mongo_config_force(const struct driver_blob *state, const struct
 static void take_vote(const bson_t *member, char was[WAS_SIZE], struct member_rewrite *ret) {
     int32_t votes = config_votes(member);
     double priority = config_priority(member);
-    /* A member has the tag already if it was left out again before it got its vote back. */
+    /* The member has the tag already if an earlier readmission added it, and it was left out again
+     * before it got its vote back. That tag has the original values, so it is kept. */
     bool has_tag = config_tag(member, MONGO_WAS_TAG) != NULL;
     (void)snprintf(was, WAS_SIZE, "%" PRId32 "/%g", votes, priority);
     ret->sets_votes = true;
@@ -293,8 +298,9 @@ bool mongo_config_owes_priority(const struct driver_blob *state, const char *hos
     return false;
 }
 
-/* Returns the name that the set's servers now use for a member's delay, or NULL if the config
- * doesn't show the name. The set may have been upgraded while a member was left out. */
+/* Returns the name of the field for a member's replication delay in the current config (slaveDelay
+ * or secondaryDelaySecs), or NULL if the config doesn't show it. A member's saved entry may have
+ * the older name, because the set may have been upgraded while the member was left out. */
 static const char *find_delay_name(const bson_t *members) {
     bson_iter_t iter;
     bson_t first;
@@ -308,8 +314,8 @@ static const char *find_delay_name(const bson_t *members) {
     return NULL;
 }
 
-/* If `host` is in the config, fills in the change that restores the vote and priority from its tag,
- * and returns true. *ret_known then tells whether the tag could be parsed. */
+/* If `host` is in the config, fills in the change that restores the vote and priority from its tag
+ * MONGO_WAS_TAG, and returns true. *ret_known then tells whether the tag could be parsed. */
 static bool plan_restored_vote(const bson_t *members, const char *host,
                                struct member_rewrite wanted[CONFIG_MEMBER_MAX], bool *ret_known) {
     bson_iter_t iter;
@@ -336,8 +342,9 @@ static bool plan_restored_vote(const bson_t *members, const char *host,
     return found;
 }
 
-/* Makes *member a view of the left-out member's document, and fills in the change with which the
- * member is added. Returns false if the document is malformed. */
+/* Makes *member point to the saved config entry of a left-out member. Fills in *ret with the change
+ * that the entry gets when it is added again: unless the member is an arbiter, it has no vote and
+ * no priority at first. Returns false if the entry is malformed. */
 static bool plan_added_member(const struct left_out *left_out, bson_t *member, char was[WAS_SIZE],
                               struct member_rewrite *ret) {
     if (!bson_init_static(member, left_out->document, left_out->size_bytes) ||
