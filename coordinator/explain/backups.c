@@ -1,5 +1,5 @@
-/* Judges and describes a service's watched backups (see explain/backups.h). The listings come from
- * the leader, through facts->backup. */
+/* Judges and describes the backups that a service's spec tells Noctua to watch (see
+ * explain/backups.h). The leader lists their S3 buckets, and facts->backup gives the results. */
 #include "explain/backups.h"
 
 #include <assert.h>
@@ -11,8 +11,8 @@
 
 #define SIZE_TEXT_SIZE 32
 
-/* Lateness is judged by the backup's age at the time of the listing, not by its age now, because a
- * newer backup may have arrived since. */
+/* Whether a backup is late depends on its age when the bucket was listed, not on its age now,
+ * because a newer backup may have arrived since the listing. */
 void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
                   struct backup_verdict *ret) {
     assert(service < facts->state->spec.service_count);

@@ -1,6 +1,6 @@
-/* Puts the course of an open move into words (see explain/course.h). It decides nothing: it asks
- * core/move.h and its neighbours what apply and the executor will do, and must be kept in step with
- * their rules. */
+/* Describes for people how an open move stands, and what happens next (see explain/course.h). This
+ * file decides nothing. It uses core/move.h and related headers to predict what state_apply and the
+ * executor will do, so it must be updated whenever their rules change. */
 #include "explain/course.h"
 
 #include <assert.h>
@@ -36,8 +36,9 @@ static bool has_lease_policy(const struct state *state, uint32_t service) {
     return state->spec.services[service].policy.lease_ms > 0;
 }
 
-/* Returns whether the move is still preparing, and costs the users nothing. A switchover that
- * prepares gives way to a failover, so an outage of its origin raises the usual alarms. */
+/* Returns whether the move is still preparing the destination, so that users aren't affected yet.
+ * If the origin fails while a switchover prepares, a failover replaces the switchover. Such an
+ * outage therefore raises the usual alarms. */
 static bool only_prepares(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -49,8 +50,9 @@ static bool only_prepares(const struct state *state, uint32_t service) {
             !move_has_cut_over(execution) && !move_has_promoted(execution));
 }
 
-/* Only the end of one of the move's steps counts as progress. Another attempt doesn't count, and
- * neither does a step within `before_switch`, because users wait for the whole runbook. */
+/* Only the end of one of the move's steps counts as progress. A new attempt at a step doesn't
+ * count. Neither does the end of a step within the runbook `before_switch`, because users wait for
+ * the whole runbook. */
 uint64_t course_progress(const struct state *state, uint32_t service) {
     assert(service < state->spec.service_count);
     const struct execution *execution = &state->services[service].execution;
@@ -149,7 +151,8 @@ static void say_destination_down(const struct course_context *context) {
                 is_cold ? "doesn't pass its checks" : "is down");
 }
 
-/* Appends who set the override to course->why, and advises the command that ends the override. */
+/* Appends to course->why who set the override `held`, which is a pause, a veto or maintenance. Also
+ * suggests the command that ends the override. */
 static void say_override(const struct course_context *context, const struct override *held) {
     bool of_all = held->service[0] == '\0';
     if (held->kind == OVERRIDE_MAINTENANCE) {
@@ -168,7 +171,7 @@ static void say_override(const struct course_context *context, const struct over
     }
 }
 
-/* Returns the pause, veto or maintenance that closes the gate, or NULL if no override does. */
+/* Returns the pause, veto or maintenance that makes `gate` fail, or NULL if there is none. */
 static const struct override *find_override(const struct course_context *context, enum gate gate) {
     const char *name = context->s->name;
     if (gate == GATE_PAUSED || gate == GATE_VETOED) {
@@ -184,8 +187,9 @@ static const struct override *find_override(const struct course_context *context
     return held;
 }
 
-/* Sets course->turn_to and course->turn_gate. Only the leader checks the gates of the replica set,
- * because only it has the reports that they need. */
+/* Finds out whether a turn (an undo or a redirection of the move) is due. Sets course->turn_to to
+ * the turn's destination, and course->turn_gate to the gate that blocks the turn. Only the leader
+ * checks the gates about the replica set, because only it has all nodes' reports. */
 static void find_turn(const struct course_context *context) {
     struct course *course = context->course;
     struct gate_reading gates[GATE_COUNT];
@@ -199,7 +203,8 @@ static void find_turn(const struct course_context *context) {
     }
 }
 
-/* Describes an undo or a redirection that is due, and what holds it. */
+/* Describes an undo or a redirection of the move that is due, and the gate or missing approval that
+ * blocks it, if any. */
 static void describe_turn(const struct course_context *context) {
     struct course *course = context->course;
     const char *turn_region = document_region_name(context->state, course->turn_to);
@@ -230,9 +235,12 @@ static void describe_turn(const struct course_context *context) {
                 turn_region, when);
 }
 
-/* Returns why the standings hold one of the move's next steps, or HOLD_NONE. A step that must wait
- * for a promotion or the runbook doesn't count as held until these have ended, because they may be
- * what makes the destination pass its checks. */
+/* Returns why one of the move's next steps must wait, given the recent health of the origin and the
+ * destination. Returns HOLD_NONE if no step must wait for such a reason.
+ *
+ * While a promotion or the runbook `before_switch` is under way, the steps that come after it are
+ * ignored. The promotion or the runbook may be just what the destination needs to pass its
+ * checks. */
 static enum move_hold find_hold(const struct course_context *context) {
     const struct execution *execution = context->execution;
     bool is_at_work = false;
@@ -264,8 +272,8 @@ static bool has_third_region(const struct course_context *context) {
     return found;
 }
 
-/* Appends what Noctua will do if the destination stays down. This predicts the answer of
- * move_way_out_of. */
+/* Appends to course->next what Noctua will do if the destination stays down. The text must match
+ * what move_way_out_of (core/move.h) will then decide. */
 static void say_way_out(const struct course_context *context) {
     const struct execution *execution = context->execution;
     char *next = context->course->next;
@@ -292,7 +300,8 @@ static void say_way_out(const struct course_context *context) {
     }
 }
 
-/* Returns the pause that holds the move, or NULL if there is none or the move skips that gate. */
+/* Returns the pause that holds the move. Returns NULL if there is no pause, or if the move was told
+ * to skip the gate `paused`. */
 static const struct override *find_pause(const struct course_context *context) {
     bool is_skipped = (context->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) != 0;
     return is_skipped ? NULL
@@ -338,7 +347,7 @@ static void describe_hold(const struct course_context *context, enum move_hold h
 }
 
 /* If a pause keeps a step of the move or of its runbook from starting, describes that and returns
- * true. `run` is the run of `before_switch`, or NULL. */
+ * true. `run` is the move's run of the runbook `before_switch`, or NULL. */
 static bool describe_pause(const struct course_context *context, const struct run *run) {
     const struct override *pause = find_pause(context);
     if (pause == NULL) {
@@ -365,8 +374,9 @@ static bool describe_pause(const struct course_context *context, const struct ru
     return true;
 }
 
-/* Returns the node on which a stopped program may still run, if the run waits for that program.
- * Otherwise returns NONE_INDEX. */
+/* A program of the runbook `before_switch` may still be running although it was told to stop. If
+ * `run` is waiting for such a program to end, returns the node that runs the program. Otherwise
+ * returns NONE_INDEX. */
 static uint32_t find_awaited_node(const struct course_context *context, const struct run *run) {
     const struct started_program *program =
         before_switch_stopped_program(context->state, context->service);
@@ -433,8 +443,9 @@ static void describe_capacity_wait(const struct course_context *context) {
     advise_command(course, "The copies", ADVICE(capacity, context->s->name));
 }
 
-/* Returns the first step that is under way or may start, leaving out the steps of capacity. Returns
- * NULL if there is none, as when all other steps wait for the replicas. */
+/* Returns the move's first step that is under way or may start, ignoring the steps that scale
+ * capacity. Returns NULL if there is none, for example when all other steps wait for the
+ * destination's replicas. */
 static const struct step *find_working_step(const struct course_context *context) {
     for (uint32_t i = 0; i < context->execution->step_count; i++) {
         const struct step *step = &context->execution->steps[i];

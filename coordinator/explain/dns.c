@@ -61,9 +61,10 @@ json_t *dns_document_answers(const struct facts *facts, uint32_t service) {
     return object;
 }
 
-/* Returns whether a move couldn't change the zone's records now, and gives the zone's reading in
- * *ret if there is one. A foreign value is no obstacle, because a move overwrites it. But a move
- * can't write if the zone doesn't answer, or if the fence or a record is missing. */
+/* Returns true if a move couldn't change the zone's records now. Stores the leader's last reading
+ * of the zone in *ret, if there is one. A record whose value somebody else has changed is no
+ * obstacle, because a move overwrites it. But a move can't write if the zone doesn't answer, or if
+ * the fence or a record is missing. */
 static bool zone_is_unchangeable(const struct facts *facts, const struct spec_service *spec,
                                  uint32_t zone, struct target_facts *ret) {
     if (facts->target == NULL) {
@@ -75,8 +76,9 @@ static bool zone_is_unchangeable(const struct facts *facts, const struct spec_se
     return needs_person || ret->result == TARGET_UNREADABLE || ret->result == TARGET_IMMOVABLE;
 }
 
-/* Returns whether the latch could send the users to region `to` without a change of the records. A
- * latch only chooses between the home region and its own region. */
+/* Returns whether the latch could send the users to region `to` without a change of the DNS
+ * records. A latch can only choose between two regions: the service's home, and the standby for
+ * which the latch was set up. */
 static bool latch_moves_users(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct latch_facts latch;

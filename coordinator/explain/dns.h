@@ -1,6 +1,7 @@
 /* Tells whether users who find the service by DNS would follow a move, and whether name servers now
- * answer with the active region. Previews, `ready`, `status` and the concerns use this. The facts
- * are the leader's last readings of the zones, the latch and the health checks. */
+ * answer with the active region. Previews of moves, `noctuactl ready`, `noctuactl status` and the
+ * concerns use this. The facts are the leader's last readings of the zones, the latch and Route
+ * 53's health checks. */
 #ifndef EXPLAIN_DNS_H
 #define EXPLAIN_DNS_H
 
@@ -8,8 +9,9 @@
 
 #include "explain/preview.h"
 
-/* Returns whether the latch decides where the records send users. This goes by the leader's last
- * reading of the records, or by the committed state while they can't be read. */
+/* Returns whether the latch is armed, which means that it decides where the DNS records send users.
+ * The answer comes from the leader's last reading of the records. While the records can't be read,
+ * it comes from the committed state. */
 static inline bool dns_latch_is_armed(const struct service *service,
                                       const struct latch_facts *latch) {
     return latch->is_armed || (service->armed && !latch->are_pairs);
@@ -18,22 +20,25 @@ static inline bool dns_latch_is_armed(const struct service *service,
 /* Returns the leader's DNS facts about the service. They are empty on other nodes. */
 struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service);
 
-/* Returns a failing health check of the region's record sets, or NULL if none is known. A cold
- * standby's check doesn't count, because it always fails until a move has raised the standby. */
+/* Returns a failing Route 53 health check of the region's record sets, or NULL if none is known.
+ * Always returns NULL for a cold standby (a region scaled to zero), whose health check is expected
+ * to fail until a move has scaled the region up. */
 const struct set_check *dns_find_failing_check(const struct facts *facts, uint32_t service,
                                                uint32_t region);
 
-/* Describes the name servers' answers in a sentence without a full stop. Returns NULL if this node
- * doesn't verify the answers. */
+/* Says whether the zones' name servers answer with the service's active region, in a sentence
+ * without a full stop. Returns NULL if this node doesn't verify their answers. */
 json_t *dns_describe_answers(const struct facts *facts, uint32_t service);
-/* Returns the same as an object {result, text, age_ms}, or NULL in the same case. */
+/* Like dns_describe_answers, but returns the JSON object {result, text, age_ms}. Returns NULL if
+ * this node doesn't verify the name servers' answers. */
 json_t *dns_document_answers(const struct facts *facts, uint32_t service);
 
 /* Returns whether DNS would send the users to region `to` after a move. Returns false only if the
  * leader knows of an obstacle. */
 bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to);
 
-/* Appends a sentence for each obstacle to the warnings of a move's preview. */
+/* Appends to `warnings` a sentence for each reason why DNS would not send the users to the
+ * destination of the previewed move. */
 void dns_append_warnings(const struct facts *facts, const struct move_preview *preview,
                          json_t *warnings);
 

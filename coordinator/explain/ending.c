@@ -1,5 +1,6 @@
-/* Describes moves that were given up or gave way, and links a move to those that it replaced (see
- * explain/ending.h). An operation that replaces a move always has the next epoch. */
+/* Describes moves that Noctua gave up or that another operation replaced, and finds the earlier
+ * moves that a move replaced (see explain/ending.h). If an operation replaces the move with epoch
+ * N, it always has the epoch N + 1. */
 #include "explain/ending.h"
 
 #include <assert.h>
@@ -70,8 +71,8 @@ static const struct move *find_replaced_move(const struct state *state, const ch
     return before.kind == ENDING_NONE || before.kind == ENDING_ENDED ? NULL : before.move;
 }
 
-/* Returns the epoch of an earlier move about which the receiver got a message, but not yet the last
- * one. Returns 0 if there is no such move. */
+/* Returns the epoch of an earlier move for which the receiver has had some messages, but not the
+ * final message. Returns 0 if there is no such move. */
 static uint64_t find_open_thread(const struct service *s, const char *receiver) {
     for (uint32_t i = 0; i < s->told_count; i++) {
         const struct told *told = &s->told[i];

@@ -18,14 +18,14 @@
 #include "documents/errors.h"
 #include "explain/document_parts.h"
 
-/* If this node's opinion is still uncommitted after this long, the log is out of date. A working
- * leader commits an opinion within a second or two. */
+/* If this node's opinion is still uncommitted after this long, the node treats the committed votes
+ * as out of date. A working leader commits an opinion within a second or two. */
 #define UNHEARD_MS 15000
 
 /* --- which nodes see the region down --- */
 
-/* Returns whether this node has no quorum. A short gap, such as an election, doesn't count, because
- * incidents must not end and begin again with each new leader. */
+/* Returns whether this node has no contact with a quorum. A short gap in the contact, as during an
+ * election, is ignored. Otherwise alarms would end and begin again with each new leader. */
 static bool node_is_alone(const struct facts *facts) {
     return !facts->was_caught_up || facts_age_ms(facts) > QUORUM_RECENT_MS;
 }
@@ -52,9 +52,9 @@ static bool own_opinion_is_uncommitted(const struct facts *facts, uint32_t servi
            facts->state->services[service].opinions[region][node].value != OPINION_DOWN;
 }
 
-/* Fills in the votes on the region, and which nodes see it down or up. For this node it uses its
- * own probes, which are newer than its committed opinion. Without a quorum the other nodes'
- * opinions are out of date, and count as unknown. */
+/* Fills in the votes on the region, and which nodes see it down or up. This node's own opinion is
+ * taken from its latest probes, which are newer than its committed opinion. If this node has no
+ * quorum, the other nodes' committed opinions are out of date, and count as unknown. */
 static void gather_opinions(const struct facts *facts, uint32_t service, uint32_t region,
                             struct outage *ret) {
     *ret = (struct outage){.service = service, .region = region, .is_alone = node_is_alone(facts)};
@@ -107,7 +107,8 @@ bool outage_is_everywhere(const struct facts *facts, const struct outage *outage
     return others > 0;
 }
 
-/* Derives the stage from the committed suspicion, so that all nodes raise the same alarm. */
+/* Returns the stage of the outage. The stage is derived from the suspicion in the committed state,
+ * so that all nodes raise the same alarm. */
 static enum outage_stage outage_stage_of(const struct outage *outage,
                                          const struct suspect *suspect) {
     if (!suspect->open || outage->is_alone) {
@@ -117,15 +118,18 @@ static enum outage_stage outage_stage_of(const struct outage *outage,
         return OUTAGE_BLOCKED;
     }
     if (!is_voted_down(outage) && looks_down(outage)) {
-        return OUTAGE_UNDECIDED; /* the window is open, but too few votes are left */
+        return OUTAGE_UNDECIDED; /* confirm window open, but too few votes are left */
     }
     return suspect->note == NOTE_ASKED && !suspect->approved ? OUTAGE_ASKS : OUTAGE_CONFIRMING;
 }
 
-/* Returns the log index at which the outage began: the last entry at which the active region was
- * alive for a node that sees it down now, or the entry SUSPECT if that is earlier. The window alone
- * doesn't date the outage, because a lapsed move or a new spec closes it, and a new window opens.
- * Returns UINT64_MAX if no node sees the region down and no window is open. */
+/* Returns the log index at which the outage began. That is the last entry at which the active
+ * region was still up in the opinion of a node that sees it down now. If the entry SUSPECT, which
+ * opened the confirm window, is earlier, its index is returned instead. Returns UINT64_MAX if no
+ * node sees the region down and no confirm window is open.
+ *
+ * The start of the window alone would be misleading, because one outage can have several windows. A
+ * new spec, or a move that was decided but never began, closes the window, and a new one opens. */
 static uint64_t find_outage_start(const struct state *state, const struct service *s) {
     uint64_t index = UINT64_MAX;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -138,9 +142,10 @@ static uint64_t find_outage_start(const struct state *state, const struct servic
     return s->suspect.open && s->suspect.index < index ? s->suspect.index : index;
 }
 
-/* Returns whether an open move is taking the service out of its active region. That move already
- * deals with the region's outage, so people needn't be told of it separately. They must be told
- * after the switch, or if the move waits for a person, or if a switchover is stuck. */
+/* Returns true if an open move is taking the service out of its active region. That move already
+ * deals with the region's outage, so people needn't be told of the outage separately. Returns
+ * false, so that they are told, in three cases: the destination has already become the active
+ * region, the move waits for a person, or the move is a switchover that is stuck. */
 static bool move_is_leaving_region(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
@@ -165,8 +170,9 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
     uint32_t users = move_users_region(s);
     bool records_wait = users != s->active && (execution_is_moving(&s->execution) || s->half_moved);
     if (node_is_alone(facts) && records_wait && !looks_down(ret)) {
-        /* Without a quorum the records can't follow the switch, so judge the region to which they
-         * still send the users. */
+        /* The active region has changed, but the DNS records still send the users to the old
+         * region. Without a quorum nobody can change the records, so check the old region for an
+         * outage instead. */
         gather_opinions(facts, service, users, ret);
     }
     ret->of_errors = !ret->is_alone && errors_are_the_reason(facts->state, service);
@@ -354,7 +360,8 @@ static void say_failing_gate(struct reasons *reasons, enum gate gate) {
     case GATE_CLOCK:
         concern_say(next_reason(reasons), "the nodes' clocks differ");
         break;
-    /* The policy never chooses a region that is down, so this one has only just come back. */
+    /* The policy never chooses a destination that is down. So if this gate fails, the destination
+     * has only just come back up. */
     case GATE_TARGET_HEALTHY:
         concern_say(next_reason(reasons), "%s was down a moment ago, and must stay up for %s first",
                     document_region_name(state, reasons->move.to),
@@ -371,7 +378,8 @@ static void say_failing_gate(struct reasons *reasons, enum gate gate) {
 
 bool outage_say_why(const struct facts *facts, const struct outage *outage,
                     char text[CONCERN_TEXT_SIZE]) {
-    /* These gates aren't listed: the votes, the window and the mode have wordings of their own. */
+    /* The loop below leaves these gates out of the list of reasons, because the votes, the confirm
+     * window and the mode are described in sentences of their own. */
     const uint32_t worded_elsewhere = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) |
                                       GATE_BIT(GATE_OBSERVERS) | GATE_BIT(GATE_MODE);
     const struct state *state = facts->state;
@@ -409,8 +417,8 @@ bool outage_say_why(const struct facts *facts, const struct outage *outage,
 
 bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
                           char command[CONCERN_TEXT_SIZE]) {
-    /* The advised command may skip only these gates, which stand for people's earlier decisions.
-     * Every other gate protects users or data. */
+    /* The suggested command may skip only the gates `vetoed` and `paused`, which stand for people's
+     * earlier decisions. Every other gate protects users or data. */
     const uint32_t harmless = GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
     struct move_preview move;
     char skips[GATE_TEXT_SIZE];

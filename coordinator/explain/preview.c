@@ -1,6 +1,6 @@
-/* Builds the preview of a move or another operation (see explain/preview.h). core/policy.h reads
- * the gates and makes the plan; this file adjusts the gates to the kind of operation, and hashes
- * the plan. */
+/* Builds the preview of a move or another operation (see explain/preview.h). The functions of
+ * core/policy.h evaluate the gates and make the plan. This file adjusts the gates' results to the
+ * kind of operation, and computes the plan's hash. */
 #include "explain/preview.h"
 
 #include <assert.h>
@@ -58,8 +58,9 @@ uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_
     return failing;
 }
 
-/* Adds to the hashed text which members are declared dead, which member would receive the forced
- * config, and which member would be readmitted. */
+/* Appends to `text`, from which the plan's hash is computed, which members of the replica set are
+ * declared dead, which member would receive the forced reconfiguration, and which member would be
+ * readmitted. */
 static void hash_members(const struct move_preview *preview, struct buffer *text) {
     const struct mongo_view *view = &preview->mongo;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
@@ -95,8 +96,9 @@ uint32_t preview_lagging_standby(const struct facts *facts, uint32_t service) {
     return NONE_INDEX;
 }
 
-/* Sets preview->hash. The hashed text holds every fact that an operator's "yes" agrees to. The
- * index of the spec stands for the values that records and zones would get. */
+/* Sets preview->hash, a hash over every fact that an operator agrees to by confirming the plan. The
+ * values that the move would write to DNS come from the spec, so the log index of the current spec
+ * is hashed in their place. */
 static void hash_plan(const struct facts *facts, struct move_preview *preview) {
     const struct state *state = facts->state;
     struct buffer text;
@@ -141,9 +143,10 @@ static void begin_preview(const struct facts *facts, uint32_t service, uint32_t 
     preview->pinned = NONE_INDEX;
 }
 
-/* Gives an adoption an epoch above every fence that the leader has read. Fences may be newer than
- * the group's state if the nodes' disks were restored from older copies. The gate `target_ready`,
- * which fails on such a fence, doesn't apply to an adoption. */
+/* Gives an adoption an epoch that is higher than the epoch of every fence that the leader has read.
+ * A fence can have a higher epoch than the group knows if the nodes' disks were restored from older
+ * copies. Such a fence makes the gate `target_ready` fail, so that gate is ignored for an
+ * adoption. */
 static void adopt_above_fences(const struct facts *facts, struct move_preview *preview) {
     struct policy_input own_input;
     uint64_t newest = document_policy_input(facts, &own_input)->fence_epochs[preview->service];
@@ -154,8 +157,8 @@ static void adopt_above_fences(const struct facts *facts, struct move_preview *p
     preview->failing &= ~GATE_BIT(GATE_TARGET_READY);
 }
 
-/* Stores the view of the replica set in the preview, with the member that a forced config would be
- * sent to. */
+/* Stores `view`, the nodes' merged knowledge of the replica set, in the preview. If a person has
+ * declared members dead, also stores which member would receive the forced reconfiguration. */
 static void store_set_view(const struct facts *facts, const struct mongo_view *view,
                            struct move_preview *preview) {
     struct mongo_verdict verdict;
@@ -164,7 +167,8 @@ static void store_set_view(const struct facts *facts, const struct mongo_view *v
     preview->pinned = verdict.declared ? verdict.member : NONE_INDEX;
 }
 
-/* Returns whether this kind of operation may name region `to`, by the same rules as apply. */
+/* Returns whether an operation of this kind may have region `to` as its destination. The rules are
+ * the same that state_apply enforces. */
 static bool may_move_to(const struct state *state, uint32_t service, enum execution_kind kind,
                         uint32_t to) {
     const struct spec_service *spec = &state->spec.services[service];
@@ -178,9 +182,9 @@ static bool may_move_to(const struct state *state, uint32_t service, enum execut
            state->spec.regions[to].role == REGION_SERVE;
 }
 
-/* Reads the gates for lowering a standby's capacity. That is allowed only in quiet times, even if a
- * person asks for it: no pause, veto, cooldown, open operation or suspicion. No other gate
- * applies. */
+/* Evaluates the gates for the operation that scales a standby down. Even if a person asks for it,
+ * that operation is allowed only while there is no pause, veto, cooldown, open operation or
+ * suspicion. No other gate applies. */
 static void read_standby_gates(const struct facts *facts, struct move_preview *ret) {
     const uint32_t relevant_gates = GATE_BIT(GATE_PAUSED) | GATE_BIT(GATE_VETOED) |
                                     GATE_BIT(GATE_IN_PROGRESS) | GATE_BIT(GATE_COOLDOWN);
@@ -199,8 +203,9 @@ static void read_standby_gates(const struct facts *facts, struct move_preview *r
     }
 }
 
-/* With `switchover_needs_dns`, fails the gate `target_ready` if DNS couldn't follow the move. Only
- * the leader reads the zones, so apply trusts the leader for this gate. */
+/* If the service's spec sets `switchover_needs_dns`, fails the gate `target_ready` when DNS
+ * couldn't send the users to the destination. Only the leader reads the zones, so the other nodes
+ * can't verify this condition in state_apply, and trust the leader. */
 static void read_dns_gate(const struct facts *facts, struct move_preview *ret) {
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
     if (gate->result != GATE_PASS ||
@@ -265,7 +270,8 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     } else if (kind == EXECUTION_SWITCHOVER) {
         read_dns_gate(facts, ret);
     }
-    /* An open move gives way only to a failover. */
+    /* Only a failover may replace an open move. For every other operation, an open move fails the
+     * gate `in_progress`. */
     if (kind != EXECUTION_FAILOVER && execution_is_moving(&state->services[service].execution) &&
         ret->gates[GATE_IN_PROGRESS].result == GATE_PASS) {
         ret->gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_FAIL, .value = 1};
@@ -276,7 +282,8 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     if (error == CORE_OK) {
         hash_plan(facts, ret);
     }
-    /* If no plan is possible, the failing gates show the reason, so the preview is still valid. */
+    /* If a gate rules out every plan, that is no error: the preview is still valid, and its failing
+     * gates show why it has no plan. */
     return error == CORE_GATE && ret->failing != 0 ? CORE_OK : error;
 }
 

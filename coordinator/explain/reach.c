@@ -1,5 +1,5 @@
 /* Reads the nodes' reports to tell what each node can reach (see explain/reach.h). Only the leader
- * has all reports; another node knows only its own reach. */
+ * has all reports; another node knows only what it can reach itself. */
 #include "explain/reach.h"
 
 #include <assert.h>
@@ -74,8 +74,8 @@ const char *reach_member_trouble(const struct facts *facts, uint32_t node, uint3
         }
         seed_trouble = fails ? asked->trouble : seed_trouble;
     }
-    /* A node that has never read the set's config knows only the seeds, so a seed's error stands
-     * for every member. */
+    /* A node that has never read the replica set's config knows only the seeds, the hosts in the
+     * spec's `uri`. So its error with a seed is returned for every member. */
     return own->member_total == 0 ? seed_trouble : NULL;
 }
 
@@ -100,8 +100,9 @@ bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
         by_node.voters += member->votes && is_reached;
         by_node.electable += is_electable && is_reached;
     }
-    /* The node is at fault only if all nodes together reach a candidate, or a majority of the
-     * voters, and this node doesn't. */
+    /* The node counts as unable in two cases. Either some node reaches a member that could be
+     * promoted, and this node reaches none. Or all nodes together reach a majority of the voting
+     * members, and this node alone doesn't. */
     uint32_t need = mongo_vote_majority(voters);
     return (by_any.electable > 0 && by_node.electable == 0) ||
            (by_any.voters >= need && by_node.voters < need);

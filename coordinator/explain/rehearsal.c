@@ -1,6 +1,6 @@
-/* Rehearses the death of a service's active region (see explain/rehearsal.h). It builds the input
- * that a surviving leader would have, and runs the real gates and planner of core/policy.h on
- * it. */
+/* Predicts what would happen if a service's active region died now (see explain/rehearsal.h). It
+ * builds the input that a leader in another region would then have, and passes it to the same
+ * functions of core/policy.h that evaluate the gates and make the plan of a real failover. */
 #include "explain/rehearsal.h"
 
 #include <assert.h>
@@ -28,9 +28,9 @@ static bool is_heard(const struct facts *facts, uint32_t node) {
                                  : committed->boot != 0 && !committed->expired;
 }
 
-/* Returns the living voters outside region `lost`, as bits. With `joining`, returns the living
- * nodes there that are still joining instead: they have no vote in an election, but their opinions
- * count. */
+/* Returns the living nodes outside region `lost`, as bits. If `joining` is false, these are the
+ * Raft voters. If it is true, they are the nodes that are still joining the group, which have no
+ * vote in a Raft election, but whose opinions of regions count. */
 static uint32_t find_survivors(const struct facts *facts, uint32_t lost, bool joining) {
     const struct state *state = facts->state;
     uint32_t survivors = 0;
@@ -54,9 +54,10 @@ static uint32_t heard_by(const struct facts *facts, uint32_t survivors, uint32_t
     return heard;
 }
 
-/* Builds the policy's input as the node `leader` would have it: its own clock, and the reports and
- * votes of the nodes in `heard`. `leader` is NONE_INDEX if no node survives. If this node doesn't
- * lead, it has only its own report, and keeps that report in the input. */
+/* Builds the policy's input as the node `leader` would have it: with that node's clock, and with
+ * the reports and votes of only the nodes in `heard`. `leader` is NONE_INDEX if no node survives.
+ * If the node that runs this code isn't the real leader, it has only its own report. That report
+ * then stays in the input even if its node isn't in `heard`. */
 static void build_leader_input(const struct facts *facts, uint32_t leader, uint32_t heard,
                                struct policy_input *ret) {
     const struct state *state = facts->state;
@@ -76,8 +77,9 @@ static void build_leader_input(const struct facts *facts, uint32_t leader, uint3
     ret->self_id = id;
 }
 
-/* Changes the view as if the member had died. If that leaves no primary, the set is taken to have
- * been without one for two election timeouts. */
+/* Changes `view`, the picture of the replica set, as if member `index` had died. If that leaves the
+ * set without a primary, the view says that the primary has been missing for two election
+ * timeouts. */
 static void silence_member(struct mongo_view *view, uint32_t index) {
     assert(index < view->facts.member_count);
     struct mongo_member *member = &view->facts.members[index];
@@ -90,8 +92,8 @@ static void silence_member(struct mongo_view *view, uint32_t index) {
     }
 }
 
-/* Builds the view of the replica set that the survivors would have, once the set has had time for
- * an election. */
+/* Builds the picture of the replica set that the surviving nodes would have after the death of
+ * region `lost`, once the set has had time for an election. */
 static void view_without_region(const struct facts *facts, const struct policy_input *input,
                                 uint32_t service, uint32_t lost, struct mongo_view *ret) {
     policy_merge_set_view(facts->state, input, service, ret);
@@ -99,8 +101,8 @@ static void view_without_region(const struct facts *facts, const struct policy_i
         return;
     }
     if (ret->primary == NONE_INDEX) {
-        /* No survivor sees a primary. Measure the lag against the newest write that is known now,
-         * whichever node saw that write. */
+        /* No surviving node sees a primary. Measure the members' replication lag against the newest
+         * write that any node knows of now, even a node in the lost region. */
         struct mongo_view today;
         document_view_set(facts, service, &today);
         ret->head = today.head;
@@ -113,8 +115,9 @@ static void view_without_region(const struct facts *facts, const struct policy_i
     }
 }
 
-/* A member can be elected only by voters that it reaches. Finds the best connected candidate in
- * region `to`, silences the voters that this candidate doesn't reach, and returns them as bits. */
+/* A member of the replica set can be elected only by the voting members that it reaches. This
+ * function finds the electable member in region `to` that reaches the most voters. It marks the
+ * voters that this member doesn't reach as dead in `view`, and returns them as bits. */
 static uint32_t silence_cut_off_voters(struct mongo_view *view, uint32_t to) {
     const struct mongo_facts *set = &view->facts;
     uint32_t voters = 0;
@@ -138,7 +141,8 @@ static uint32_t silence_cut_off_voters(struct mongo_view *view, uint32_t to) {
     return cut_off;
 }
 
-/* Returns the gates that fail without region `lost` even if all other members are well. */
+/* Returns the gates, as bits, that would fail after the loss of region `lost` even if all members
+ * of the replica set in other regions were healthy. */
 static uint32_t gates_failing_by_layout(const struct mongo_facts *set, uint32_t lost) {
     if (document_set_depends_on(set, lost)) {
         return GATE_BIT(GATE_MONGO_MAJORITY) | GATE_BIT(GATE_MONGO_DATA);
@@ -152,8 +156,9 @@ static void overrule_gate(struct rehearsal *rehearsal, enum gate gate, enum gate
     rehearsal->failing &= ~GATE_BIT(gate);
 }
 
-/* Opens the gates `cooldown` and `flapping` if they have run out by the clocks. Committed time
- * stands still while nothing happens, but the first suspicion would advance it. */
+/* Lets the gates `cooldown` and `flapping` pass if their waiting times are over by the nodes' wall
+ * clocks. These gates normally use the time in the committed state, which stands still while
+ * nothing is logged. In a real outage, the first suspicion would bring that time up to date. */
 static void let_time_pass(const struct facts *facts, uint32_t service,
                           struct rehearsal *rehearsal) {
     const struct state *state = facts->state;
@@ -189,7 +194,8 @@ static void rehearse_under(const struct facts *facts, uint32_t service, uint32_t
     overrule_gate(ret, GATE_VERDICT, GATE_NOT_APPLICABLE);
     overrule_gate(ret, GATE_CONFIRMED, GATE_NOT_APPLICABLE);
     if (facts->policy == NULL || ret->leaders == 0) {
-        /* There is no majority of clocks to compare. */
+        /* The gate `clock` compares the clocks of a majority of the nodes. Here they aren't
+         * available: this node doesn't lead, or no quorum would survive. */
         overrule_gate(ret, GATE_CLOCK, GATE_NOT_APPLICABLE);
     }
     let_time_pass(facts, service, ret);
@@ -210,8 +216,10 @@ static uint32_t count_obstacles(const struct rehearsal *rehearsal) {
     return count_bits(closed_gates(rehearsal)) + rehearsal->lacks_reach;
 }
 
-/* Rehearses under the candidate that has the fewest obstacles. Whichever survivor is elected, it
- * hands leadership over to a node that reaches more and has a right clock (handover/heir.h). */
+/* Predicts the failover with each node in `candidates` as the leader, and keeps the result that has
+ * the fewest obstacles. Taking the best is realistic: whichever node is elected hands the
+ * leadership over if another node reaches more systems and has a correct clock
+ * (handover/heir.h). */
 static void rehearse_under_best(const struct facts *facts, uint32_t service, uint32_t to,
                                 uint32_t candidates, struct rehearsal *ret) {
     uint32_t best = NONE_INDEX;

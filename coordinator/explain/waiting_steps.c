@@ -1,6 +1,7 @@
-/* A move is over in seconds. When a step makes no progress (a dead control plane, a role that was
- * taken away, a replica set that takes no write), users stay with the region that was left. This
- * file measures for how long; explain/concerns/ judges it. */
+/* Measures for how long a step of a move has made no progress; the code in explain/concerns/
+ * decides when that is too long. A move normally takes seconds. While a step is stuck, the users
+ * stay in the region that the move is leaving. A step can be stuck because a control plane is down,
+ * an AWS role was taken away, or the replica set accepts no writes. */
 #include "explain/waiting_steps.h"
 
 #include "core/move.h"
@@ -13,8 +14,10 @@ static bool waits(const struct execution *execution, uint32_t i) {
            (step->phase != STEP_WAITING || step_can_start(execution, i));
 }
 
-/* Leases and capacity take the time that the spec gives them, and a member that comes back may have
- * to copy all data first. A step that the regions' standings hold has a concern of its own. */
+/* Returns whether step `i` of service `s` is expected to end quickly. Steps that wait for a lease
+ * or for capacity aren't, because they may take as long as the spec allows. Neither is the
+ * readmission of a member, which may have to copy all data first. A step that is held back by the
+ * regions' recent health is also left out, because a separate concern reports it. */
 static bool should_be_quick(const struct state *state, uint32_t s, uint32_t i) {
     const struct execution *execution = &state->services[s].execution;
     enum step_kind kind = execution->steps[i].kind;
@@ -62,8 +65,9 @@ struct waiting_facts waiting_steps_read(const struct waiting_steps *steps,
         return ret;
     }
     if (waiting->epoch != 0 && waiting->epoch == state->services[service].execution.epoch) {
-        /* A step that came up since the last look has just begun to wait. A time of 0 would mean
-         * that no step waits, and would end the alarm. */
+        /* If the waiting step has changed since the last call of waiting_steps_note, the new step
+         * has only just begun to wait. Report 1 ms for it, because 0 would mean that no step waits,
+         * and would end the alarm. */
         bool is_same = waiting->step == find_waiting(state, service);
         ret.for_ms = is_same ? facts->now_ms - waiting->since_ms : 1;
     }

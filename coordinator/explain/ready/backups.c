@@ -1,5 +1,6 @@
-/* The rows of `ready` about watched backups, one for each, as explain/backups.h judges them. A move
- * needs no backup, so these rows only warn. */
+/* Adds one row to the output of `noctuactl ready` for each backup that the service's spec tells
+ * Noctua to watch. explain/backups.h judges the backups. A move needs no backup, so these rows can
+ * warn but never fail. */
 #include "explain/backups.h"
 #include "ready.h"
 

@@ -1,6 +1,7 @@
-/* The rows of `ready` about capacity: how many replicas users would find in the standby, by the
- * leader's last readings (documents/capacity.h). A move goes on even if replicas are missing, so a
- * row fails only for a cold standby, which would serve nobody. */
+/* Adds the rows about capacity to the output of `noctuactl ready`: how many replicas users would
+ * find in the standby, by the leader's last readings (documents/capacity.h). A move goes on even if
+ * replicas are missing, so these rows normally only warn. A row fails only if a cold standby (a
+ * region scaled to zero) couldn't be scaled up, because it would then serve nobody. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -8,8 +9,10 @@
 #include "documents/capacity.h"
 #include "ready.h"
 
-/* With `replicas: match`, a move asks for the active region's peak. Warns if that peak was never
- * recorded, or may be out of date because the leader can't read the active region. */
+/* With `replicas: match` in the spec, a move sizes the destination by the peak: the highest number
+ * of replicas that were lately ready in the active region. Adds a warning if the peak was never
+ * recorded, or if it may be out of date because the leader can't read the active region's
+ * capacity. */
 static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
     const struct state *state = ready->facts->state;
     const char *active = document_region_name(state, ready->rehearsal->lost);
@@ -32,8 +35,8 @@ static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
               "the peak", READY_WARNING);
 }
 
-/* Returns true if the destination is a cold standby that runs no replica of this capacity, and the
- * last reading shows that a raise would fail. */
+/* Returns true if the destination is a cold standby (a region scaled to zero) that runs no replica
+ * of this capacity, and the leader's last reading shows that scaling it up would fail. */
 static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
     const struct state *state = ready->facts->state;
     uint32_t to = ready->rehearsal->to;
@@ -43,8 +46,9 @@ static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
            copies.read_ms != 0 && copies.ready == 0 && copies.words[0] != '\0';
 }
 
-/* Adds a row for what a person should check before a raise. The row only warns, because the raise
- * may well work. */
+/* Adds a row to the output of `noctuactl ready` if there is something that a person should check
+ * before this capacity is scaled up in the destination. The row only warns, because scaling up may
+ * well work. */
 static void add_caution(struct ready *ready, uint32_t capacity, const char *what) {
     uint32_t to = ready->rehearsal->to;
     struct copies_facts copies = document_read_copies(ready->facts, ready->service, capacity, to);

@@ -1,10 +1,12 @@
-/* The rows of `ready` that warn about a service's checks: Prometheus or CloudWatch sources that a
- * node leaves out of its opinion, certificates that expire soon, and one URL for two regions. None
- * of these stops a move now. The facts come from the nodes' reports and the spec. */
+/* Adds warnings about a service's checks to the output of `noctuactl ready`. They are about
+ * Prometheus or CloudWatch checks that a node leaves out of its opinion, certificates that expire
+ * soon, and checks that use the same URL for two regions. None of these stops a move now. The facts
+ * come from the nodes' reports and the spec. */
 #include "ready.h"
 #include "yaml/spec.h"
 
-/* Why a node leaves a source out of its opinion, in words for each kind of source. */
+/* The reasons why a node may leave a Prometheus or CloudWatch check out of its opinion. Each reason
+ * has one wording for Prometheus and one for CloudWatch. */
 static const struct {
     const char *prometheus, *cloudwatch;
 } reasons[SOURCE_SILENCE_COUNT] = {
@@ -33,7 +35,8 @@ static const struct report_checks *reported_checks(const struct ready *ready, ui
     return is_current ? &report->opinions[ready->service][region].checks : NULL;
 }
 
-/* Adds a row that names the nodes which leave the check out for this reason, if there are any. */
+/* Adds a warning to the output of `noctuactl ready` that names the nodes which leave this check out
+ * of their opinion of `region` for the reason `silence`. Adds nothing if no node does. */
 static void add_silent_source(struct ready *ready, uint32_t check_index, uint32_t region,
                               enum source_silence silence) {
     const struct state *state = ready->facts->state;
@@ -58,8 +61,9 @@ static void add_silent_source(struct ready *ready, uint32_t check_index, uint32_
     buffer_finish(&line);
 }
 
-/* Adds a row for each reason to leave the source out, because nodes may have different reasons.
- * Missing data counts only in the active region: an idle standby normally has none. */
+/* Warns of nodes that leave this Prometheus or CloudWatch check out of their opinion of `region`.
+ * Nodes may have different reasons for that, so each reason gets its own row. The reason "no data"
+ * is reported only for the active region, because an idle standby normally has no data. */
 static void add_source(struct ready *ready, uint32_t check_index, uint32_t region) {
     for (unsigned silence = SILENCE_NONE + 1; silence < SOURCE_SILENCE_COUNT; silence++) {
         if (silence != SILENCE_NO_DATA || region == ready->rehearsal->lost) {
@@ -68,8 +72,9 @@ static void add_source(struct ready *ready, uint32_t check_index, uint32_t regio
     }
 }
 
-/* Warns of a check's certificate that has expired or expires soon. Nodes may reach different
- * servers, so the row shows the certificate that expires first. */
+/* Warns if a TLS certificate that the region's checks use has expired or expires soon. Nodes may
+ * reach different servers and so see different certificates; the warning names the one that expires
+ * first. */
 static void add_check_certificate(struct ready *ready, uint32_t region) {
     const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];

@@ -1,6 +1,6 @@
-/* The rows of `ready` about DNS: whether the health checks of the record sets would let Route 53
- * send users to the standby, and whether name servers now answer with the active region. The facts
- * come from explain/dns.h. These rows only warn. */
+/* Adds the rows about DNS to the output of `noctuactl ready`: whether Route 53's health checks of
+ * the record sets would let it send users to the standby, and whether name servers now answer with
+ * the active region. The facts come from explain/dns.h. These rows can warn but never fail. */
 #include "dns.h"
 #include "ready.h"
 

@@ -1,6 +1,7 @@
-/* The rows of `ready` that show the rehearsal (explain/rehearsal.h): the quorum, each gate, and
- * warnings about what the gates don't see. A failing row names the nodes or members that would be
- * missing. */
+/* Adds the rows to the output of `noctuactl ready` that show the rehearsal, a simulated death of
+ * the active region (explain/rehearsal.h). There is a row for the quorum, one for each gate, and
+ * warnings about risks that no gate tests. A failing row names the nodes or replica set members
+ * that would be missing. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,12 +10,13 @@
 #include "base/text.h"
 #include "ready.h"
 
-/* Adds to a gate's value the time at which the gate opens: "14s, until 03:37:20Z (in 29m46s)". */
+/* Returns a failing gate's value, followed by the time `end_ms` at which the gate will pass again:
+ * "14s, until 03:37:20Z (in 29m46s)". */
 static json_t *value_with_end(const struct facts *facts, const char *value, uint64_t end_ms) {
     char at[CLOCK_TEXT_SIZE];
     char left[DURATION_TEXT_SIZE];
     if (end_ms >= TIME_MAX_MS) {
-        return document_text(value); /* the end isn't known before the next TICK */
+        return document_text(value); /* the end is unknown until the next TICK log entry */
     }
     uint64_t left_ms = end_ms > facts->wall_ms ? end_ms - facts->wall_ms : 0;
     return document_format("%s, until %s (in %s)", value, document_clock_or_date(facts, end_ms, at),
@@ -25,9 +27,9 @@ static bool is_alive(enum opinion_value value) {
     return value == OPINION_UP || value == OPINION_DEGRADED;
 }
 
-/* Appends "; n3 sees us-west-2 down (check web: status)" or "; n3 can't judge us-west-2" for each
- * survivor whose opinion of the region doesn't help the move. With `must_be_alive` the opinion must
- * be up or degraded; otherwise any known opinion will do. */
+/* Appends "; n3 sees us-west-2 down (check web: status)" or "; n3 can't judge us-west-2" for
+ * surviving nodes whose opinion of `region` doesn't help the move. A node that has no opinion is
+ * always listed. A node that sees the region down is listed only if `must_be_alive` is true. */
 static void append_dissent(const struct ready *ready, uint32_t region, bool must_be_alive,
                            struct buffer *line) {
     const struct state *state = ready->facts->state;
@@ -52,7 +54,8 @@ static void append_dissent(const struct ready *ready, uint32_t region, bool must
 }
 
 /* Appends "; no survivor gets an answer from db-x1:27017", or a similar text, for each voting
- * member outside the lost region that would be missing. */
+ * member of the replica set that would be unavailable although it is outside the region whose death
+ * is assumed. */
 static void append_silent_voters(const struct rehearsal *rehearsal, struct buffer *line) {
     const struct mongo_facts *set = &rehearsal->mongo.facts;
     for (uint32_t i = 0; i < set->member_count; i++) {
@@ -67,7 +70,8 @@ static void append_silent_voters(const struct rehearsal *rehearsal, struct buffe
     }
 }
 
-/* Appends "; n2 and n3 don't reach each other" for each such pair of survivors. */
+/* Appends "; n2 and n3 don't reach each other" for each pair of nodes outside the active region
+ * whose link is down. */
 static void append_cut_links(const struct ready *ready, struct buffer *line) {
     const struct state *state = ready->facts->state;
     uint32_t survivors = ready->rehearsal->survivors;
@@ -82,8 +86,8 @@ static void append_cut_links(const struct ready *ready, struct buffer *line) {
     }
 }
 
-/* Returns the value of a gate that fails only without the active region, followed by the nodes or
- * members that would be missing. */
+/* Returns the text for a gate that passes now, but would fail if the active region died. The text
+ * is `value`, followed by the nodes or replica set members that would then be missing. */
 static json_t *value_without_region(const struct ready *ready, enum gate gate, const char *value) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     struct buffer line;
@@ -102,8 +106,8 @@ static json_t *value_without_region(const struct ready *ready, enum gate gate, c
     return shown;
 }
 
-/* Returns the text for a gate as the rehearsal reads it, or NULL if the plain `value` says
- * enough. */
+/* Returns the text that `noctuactl ready` shows for a gate, assuming that the active region has
+ * died. Returns NULL if the gate's plain `value` says enough. */
 static json_t *rehearsed_value(const struct ready *ready, enum gate gate, const char *value) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     const struct gate_reading *reading = &rehearsal->gates[gate];
@@ -131,15 +135,17 @@ static json_t *rehearsed_value(const struct ready *ready, enum gate gate, const 
     }
 }
 
-/* Adds the row for one gate. If the gate fails even now, with the active region alive, the row
- * shows the present reading, because the gate holds an operator's move as well. */
+/* Adds the row for one gate to the output of `noctuactl ready`. The row normally shows the gate as
+ * it would be after the active region's death. But if the gate already fails in `today`, with that
+ * region alive, the row shows this present result, because it blocks an operator's move as well. */
 static void add_gate(struct ready *ready, const struct move_preview *today, enum gate gate) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     bool fails_today = (today->failing & GATE_BIT(gate)) != 0;
     const struct gate_reading *reading =
         fails_today ? &today->gates[gate] : &rehearsal->gates[gate];
-    /* These gates only warn. The first two open by themselves after a while, and the layout of the
-     * replica set is the operator's choice. */
+    /* If these gates would fail after the region's death, their rows only warn. `cooldown` and
+     * `flapping` pass again by themselves after a while. The gates in `by_layout` fail because of
+     * how the replica set's members are spread over the regions, which is the operator's choice. */
     const uint32_t only_warn =
         GATE_BIT(GATE_COOLDOWN) | GATE_BIT(GATE_FLAPPING) | rehearsal->by_layout;
     char value[GATE_TEXT_SIZE];
@@ -170,8 +176,9 @@ static void add_quorum(struct ready *ready) {
     buffer_finish(&line);
 }
 
-/* Returns how many more services the region can take, by its gate `target_ready`. Returns
- * UINT32_MAX if there is no limit. */
+/* Returns how many more services a region can take before it reaches its `max_active`.
+ * `target_ready` is the result of the gate of that name for a move to the region. Returns
+ * UINT32_MAX if the region has no limit. */
 static uint32_t room_in_region(const struct gate_reading *target_ready) {
     return target_ready->limit == UINT64_MAX ? UINT32_MAX
            : target_ready->result == GATE_FAIL
@@ -179,8 +186,9 @@ static uint32_t room_in_region(const struct gate_reading *target_ready) {
                : (uint32_t)(target_ready->limit + 1 - target_ready->value);
 }
 
-/* Warns if the standbys can't take all services that would leave the lost region. The other
- * services move at the same time, and may use up `max_active` before this one moves. */
+/* Warns if the standbys have no room for all the services that would leave the active region when
+ * it dies. A region takes at most `max_active` services. The other services move at the same time
+ * as this one, and may fill the standbys first. */
 static void add_room(struct ready *ready) {
     const struct state *state = ready->facts->state;
     const struct rehearsal *rehearsal = ready->rehearsal;
@@ -214,8 +222,10 @@ static void add_room(struct ready *ready) {
     }
 }
 
-/* The rehearsal assumes that a member without a known region survives. Warns if the move depends on
- * such a member. Arbiters are left out, because they can't have tags. */
+/* The simulated failover assumes that a member of the replica set survives if its region is
+ * unknown, although it may really be in the active region. Warns if the move depends on such a
+ * member. A member's region comes from its tags; arbiters can't have tags, so they get no
+ * warning. */
 static void add_voters_without_region(struct ready *ready) {
     const struct state *state = ready->facts->state;
     const struct rehearsal *rehearsal = ready->rehearsal;
@@ -248,8 +258,9 @@ static bool member_survives(const struct rehearsal *rehearsal, uint32_t index) {
     return member->votes && (member->answers || (rehearsal->cut_off_members >> index & 1) != 0);
 }
 
-/* Warns of surviving voters that don't reach each other. Nobody notices such a cut while the
- * primary in the active region reaches all members. */
+/* Warns of voting members of the replica set that would survive the active region, but can't reach
+ * each other. Such a broken link goes unnoticed as long as the primary in the active region reaches
+ * all members. */
 static void add_member_links(struct ready *ready) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     const struct mongo_facts *set = &rehearsal->mongo.facts;
@@ -288,7 +299,7 @@ static void add_maintenance(struct ready *ready) {
 void ready_add_rehearsal(struct ready *ready, const struct move_preview *today) {
     add_quorum(ready);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if (gate != GATE_MODE) { /* ready.c adds the mode as the last row */
+        if (gate != GATE_MODE) { /* ready.c adds the mode as the output's last row */
             add_gate(ready, today, (enum gate)gate);
         }
     }

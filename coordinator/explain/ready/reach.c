@@ -1,6 +1,7 @@
-/* The rows of `ready` about what each node can reach (explain/reach.h). Any surviving node may be
- * elected, but it then hands leadership over to a node that reaches more. So a row fails only if no
- * survivor could carry out the move; otherwise it warns. */
+/* Adds the rows to the output of `noctuactl ready` that say what each node can't reach
+ * (explain/reach.h). After the active region's death, any surviving node may be elected leader, but
+ * it then hands the leadership over to a node that reaches more. So a row fails only if no
+ * surviving node could carry out the move; otherwise it warns. */
 #include <stdio.h>
 
 #include "explain/reach.h"
@@ -18,7 +19,8 @@ static void append_names(struct buffer *line, const struct state *state, uint32_
     }
 }
 
-/* Adds a row such as "n2, n3 can't use zone Z1: no AWS credentials". */
+/* Adds a row to the output of `noctuactl ready`, such as "n2, n3 can't use zone Z1: no AWS
+ * credentials". */
 static void add_reach_failure(struct ready *ready, const char *what, uint32_t nodes,
                               const char *verb, const char *name, const char *cause,
                               enum ready_result result) {
@@ -30,9 +32,10 @@ static void add_reach_failure(struct ready *ready, const char *what, uint32_t no
     buffer_finish(&line);
 }
 
-/* Returns the result of a row about `nodes` that miss something without which a leader can't finish
- * the move. The row fails if one of these nodes could be elected, and even the best survivor lacks
- * reach. */
+/* `nodes` are nodes that can't reach something which a leader needs to finish the move. Returns
+ * whether that is a failure or only a warning. It is a failure if two things hold: one of these
+ * nodes could be elected leader, and even the best suited surviving node couldn't finish the
+ * move. */
 static enum ready_result result_if_needed(const struct ready *ready, uint32_t nodes) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     return rehearsal->lacks_reach && (nodes & rehearsal->leaders) != 0 ? READY_FAIL : READY_WARNING;
@@ -53,8 +56,8 @@ static void add_cut_links(struct ready *ready) {
     }
 }
 
-/* Returns the nodes, as bits, that fail to reach the same system for the same cause, if the move
- * would use that system. */
+/* Returns the nodes, as bits, that fail to reach the outside system that `route` is about, with the
+ * same cause as in `route`. Returns 0 if the move wouldn't use that system. */
 static uint32_t find_nodes_failing_alike(const struct ready *ready,
                                          const struct reach_entry *route) {
     uint32_t nodes = 0;
@@ -70,8 +73,9 @@ static uint32_t find_nodes_failing_alike(const struct ready *ready,
     return nodes;
 }
 
-/* Adds a row for each target or receiver that the node can't reach. Nodes with the same failure
- * share one row, which is added for the first of them. */
+/* Adds a row to the output of `noctuactl ready` for each target, or receiver of alarms or messages,
+ * that the node can't reach. Nodes with the same failure share one row, which is added when this
+ * function is called for the first of them. */
 static void add_unreachable_systems(struct ready *ready, uint32_t node) {
     static const char *const rows[REACH_KIND_COUNT] = {
         [ROUTE_ZONE] = "reach",  [ROUTE_LATCH] = "reach",       [ROUTE_CAPACITY] = "reach",
@@ -91,9 +95,10 @@ static void add_unreachable_systems(struct ready *ready, uint32_t node) {
     }
 }
 
-/* Adds one row if the node misses members of the replica set. The row names only the first such
- * member, because the cause is mostly the same for all. Members in the active region are left out,
- * since a failover doesn't need them. */
+/* Adds one row to the output of `noctuactl ready` if the node can't reach members of the replica
+ * set that other nodes reach. The row names only the first such member, because the cause is
+ * usually the same for all. Members in the active region are ignored, since a failover doesn't need
+ * them. */
 static void add_unreachable_members(struct ready *ready, uint32_t node,
                                     const struct mongo_view *view) {
     const struct rehearsal *rehearsal = ready->rehearsal;
@@ -120,8 +125,8 @@ static void add_unreachable_members(struct ready *ready, uint32_t node,
                       is_needed ? result_if_needed(ready, 1U << node) : READY_WARNING);
 }
 
-/* Warns of nodes that can't page. A group may have no receivers at all, and rely on its metrics.
- * But if one node has a receiver of pages, every node must have one. */
+/* Warns of nodes that have no receiver for their alarms, but only if some other node has one. If no
+ * node has one, there is no warning, because a group may rely on its metrics instead. */
 static void add_nodes_without_pager(struct ready *ready) {
     uint32_t paging = 0;
     uint32_t silent = 0;

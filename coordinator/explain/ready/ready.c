@@ -1,7 +1,11 @@
-/* Builds the document of `noctuactl ready`: whether a failover would succeed if the active region
- * died now. People run it as the first step of a runbook or from cron, and the alarm `not_ready`
- * uses it too. The rehearsal shows whether the move would be decided; the other rows show whether
- * it could be carried out. This file adds the rows about nodes and runbooks, and the summary. */
+/* Builds the JSON output of `noctuactl ready`: whether a failover would succeed if the active
+ * region died now. People run that command as the first step of a runbook or from cron, and the
+ * alarm `not_ready` uses the result too.
+ *
+ * The output is a list of rows, each of which passes, warns or fails. The rows from the rehearsal
+ * (a simulated death of the region) show whether the move would be decided. The other rows show
+ * whether it could be carried out. This file adds the rows about nodes and runbooks, and the
+ * summary. */
 #include "ready.h"
 
 #include <assert.h>
@@ -43,8 +47,9 @@ static void add_unmade_checks(struct ready *ready) {
     json_decref(sentences);
 }
 
-/* Adds a row for the node certificate that expires first. It only warns: a certificate stops
- * nothing until it has expired, and then its node is missing in the row `quorum`. */
+/* Adds a row to the output of `noctuactl ready` for the node certificate that expires first. The
+ * row never fails, because a certificate stops nothing until it has expired. Once it has, the row
+ * `quorum` shows that its node is missing. */
 static void add_certificates(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct state *state = facts->state;
@@ -64,7 +69,8 @@ static void add_certificates(struct ready *ready) {
     }
 }
 
-/* Warns of each node that can't read a secret, and so sends no pages or no heartbeat. */
+/* Warns of each node that can't read a secret which its configuration refers to, and therefore
+ * can't send its alarms or its heartbeat. */
 static void add_secrets(struct ready *ready) {
     const struct facts *facts = ready->facts;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
@@ -79,9 +85,10 @@ static void add_secrets(struct ready *ready) {
     }
 }
 
-/* Warns of two faults of a surviving node that stay hidden until the disaster. A full disk does no
- * harm while the idle group writes nothing, and `control` hosts in the active region answer as long
- * as that region lives. */
+/* Warns of two faults of a node outside the active region that would only show when that region
+ * dies. The first is a full disk, which does no harm while the idle group writes nothing. The
+ * second concerns the node's `control` hosts, which it contacts to test whether it is cut off
+ * itself. If most of them are in the active region, they die with it, and the node stops voting. */
 static void add_survivor(struct ready *ready, uint32_t node, const struct report *report) {
     const struct state *state = ready->facts->state;
     uint32_t lost = ready->rehearsal->lost;
@@ -120,7 +127,8 @@ static void add_receivers(struct ready *ready) {
     }
 }
 
-/* Adds a warning row for each sentence, and releases the array. */
+/* Adds a warning row to the output of `noctuactl ready` for each string in the JSON array
+ * `sentences`, and releases the array. */
 static void add_warnings(struct ready *ready, const char *what, json_t *sentences,
                          const char *limit) {
     for (size_t i = 0; i < json_array_size(sentences); i++) {
@@ -138,9 +146,11 @@ static void add_runbooks(struct ready *ready) {
         struct run run = {.number = 0};
         (void)TEXT_COPY(run.service, spec->name);
         (void)TEXT_COPY(run.runbook, spec->runbooks[i].name);
-        /* The run needs no inputs, because they never decide which program runs. */
+        /* Fill in the run without values for the runbook's inputs. They aren't needed here, because
+         * they never decide which program runs. */
         (void)run_fill(&run, &spec->runbooks[i], NULL, 0);
-        /* Judge `before_switch` as the next failover would run it. */
+        /* If this is the service's `before_switch` runbook, judge it as the next failover would run
+         * it. */
         if (text_equal(run.runbook, spec->before_switch)) {
             const struct service *s = &ready->facts->state->services[ready->service];
             run.epoch = s->epoch + 1;
@@ -148,8 +158,8 @@ static void add_runbooks(struct ready *ready) {
             (void)TEXT_COPY(run.from, document_region_name(ready->facts->state, s->active));
         }
         document_append_program_warnings(ready->facts, &run, programs);
-        /* Regions mostly have the same restart strategy, so the warnings of one region are
-         * enough. */
+        /* Regions usually restart their replicas in the same way, and would give the same warnings.
+         * So the destination is checked only if the active region gives no warning. */
         if (!document_append_restart_warnings(ready->facts, &run, ready->rehearsal->lost,
                                               restarts)) {
             (void)document_append_restart_warnings(ready->facts, &run, ready->rehearsal->to,
@@ -169,21 +179,24 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
         rehearse(facts, service, NONE_INDEX, &rehearsal);
         to = rehearsal.to != NONE_INDEX ? rehearsal.to : preview_choose_destination(facts, service);
     }
-    /* If no region is fit, take the first standby, so that the rows say what is wrong with it. */
+    /* If no region is fit to be the destination, take the first standby, so that the output of
+     * `noctuactl ready` says what is wrong with it. */
     if (to == NONE_INDEX) {
         to = s->active != spec->home || spec->target_count == 0 ? spec->home : spec->targets[0];
     }
     return preview_move(facts, service, EXECUTION_FAILOVER, to, 0, ret);
 }
 
-/* The numbers of failing rows: of the rehearsal, about the latch, and in all. */
+/* How many rows of the output of `noctuactl ready` fail: among the rows about the quorum and the
+ * gates (`rehearsal`), among the rows about the latch, and in all. */
 struct failures {
     uint32_t rehearsal, latch, all;
 };
 
-/* Returns the sentence that sums the rows up. It tells apart whether only the latch isn't ready, no
- * move is possible now, no move would be possible after the region's death, or only an automatic
- * move would be held. */
+/* Returns the sentence that sums up the output of `noctuactl ready`. If a row fails, the sentence
+ * says which of four cases applies: only the latch isn't ready; no move is possible now; no move
+ * would be possible after the active region's death; or a person could move the service, but Noctua
+ * wouldn't by itself. */
 static json_t *summarize_rows(const struct ready *ready, const struct move_preview *today,
                               struct failures failures) {
     const struct state *state = ready->facts->state;
@@ -210,7 +223,8 @@ static json_t *summarize_rows(const struct ready *ready, const struct move_previ
                                  service, to);
 }
 
-/* Builds the whole document, and writes the names of the failing rows to `ret_faults`. */
+/* Builds the whole JSON output of `noctuactl ready`, and writes the names of its failing rows to
+ * `ret_faults`. */
 static json_t *build_ready_document(const struct facts *facts, const struct move_preview *preview,
                                     bool *ret_ready, char ret_faults[REASON_SIZE]) {
     assert(preview->service < facts->state->spec.service_count);

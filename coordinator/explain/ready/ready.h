@@ -1,6 +1,7 @@
-/* The private interface between the files that build the rows of `noctuactl ready`. ready.c runs
- * the rehearsal (explain/rehearsal.h), and then lets each other file of this folder add the rows
- * for its subject. docs/reference/ready.md explains the rows. */
+/* The private interface between the files that build the rows of the output of `noctuactl ready`.
+ * ready.c first runs the rehearsal, a simulated death of the active region (explain/rehearsal.h).
+ * It then lets each other file of this folder add the rows for its subject. docs/reference/ready.md
+ * explains the rows. */
 #ifndef EXPLAIN_READY_H
 #define EXPLAIN_READY_H
 
@@ -15,19 +16,21 @@ enum ready_result {
     READY_FAIL,
 };
 
-/* The document while it is being built. */
+/* The output of `noctuactl ready` while it is being built. */
 struct ready {
     const struct facts *facts;
     uint32_t service;
     const struct rehearsal *rehearsal; /* its `to` is never NONE_INDEX */
     json_t *rows;
     uint32_t failures; /* the number of failing rows */
-    /* The names of the failing rows for the alarm `not_ready`, such as "quorum, target_healthy". A
-     * veto is left out, because it is a person's order and not a fault. */
+    /* The names of the failing rows, such as "quorum, target_healthy", for the text of the alarm
+     * `not_ready`. The row `vetoed` is never listed, because a veto is a person's order and not a
+     * fault. */
     char faults[REASON_SIZE];
 };
 
-/* Adds a row named `what`. Takes over the reference to `value`. */
+/* Adds a row named `what` to the output of `noctuactl ready`. Takes over the reference to
+ * `value`. */
 void ready_add(struct ready *ready, const char *what, json_t *value, const char *limit,
                enum ready_result result);
 
@@ -39,8 +42,8 @@ static inline enum ready_result ready_warn_unless(bool good) {
     return good ? READY_PASS : READY_WARNING;
 }
 
-/* Each of these functions adds the rows for one subject. `today` is the preview of an operator's
- * failover as things stand now, with the active region alive. */
+/* Each of these functions adds the rows for one subject to the output of `noctuactl ready`. `today`
+ * is the preview of an operator's failover as things stand now, with the active region alive. */
 void ready_add_rehearsal(struct ready *ready, const struct move_preview *today);
 void ready_add_targets(struct ready *ready);
 void ready_add_reach(struct ready *ready);

@@ -1,5 +1,6 @@
-/* The rows of `ready` about the layout and the settings of a service's replica set, made from the
- * nodes' reports. The set's gates are part of the rehearsal, and have their rows in gates.c. */
+/* Adds the rows about a service's MongoDB replica set to the output of `noctuactl ready`: how its
+ * members are spread over the regions, and how the set is configured. The facts come from the
+ * nodes' reports. The rows for the gates about the replica set are added by gates.c. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -19,13 +20,14 @@ static bool has_electable(const struct mongo_facts *facts, uint32_t region) {
     return false;
 }
 
-/* Says what a person must do when the set has lost its majority. */
+/* Returns a phrase that says what a person must do when the replica set has lost its majority. */
 static const char *describe_majority_loss(const struct spec_mongo *mongo) {
     return spec_forbids_force(mongo) == NULL ? "a person must approve the move"
                                              : "a person must force a config by hand";
 }
 
-/* Says how to mend a set in which some voters can't acknowledge a write. */
+/* Returns advice on how to mend a replica set in which some voting members can't acknowledge a
+ * write in time, because they are delayed members or arbiters. */
 static const char *advice_for_stalled_writes(const struct mongo_facts *set) {
     for (uint32_t i = 0; i < set->member_count; i++) {
         if (set->members[i].votes && set->members[i].delay_s > 0) {
@@ -35,8 +37,9 @@ static const char *advice_for_stalled_writes(const struct mongo_facts *set) {
     return "Use a member with data for each arbiter";
 }
 
-/* Judges how the members are spread over the regions, whether or not they are alive now. Each
- * standby needs an electable member, and the set should survive the loss of any one region. */
+/* Judges how the replica set's members are spread over the regions, whether or not they are alive
+ * now. Each standby needs an electable member, and the set should survive the loss of any one
+ * region. */
 static void add_member_layout(struct ready *ready, const struct mongo_facts *set) {
     const struct state *state = ready->facts->state;
     const struct spec_service *spec = &state->spec.services[ready->service];
@@ -66,8 +69,9 @@ static void add_member_layout(struct ready *ready, const struct mongo_facts *set
     }
 }
 
-/* Warns of members that a forced config left out of the set, or left without a vote. They don't
- * count, so the set is weaker than it looks. */
+/* Warns of members that a forced reconfiguration removed from the replica set, or left without a
+ * vote. They don't count towards a majority, so the set survives fewer failures than its number of
+ * servers suggests. */
 static void add_kept_out(struct ready *ready, const struct mongo_view *view) {
     const struct service *s = &ready->facts->state->services[ready->service];
     const struct mongo_facts *set = &view->facts;
@@ -101,8 +105,9 @@ static void add_kept_out(struct ready *ready, const struct mongo_view *view) {
     }
 }
 
-/* Writes the mongosh command that sets the default write concern explicitly. It names the concern
- * that the set already has implicitly, so the application's writes don't change. */
+/* Writes the mongosh command that sets the replica set's default write concern explicitly. The
+ * command names the write concern that MongoDB already uses implicitly for this set, so the
+ * application's writes behave as before. */
 static void write_set_concern_command(const struct mongo_facts *set, char *command, size_t size) {
     struct mongo_count count = mongo_count(set, (struct mongo_premise){0});
     (void)snprintf(command, size,
@@ -110,9 +115,10 @@ static void write_set_concern_command(const struct mongo_facts *set, char *comma
                    mongo_implies_majority(&count) ? "\"majority\"" : "1");
 }
 
-/* A set with an arbiter may refuse a forced config unless its default write concern is set
- * explicitly. That must be done beforehand: when a config is forced, no primary is left on which to
- * set the default. */
+/* Adds a row on whether the replica set's default write concern has been set explicitly. If it
+ * hasn't, a set with an arbiter may refuse a forced reconfiguration. The default must be set in
+ * advance, because setting it needs a primary, and there is none when a reconfiguration has to be
+ * forced. */
 static void add_write_concern(struct ready *ready, const struct mongo_facts *set) {
     const struct facts *facts = ready->facts;
     const struct service *s = &facts->state->services[ready->service];
@@ -147,8 +153,9 @@ static void add_write_concern(struct ready *ready, const struct mongo_facts *set
     }
 }
 
-/* Warns if the loss of a region would leave too few members for the default write concern. The row
- * names one such region: the active region if it qualifies, or else the first. */
+/* Warns if the loss of a region would leave too few members to acknowledge a write with the replica
+ * set's default write concern. If that is true of several regions, the warning names only one: the
+ * active region if it is among them, or else the first in the spec. */
 static void add_default_concern(struct ready *ready, const struct mongo_facts *set) {
     const struct state *state = ready->facts->state;
     bool warned = false;
@@ -167,8 +174,9 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
     }
 }
 
-/* Warns if the member to promote lags by more than a primary waits when it steps down. The gate
- * replication_lag may allow more lag than that. */
+/* A primary that is asked to step down waits only a limited time for its successor to catch up.
+ * Warns if the member that the move would promote lags by more than that time. The gate
+ * `replication_lag` may not catch this, because its limit can be higher. */
 static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
                     const struct mongo_view *view) {
     struct mongo_verdict verdict;
@@ -187,8 +195,9 @@ static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
     }
 }
 
-/* Warns if the members' priorities would take the primary away from a region. The row names one
- * such region: the destination if it qualifies, or else the first. */
+/* Warns if a member with a higher priority would take over as primary again after a move to some
+ * region. If that is true of several regions, the warning names only one: the destination if it is
+ * among them, or else the first in the spec. */
 static void add_priorities(struct ready *ready, const struct mongo_facts *set) {
     const struct state *state = ready->facts->state;
     json_t *warning = NULL;
@@ -203,8 +212,9 @@ static void add_priorities(struct ready *ready, const struct mongo_facts *set) {
     }
 }
 
-/* Warns if another service steers the same replica set. The spec's checker can miss this, because
- * it sees only the hosts in `uri`, while the group knows all members. */
+/* Warns if the moves of another service also promote members of this service's replica set.
+ * Validating the spec can't always detect that, because the spec has only the hosts in `uri`, while
+ * the running nodes know all members. */
 static void add_shared_set(struct ready *ready) {
     const struct state *state = ready->facts->state;
     for (uint32_t other = 0; other < state->spec.service_count; other++) {
@@ -221,8 +231,8 @@ static void add_shared_set(struct ready *ready) {
     }
 }
 
-/* With `steer: none`, the check `mongo` doesn't notice the death of a region. Warns if the service
- * has no other check that would. */
+/* With `steer: none` in the spec (Noctua promotes no member), the check of the replica set doesn't
+ * notice the death of a region. Warns if the service has no other check that would notice it. */
 static void add_missing_own_check(struct ready *ready) {
     if (spec_has_own_check(&ready->facts->state->spec.services[ready->service])) {
         return;

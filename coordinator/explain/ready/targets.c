@@ -1,6 +1,6 @@
-/* The rows of `ready` about the targets that a move changes: the zones with their records and TTLs,
- * the latch, and the replica set's fence. The rows show the leader's last readings, and send no
- * request of their own. */
+/* Adds the rows to the output of `noctuactl ready` about the targets that a move changes: the zones
+ * with their records and TTLs, the latch, and the replica set's fence. The rows show the leader's
+ * last readings; this file sends no requests. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -11,7 +11,8 @@
 
 #define TTL_MAX_S 60
 
-/* Adds the row for a zone, for the latch (LATCH_NAME), or for the replica set if `zone` is NULL. */
+/* Adds the row for one target to the output of `noctuactl ready`. The target is the replica set if
+ * `zone` is NULL, the latch if `zone` is LATCH_NAME, and otherwise the zone with this ID. */
 static void add_target(struct ready *ready, const char *zone, const char *limit) {
     const struct facts *facts = ready->facts;
     const char *service = facts->state->spec.services[ready->service].name;
@@ -46,8 +47,10 @@ void ready_add_targets(struct ready *ready) {
     }
 }
 
-/* Adds the row on whether the latch is armed, which is required only at home. Away from home the
- * records name only the active region; a repair or a move has written them so. */
+/* Adds the row that says whether the latch is armed, which means that it decides where the DNS
+ * records send users. The latch must be armed only while the service is in its home region. When
+ * the service is elsewhere, a move or a repair has pointed the records to the active region alone,
+ * so the row passes although the latch isn't armed. */
 static void add_latch_records(struct ready *ready, const struct latch_facts *latch) {
     const struct state *state = ready->facts->state;
     const struct service *s = &state->services[ready->service];
@@ -60,8 +63,9 @@ static void add_latch_records(struct ready *ready, const struct latch_facts *lat
               "armed", ready_pass_if(armed || !at_home));
 }
 
-/* Adds the row on the right to write the latch. Every node needs that right, because the leader may
- * die with its region. */
+/* Adds the row that says whether the nodes have permission to write the latch's S3 object. Every
+ * node needs that permission, because the leader may die with its region, and any other node may
+ * then lead. */
 static void add_latch_rights(struct ready *ready, const struct latch_facts *latch) {
     const struct state *state = ready->facts->state;
     uint32_t n = 0;
@@ -87,8 +91,9 @@ static void add_latch_rights(struct ready *ready, const struct latch_facts *latc
               latch->write_ms == 0 ? READY_WARNING : ready_pass_if(latch->write_error[0] == '\0'));
 }
 
-/* No failure in these rows prevents a move. Without a working latch, the move merely depends on
- * Route 53's control plane. */
+/* Adds the rows about the latch to the output of `noctuactl ready`. They can fail, but such a
+ * failure doesn't prevent a move. Without a working latch, the move merely depends on Route 53
+ * accepting changes to the records. */
 void ready_add_latch(struct ready *ready) {
     const struct facts *facts = ready->facts;
     struct latch_facts latch;
@@ -115,7 +120,7 @@ void ready_add_latch(struct ready *ready) {
     add_latch_records(ready, &latch);
 }
 
-/* Warns of weighted or failover record sets that a move would leave wrong. */
+/* Warns of Route 53 weighted or failover record sets that a move would leave wrong. */
 static void add_record_sets(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
@@ -129,8 +134,9 @@ static void add_record_sets(struct ready *ready) {
     }
 }
 
-/* Warns of each zone with a TTL that differs from the spec's, and returns whether there was any.
- * Resolvers see the zone's TTL until a move or a repair writes the spec's. */
+/* Warns of each zone in which a record's TTL differs from the TTL in the spec, and returns whether
+ * there was such a zone. Resolvers use the TTL that is in the zone until a move or a repair
+ * overwrites it with the spec's. */
 static bool add_ttl_of_zones(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
@@ -146,7 +152,9 @@ static bool add_ttl_of_zones(struct ready *ready) {
     return any;
 }
 
-/* Adds the rows of add_ttl_of_zones, or else a row for the longest TTL in the spec. */
+/* Adds the rows about TTLs to the output of `noctuactl ready`. If the TTLs in some zones differ
+ * from the spec, each of these zones gets a warning. Otherwise one row shows the longest TTL in the
+ * spec. */
 static void add_ttl(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     uint32_t longest = 0;

@@ -1,5 +1,6 @@
-/* Judges whether a watched backup is late, too small or can't be listed, from the leader's last
- * listing of its bucket. Concerns, `ready`, `status` and metrics all use this one judgement. */
+/* Judges whether a watched backup (an entry of a service's `backups` in the spec) is late, is too
+ * small, or can't be listed. The input is the leader's last listing of the backup's S3 bucket. The
+ * concerns, `noctuactl ready`, `noctuactl status` and the metrics all use this one judgement. */
 #ifndef EXPLAIN_BACKUPS_H
 #define EXPLAIN_BACKUPS_H
 
@@ -18,17 +19,19 @@ struct backup_verdict {
 void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
                   struct backup_verdict *ret);
 
-/* Returns whether this node still lacks a listing that it needs to decide on `alarm`, which is one
- * of the alarms about backups. */
+/* Returns true if this node can't tell yet whether to raise `alarm`, because it still lacks the
+ * bucket listing of one of the service's backups. `alarm` is one of the alarms about backups. */
 bool backups_are_pending(const struct facts *facts, uint32_t service, enum alarm alarm);
 
 #define BACKUP_TEXT_SIZE 400
-/* Writes the text for one of the alarms about backups. With ALARM_NONE it describes the worst
- * problem, or the newest backup if all is well. Returns `text`. */
+/* Writes to `text` the description of the problem that `alarm`, one of the alarms about backups,
+ * stands for. If `alarm` is ALARM_NONE, it describes the backup's worst problem, or the newest
+ * object in the bucket if there is no problem. Returns `text`. */
 char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
                       char text[BACKUP_TEXT_SIZE]);
 
-/* Appends a row for each of the service's backups (see explain/documents.h). Returns `rows`. */
+/* Appends one JSON object for each of the service's backups to the array `rows`, and returns
+ * `rows`. explain/documents.h lists the object's keys under "backup". */
 json_t *document_append_backups(const struct facts *facts, uint32_t service, json_t *rows);
 
 #endif

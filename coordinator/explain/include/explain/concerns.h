@@ -20,12 +20,14 @@
 
 enum concern_level {
     CONCERN_KNOW, /* nobody has to act */
-    CONCERN_SOON, /* a person must act if it lasts; becomes CONCERN_NOW once it has paged */
-    CONCERN_NOW   /* a person must look: `status --check` fails */
+    /* A person must act if the problem lasts. The level becomes CONCERN_NOW once the concern's
+     * alarm has been sent. */
+    CONCERN_SOON,
+    CONCERN_NOW /* a person must look: `status --check` fails */
 };
 
-/* A kind of concern, as docs/reference/alarms.md lists it. The texts are Markdown, in which {name}
- * stands for that command of base/advice.def. */
+/* A kind of concern, as docs/reference/alarms.md lists it. `meaning` and `remedy` are Markdown. In
+ * them, "{name}" is a placeholder for the command that has this name in base/advice.def. */
 struct concern_kind {
     const char *word;
     enum concern_level level;
@@ -34,24 +36,29 @@ struct concern_kind {
     const char *remedy; /* what to do; NULL if there is an alarm, whose remedy is in alarms.def */
 };
 
-/* Returns the kind in this row of the table, or NULL after the last row. */
+/* Returns the kind of concern in row number `kind` of the table in concerns/concerns.c, or NULL if
+ * `kind` is past the last row. */
 const struct concern_kind *concern_kind_at(uint32_t kind);
 
 struct concern {
-    uint32_t kind;    /* the row in the table, below CONCERN_KIND_MAX; differs between versions */
+    /* `kind` is the number of the concern's row in the table in concerns/concerns.c. It is below
+     * CONCERN_KIND_MAX, and may differ between versions of Noctua. */
+    uint32_t kind;
     const char *word; /* "BLOCKED", "vetoed" */
     enum concern_level level;
-    /* Index in the spec; NONE_INDEX if the concern is about the group or all services. */
+    /* The service's index in the spec; NONE_INDEX if the concern is about the group or about all
+     * services. */
     uint32_t service;
     uint32_t region;        /* the region that is down or that a move leaves, or NONE_INDEX */
     uint64_t since_wall_ms; /* 0 if unknown */
 
     enum alarm alarm;       /* ALARM_NONE if this node raises no alarm for the concern */
     uint32_t page_after_ms; /* how long the concern must last without a break before it pages */
-    /* An open incident pages again when this number exceeds the number at its last page. 0 never
-     * pages again. */
+    /* Lets an alarm that is already open page again: it does so when `news` is greater than it was
+     * at the alarm's last page. If `news` stays 0, the alarm never pages again. */
     uint64_t news;
-    /* A person has already decided about this outage, so page only if nobody was paged for it. */
+    /* True if a person has already rejected or vetoed the failover for this outage. The concern
+     * then pages only if no other alarm has paged for the outage. */
     bool told_once;
     bool hidden; /* the concern keeps its alarm open, but isn't shown to people */
 
@@ -59,7 +66,7 @@ struct concern {
     char sentence[CONCERN_TEXT_SIZE];
     /* The details, to be shown after the service's name. They have no full stop. */
     char text[CONCERN_TEXT_SIZE];
-    /* A command that helps, checked against the facts; "" if there is none. */
+    /* A command line that would help a person in the present situation; "" if there is none. */
     char command[CONCERN_TEXT_SIZE];
 };
 
@@ -69,21 +76,23 @@ typedef void (*concern_visit)(void *context, const struct concern *concern);
 /* Visits every concern, the most urgent first. Several concerns may have the same alarm and
  * service, and even the same kind. */
 void concerns_each(const struct facts *facts, concern_visit visit, void *context);
-/* Visits only the concerns that have one of these alarms (a mask of ALARM_BIT). ALARM_NOT_READY
- * costs a rehearsal for each service; the other alarms cost little while all is well. */
+/* Visits only the concerns whose alarm is in `alarms`, a mask of ALARM_BIT values. Asking for
+ * ALARM_NOT_READY is expensive, because it simulates a failover of each service
+ * (explain/rehearsal.h). The other alarms cost little while all is well. */
 void concerns_of_alarms(const struct facts *facts, uint64_t alarms, concern_visit visit,
                         void *context);
 /* Visits only the concerns of one service, and those of the group. */
 void concerns_of_service(const struct facts *facts, uint32_t service, concern_visit visit,
                          void *context);
 
-/* Returns whether this node would find this alarm's concerns about the service (or the group, with
- * NONE_INDEX) if there were any. If not, their absence proves nothing. Only the leader hears all
- * clocks and reads the targets, and a node that is replaying its log knows only the past. */
+/* Returns whether this node knows enough to find the concerns that raise `alarm` for the service,
+ * or for the group if `service` is NONE_INDEX. If it returns false, a problem may exist although
+ * the node finds no concern. For example, only the leader knows all nodes' clocks and reads the
+ * targets, and a node that is replaying its log knows only the past. */
 bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t service);
 
-/* Writes the line for an alarm: "shop: us-east-1 is down; noctuactl approve shop". If `size` is too
- * small, the text is cut and the command stays whole. */
+/* Writes the concern as the one-line text of an alarm: "shop: us-east-1 is down; noctuactl approve
+ * shop". If `size` is too small, the description is cut short so that the command stays whole. */
 void concern_line(const struct facts *facts, const struct concern *concern, char *line,
                   size_t size);
 

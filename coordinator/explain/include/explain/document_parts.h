@@ -1,6 +1,6 @@
-/* Helpers that the builders of documents share: constructors of JSON values, formats for times and
- * durations, and common questions about nodes, the confirm window and gates. They are implemented
- * in explain/documents/. */
+/* Helpers shared by the functions that build Noctua's JSON documents (explain/documents.h):
+ * constructors of JSON values, formats for times and durations, and common questions about nodes,
+ * the confirm window and gates. They are implemented in explain/documents/. */
 #ifndef EXPLAIN_DOCUMENT_PARTS_H
 #define EXPLAIN_DOCUMENT_PARTS_H
 
@@ -40,16 +40,18 @@ char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
 char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
                              char text[CLOCK_TEXT_SIZE]);
 
-/* Returns the input for reading gates. On the leader that is facts->policy, with the reports of all
- * nodes. Another node fills in and returns `nothing`, which has only its own report. */
+/* Returns the input that core/policy.h needs to evaluate gates. On the leader that is
+ * facts->policy, which has the reports of all nodes. On another node, the function puts this node's
+ * own report into the caller's buffer `nothing`, and returns that buffer. */
 const struct policy_input *document_policy_input(const struct facts *facts,
                                                  struct policy_input *nothing);
 
-/* Returns whether this node hears from `node`. The leader goes by a recent report, and other nodes
- * go by their link. */
+/* Returns whether this node hears from `node`. On the leader, that means that it has a recent
+ * report from `node`. On other nodes, it means that the link to `node` is up. */
 bool document_node_is_seen(const struct facts *facts, uint32_t node);
 #define NODE_LEAST 3 /* a group with fewer voters can't survive the loss of one */
-/* How many voting nodes there are, how many of them are seen, and how many a quorum needs. */
+/* How many voting nodes there are, how many of them this node hears from, and how many a quorum
+ * needs. */
 struct quorum {
     uint32_t total, seen, need;
 };
@@ -61,24 +63,27 @@ bool document_lacks_quorum(const struct facts *facts);
 /* Returns the last report of `node`, or NULL if this node has none or it has expired. */
 const struct report *document_node_report(const struct facts *facts, uint32_t node);
 
-/* Returns the silent node that may still be running the program of the run's current step. Returns
- * NULL if there is no such node, or if the step's timeout has ended the program. */
+/* Returns the node that was told to run the program of the run's current step, if that node has
+ * fallen silent and may still be running the program. Returns NULL if there is no such node, or if
+ * the step's timeout must have ended the program by now. */
 const struct node *document_unsure_node(const struct facts *facts, const struct run *run);
 /* Appends a warning for each program of the run that no node could run, or that some node lacks. */
 void document_append_program_warnings(const struct facts *facts, const struct run *run,
                                       json_t *warnings);
-/* Appends a warning for each `restart` step of the run that would be refused in the region, judging
- * by the leader's last reading. Returns whether it appended any. */
+/* Appends a warning for each `restart` step of the run that would be refused in `region`. It judges
+ * by the leader's last reading of the capacity that the step restarts. Returns whether it appended
+ * any warning. */
 bool document_append_restart_warnings(const struct facts *facts, const struct run *run,
                                       uint32_t region, json_t *warnings);
 
-/* Returns whether the service should be shown as moving. An open execution takes precedence over
- * every other state, unless a suspicion is open and the execution would give way to its
- * failover. */
+/* Returns whether the service's state should be shown as "moving". That is so whenever the service
+ * has an open execution, with one exception: the active region is under suspicion, and a failover
+ * would be allowed to replace the execution. */
 bool document_is_moving(const struct service *service);
 
-/* Returns the time from now until the open confirm window ends in an automatic move, if the window
- * lasts `window_ms`. Returns UINT64_MAX if that is unknown, or no move will follow. */
+/* Returns the time from now until the service's open confirm window ends and the automatic move in
+ * `preview` is decided. `window_ms` is the window's whole length. Returns UINT64_MAX if the time is
+ * unknown, or if no move will follow. */
 uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
                               const struct move_preview *preview, uint64_t window_ms);
 
@@ -87,23 +92,26 @@ uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
 bool document_waits_for_approval(const struct facts *facts, uint32_t service,
                                  const struct move_preview *preview);
 
-/* Returns how long the confirm window has been open: on the leader by a majority of the nodes, and
- * elsewhere by this node's own stopwatch. Returns UINT64_MAX if that is unknown. */
+/* Returns how long the service's confirm window has been open, or UINT64_MAX if that is unknown.
+ * The leader returns the time that a majority of the nodes has measured. Another node returns the
+ * time that it has measured itself. */
 uint64_t document_confirming_ms(const struct facts *facts, uint32_t service);
 
-/* Returns the array [{gate, value, limit, result, doc}]. Also counts the gates that pass, and the
- * gates that apply. */
+/* Returns the gates as the JSON array [{gate, value, limit, result, doc}]. Sets *ret_passing to the
+ * number of gates that pass, and *ret_total to the number of gates that apply. */
 json_t *document_gates(const struct gate_reading gates[GATE_COUNT], uint32_t *ret_passing,
                        uint32_t *ret_total);
-/* Writes the names of the skippable gates among `bits`, in the form that ADVICE takes: "vetoed
- * cooldown". Returns `text`. */
+/* Writes the names of those gates in the mask `bits` that a person may skip, separated by spaces:
+ * "vetoed cooldown". The macro ADVICE needs this form to build a suggested command. Returns
+ * `text`. */
 char *document_gate_list(uint32_t bits, char *text, size_t size);
 /* Returns an array of the names of the gates in `bits`. */
 json_t *document_gate_words(uint32_t bits);
 
-/* Names what a step acts on: records ("nocturnal.com", "nocturnal.com and 2 more"), a fence, the
- * service, or the replica set ("rs0"). For a promotion it also names the member of region `to` that
- * would be promoted according to `view`. */
+/* Returns, as JSON text, what a step of a move acts on: DNS records ("nocturnal.com",
+ * "nocturnal.com and 2 more"), a fence, the service, or the replica set ("rs0"). For a promotion,
+ * it also names the member in region `to` that would be promoted. `view` is what the nodes know of
+ * the replica set. */
 json_t *document_step_target(const struct state *state, uint32_t service, enum step_kind kind,
                              uint32_t zone, uint32_t debt, const struct mongo_view *view,
                              uint32_t to);

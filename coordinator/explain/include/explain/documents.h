@@ -16,10 +16,10 @@
  *           summary, level, outlook,
  *           concerns [{word, service, sentence, text, command, level, alarm, since_at}]}
  *           summary: the most urgent concern, as a sentence. level: its level (now, soon or know)
- *           outlook: what spare_observers means, as a sentence
+ *           outlook: the value of spare_observers (see below), explained in a sentence
  *           verdict: the group's votes on the active region. move: the open execution, or else the
  *           last one. Its phase may also be "preparing" (a switchover waits for capacity) or
- *           "raising" (only raises of capacity are left).
+ *           "raising" (all that is left is to scale the destination up).
  *           maintenance: the region is in maintenance for every service
  *           state is the first of these that applies: moving not-adopted released half-moved
  *           records-elsewhere vetoed paused blocked confirming suspect looks-down errors
@@ -42,10 +42,12 @@
  *           rollback_age_ms, silent_in_rollback}],
  *           left_out [host], imposing [host]}, null without a replica set;
  *           choices [command or words]}
- *           read: false if no node has read the set's config; members then lists the seeds.
+ *           read: false if no node has read the set's config; `members` then lists the hosts
+ *           of the spec's `uri`.
  *           kept_out: the member has had no vote since a forced reconfiguration.
  *           left_out: the hosts that a forced reconfiguration removed from the set.
- *           imposing: those hosts of left_out whose old config would win if they came back.
+ *           imposing: those hosts of left_out whose old config would replace the set's config
+ *           if they came back.
  *           choices: what a person can do while the set has lost its majority
  * execution {epoch, kind, phase, result, from, to, actor, reason, automatic, began_at, ended_at,
  *           took_ms, skipped [], declared_dead [host], steps [{index, name, kind, target, phase,
@@ -74,7 +76,7 @@
  * history   {moves [{epoch, at, service, from, to, kind, by, took_ms, case, lost, lost_ms,
  *           lost_writes, result, reason, index, gates [..], plan}], events [event]}
  *           case: the kind of promotion: there, handover, election or forced. If nothing
- *           was promoted, case is null and the next three keys mean nothing.
+ *           was promoted, case is null, and lost, lost_ms and lost_writes mean nothing.
  *           lost: in words, which writes that a majority had acknowledged may be gone, as
  *           estimated at the decision. lost_ms, lost_writes: the same in figures, or null
  * event     {number, index, at, kind, service, region, to, subject, epoch, value, actor, detail,
@@ -99,6 +101,7 @@
  *           made_at, age_ms, size_bytes, usual_size_bytes, trouble}:
  *           a row of `backups` in the documents `service` and `report`
  * version   {version, cluster, node, feature_level, incarnation}
+ *           incarnation: a number that is higher each time that the group is made anew
  * spec      {index, at, by, reason, text}
  * revisions {revisions [{index, at, by, reason}]}, newest first
  *
@@ -121,20 +124,23 @@ json_t *document_execution(const struct facts *facts, uint32_t service);
  * explains what the policy does by itself. */
 json_t *document_explain(const struct facts *facts, uint32_t service,
                          const struct move_preview *preview);
-/* Previews the failover that `ready` examines. If `to` is NONE_INDEX, the destination is the region
- * that the surviving nodes would choose, or else the first region that they might choose. Returns
- * the same errors as preview_move. */
+/* Previews the failover that `noctuactl ready` examines. If `to` is NONE_INDEX, the destination is
+ * the region that the other regions' nodes would choose if the active region died. If they would
+ * find no region fit, it is the service's first standby. Returns the same errors as
+ * preview_move. */
 enum core_error document_ready_move(const struct facts *facts, uint32_t service, uint32_t to,
                                     struct move_preview *ret);
-/* Examines whether the previewed failover could be carried out if the active region died now. Sets
- * *ret_ready to true if no row is FAIL. */
+/* Builds the output of `noctuactl ready`: whether the failover in `preview` could be carried out if
+ * the active region died now. Sets *ret_ready to true if no row of the output has the result
+ * FAIL. */
 json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready);
 /* Returns whether the service is expected to be ready for a failover: it is managed, not in mode
  * observe, neither suspected nor moving, and no pause or person's veto holds it. */
 bool document_should_be_ready(const struct facts *facts, uint32_t service);
-/* Returns whether `ready` passes, ignoring a veto. Only the leader has the facts for this. Writes
- * the names of the failing rows to `why`. */
+/* Returns whether `noctuactl ready` would pass for the service, not counting a veto as a failure.
+ * Writes the names of the failing rows of its output to `why`. Only the leader knows enough to
+ * answer this. */
 bool document_is_ready(const struct facts *facts, uint32_t service, char why[REASON_SIZE]);
 json_t *document_plan(const struct facts *facts, const struct move_preview *preview);
 
@@ -148,8 +154,8 @@ struct history_query {
 };
 
 json_t *document_history(const struct facts *facts, const struct history_query *query);
-/* Lists the run with this number, or all kept runs if `number` is 0. An empty `service` stands for
- * all services. */
+/* Lists the runbook run with this number, or all runs that the state still keeps if `number` is 0.
+ * An empty `service` stands for all services. */
 json_t *document_runs(const struct facts *facts, const char *service, uint64_t number);
 /* Sums up the past runs of each runbook. An empty `service` stands for all services. */
 json_t *document_runbooks(const struct facts *facts, const char *service);
@@ -163,18 +169,21 @@ json_t *document_revisions(const struct facts *facts);
 /* Describes an event. Events are numbered from 1 over the group's whole life, so the newest has the
  * number state->event_count. */
 json_t *document_event(const struct event *event, uint64_t number);
-/* Like document_event for an event that the state still keeps, but adds a duration: for a step the
- * time since its intent, and for a move the time since it began. */
+/* Like document_event, for an event that the state still keeps, but also sets the duration
+ * `took_ms`. For the outcome of a step, that is the time since the step's intent was logged. For
+ * the end of a move, it is the time since the move was decided. */
 json_t *document_timed_event(const struct state *state, uint64_t number);
 /* Returns the event with this number, or NULL if the state doesn't keep it. */
 const struct event *document_find_event(const struct state *state, uint64_t number);
 
-/* Writes one line for an alarm: that the service's replica set has lost its majority, and what to
- * type if the silent members are dead. Returns false if no loss of the majority is known. */
+/* If the service's replica set is known to have lost its majority, writes one line for an alarm and
+ * returns true. The line states the loss, and the command to type if the silent members are dead.
+ * Otherwise returns false. */
 bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size);
 
-/* Writes a line, with a command to type, if the region that took over runs fewer replicas than the
- * move wanted, or was a cold standby and doesn't pass its checks. Only the leader reads the numbers
+/* Writes a line for people, with a command to type, if the region that took over is short of
+ * capacity. That is so if it runs fewer replicas than the move asked for, or if it was a cold
+ * standby (a region scaled to zero) and doesn't pass its checks. Only the leader knows the numbers
  * of replicas. Returns false if there is nothing to say. */
 bool document_short_of_capacity(const struct facts *facts, uint32_t service, char *text,
                                 size_t size);

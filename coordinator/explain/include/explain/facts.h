@@ -17,7 +17,8 @@
 #include "core/restart_strategy.h"
 #include "core/state.h"
 
-/* If the last contact with a quorum is older than this, /readyz answers 503. */
+/* If this node's last contact with a quorum is older than this, its HTTP endpoint /readyz answers
+ * 503. */
 #define QUORUM_RECENT_MS 10000
 
 /* This process's link to another node. */
@@ -32,8 +33,11 @@ struct link_facts {
 struct probe_facts {
     uint32_t service, region; /* indexes in the spec */
     const char *check;
-    enum opinion_value state; /* UP, DOWN or UNKNOWN, after `rise` and `fall` were applied */
-    /* A code from the probe module's table of results, or "" before the first result. */
+    /* `state` is UP, DOWN or UNKNOWN. It follows the probes only after as many successes or
+     * failures in a row as the check's `rise` and `fall` demand. */
+    enum opinion_value state;
+    /* The result of the last probe, as a code from the probe module's table of results; "" before
+     * the first result. */
     const char *code;
     uint32_t http_status; /* 0 if there was no HTTP response */
     uint32_t duration_ms; /* of the last probe */
@@ -42,7 +46,8 @@ struct probe_facts {
     uint32_t errors_percent, errors_day_percent;
 };
 
-/* A peer that this node's configuration names, but that isn't in state->nodes. */
+/* Another node that this node's configuration names as a peer, but that isn't among the group's
+ * nodes in the committed state (state->nodes). */
 struct stranger_facts {
     char name[NAME_SIZE];
     bool up, joining; /* as in struct link_facts */
@@ -75,13 +80,17 @@ struct target_facts {
     } result;
     uint64_t read_ms;  /* CLOCK_BOOTTIME */
     const char *words; /* what is wrong; "" if nothing is */
-    /* The fence names an epoch that the group doesn't know. The records themselves are right. */
+    /* True if the fence names a later epoch than the group knows. The group's state is then out of
+     * date, and the records themselves count as right. */
     bool is_newer;
-    bool is_fenced;   /* the records point elsewhere, but their fence is right */
+    bool is_fenced;   /* the records point to the wrong region, but their fence is right */
     bool of_old_side; /* the replica set's config is older than the last forced config */
     enum mongo_concern write_concern; /* only for a replica set */
-    /* Each of the next four texts is NULL or "" if there is nothing to say. */
-    const char *remedy;    /* what mends the target, as in struct inspection */
+    /* Each of the next four texts is NULL or "" if there is nothing to say.
+     *
+     * `remedy` is one word for what mends the target, such as "repair" or "adopt". Struct
+     * inspection (executor/inspector.h) lists the words. */
+    const char *remedy;
     const char *points_to; /* a region other than the active one to which records point */
     const char *ttl;       /* describes a TTL in the zone that differs from the spec's */
     const char *sets;      /* what a move would leave wrong in weighted or failover record sets */
@@ -91,9 +100,9 @@ static inline bool target_points_elsewhere(const struct target_facts *target) {
     return target->points_to != NULL && target->points_to[0] != '\0';
 }
 
-/* How long a service's open execution has been waiting, by this node's stopwatch. */
+/* How long a service's open execution has been waiting, as this node has measured it. */
 struct waiting_facts {
-    uint32_t step;       /* the step that waits, although it should be quick */
+    uint32_t step;       /* index of a step that should be quick, but hasn't ended */
     uint64_t for_ms;     /* how long that step has waited; 0 if no step waits */
     uint64_t stalled_ms; /* how long the whole move has made no progress (course_progress) */
 };
@@ -101,25 +110,27 @@ struct waiting_facts {
 /* The leader's last reading of one capacity in one region: how many replicas run there. */
 struct copies_facts {
     uint64_t read_ms; /* CLOCK_BOOTTIME */
-    /* `asked` was read after this epoch's raise of the capacity had ended. 0 if it was read during
-     * a raise. */
+    /* The epoch of a move that had finished scaling this capacity up by the time that `asked` was
+     * read. It is 0 if `asked` was read while a move was still scaling the capacity up. */
     uint64_t epoch;
-    /* Why the numbers aren't known, or what would hinder a raise; "" if there is no problem. */
+    /* Why the numbers of replicas aren't known, or what would hinder scaling up; "" if there is no
+     * problem. */
     const char *words;
-    const char *caution; /* what a person should check before a raise, or NULL */
+    const char *caution; /* what a person should check before scaling up, or NULL */
     const char *manager; /* who last set the number of replicas; NULL if unknown */
     struct restart_strategy restart;
     uint32_t asked, ready;
-    uint32_t scales_to; /* the maximum of the autoscaler that sets the number; 0 without one */
+    uint32_t scales_to; /* the most replicas that an autoscaler may set; 0 without an autoscaler */
     bool known;         /* the last reading succeeded */
-    bool lacks_ready;   /* only `asked` is known */
+    bool lacks_ready;   /* `asked` is known, but `ready` is not */
 };
 
-/* What the leader knows of a service's latch. The reading of the object itself is a struct
- * target_facts, under the zone name LATCH_NAME. */
+/* What the leader knows of a service's latch, apart from the content of its S3 object. To get the
+ * last reading of the object, call facts->target with LATCH_NAME as the zone. */
 struct latch_facts {
-    /* By the last reading of the zones: whether the records are the pairs that a latch needs, and
-     * whether the latch decides where their traffic goes. */
+    /* Both flags come from the last reading of the zones. `are_pairs`: the records are Route 53
+     * failover pairs, as a latch requires. `is_armed`: the latch decides which record of each pair
+     * Route 53 returns. */
     bool are_pairs, is_armed;
     uint64_t write_ms;       /* CLOCK_BOOTTIME of the last test of the right to write; 0 if none */
     const char *write_error; /* why this node can't write the object; "" if it can */
@@ -154,16 +165,19 @@ struct receiver_answer {
 
 struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
     const struct state *state;
-    const struct policy_input *policy;    /* NULL if this node doesn't lead */
-    const struct report *own_report;      /* this node's last report; NULL before the first */
-    const char *node;                     /* this node's name */
-    const char *version;                  /* of the software */
-    const struct config_address *control; /* this node's `control` hosts */
+    const struct policy_input *policy; /* NULL if this node doesn't lead */
+    const struct report *own_report;   /* this node's last report; NULL before the first */
+    const char *node;                  /* this node's name */
+    const char *version;               /* of the software */
+    /* `control` lists the hosts that this node contacts to test whether it is cut off itself. */
+    const struct config_address *control;
     uint32_t control_count;
     uint64_t now_ms;  /* CLOCK_BOOTTIME */
     uint64_t wall_ms; /* CLOCK_REALTIME */
 
-    bool leads; /* this node leads, and has applied its term's barrier and its LEADER entry */
+    /* `leads` is true if this node is the leader, and has applied the log entries that open its
+     * Raft term: the barrier and its LEADER entry. */
+    bool leads;
     uint64_t leader_id; /* 0 if no leader is known */
     uint64_t term;      /* the Raft term */
     bool caught_up;     /* every entry that is known to be committed has been applied */
@@ -176,9 +190,12 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     /* The node hasn't caught up yet, and `state` was built from the whole log on its disk. */
     bool is_from_disk;
     uint64_t disk_age_ms; /* the age of that state; UINT64_MAX if unknown */
-    /* The node hasn't caught up yet, and the endpoints repeat the stored routing answers. */
+    /* The node has restarted and hasn't caught up with the log yet. Meanwhile its HTTP endpoints
+     * repeat the answers about active regions that it stored before the restart. */
     bool repeats_routes;
-    bool for_http; /* the reader has no certificate, so some text is withheld (page.h) */
+    /* `for_http` is true if the output is for the HTTP port, whose readers need no certificate. The
+     * output of runbooks' programs is then withheld (page.h). */
+    bool for_http;
     struct link_facts links[NODE_MAX]; /* indexed like state->nodes */
     struct stranger_facts strangers[NODE_MAX];
     uint32_t stranger_count;
@@ -202,8 +219,9 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     void (*backup)(const void *context, uint32_t service, uint32_t backup,
                    struct backup_facts *ret);
     const void *readings_context; /* the `context` of these seven callbacks */
-    /* The alarms that are open on this node, as bits: those of the group, and those of each
-     * service. They are filled in only for the endpoints' views (notify/alarms.c). */
+    /* The alarms that are open on this node, as bit masks: one for the group, and one for each
+     * service. notify/alarms.c fills them in, and only when the facts are gathered for the HTTP
+     * endpoints. */
     uint64_t group_alarms, service_alarms[SERVICE_MAX];
     bool alarms_told; /* every receiver of alarms is up to date */
     /* How long these conditions must last before they page, by this node's configuration. */
@@ -217,7 +235,7 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     const struct lease_facts *leases;            /* SERVICE_MAX slots in no order, or NULL */
     struct primary_facts primaries[SERVICE_MAX]; /* indexed by service */
     struct waiting_facts waiting[SERVICE_MAX];   /* indexed by service */
-    const struct probe_facts *probes;            /* filled in only for the endpoints' views */
+    const struct probe_facts *probes;            /* filled in only for the HTTP endpoints */
     uint32_t probe_count;
     uint32_t trouble_count;
     const struct receiver_trouble *troubles; /* known to the leader only */
@@ -234,7 +252,8 @@ static inline uint64_t facts_age_ms(const struct facts *facts) {
     return facts->now_ms > facts->quorum_contact_ms ? facts->now_ms - facts->quorum_contact_ms : 0;
 }
 
-/* Returns whether the endpoints say which region is active. Otherwise they answer 503. */
+/* Returns whether this node's HTTP endpoints may say which region is active. If not, they answer
+ * 503. */
 static inline bool facts_give_routes(const struct facts *facts) {
     return facts->was_caught_up || facts->repeats_routes;
 }

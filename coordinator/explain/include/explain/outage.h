@@ -22,8 +22,8 @@ struct outage {
     uint32_t down_nodes, up_nodes; /* the nodes that see the region down or up, as bits */
     bool is_alone;                 /* this node has no quorum, so only its own probes count */
     bool of_errors;                /* the region answers, but too many probes fail */
-    /* The index in the log at which the outage began; UINT64_MAX if nothing about the outage is
-     * committed. */
+    /* The index of the log entry at which the outage began; UINT64_MAX if no committed entry shows
+     * the outage yet. */
     uint64_t since_index;
     uint64_t since_wall_ms; /* 0 if unknown */
 };
@@ -41,8 +41,8 @@ bool outage_is_everywhere(const struct facts *facts, const struct outage *outage
 /* Returns true if a person has rejected the move, or has vetoed moves since the outage began. */
 bool outage_is_declined(const struct facts *facts, const struct outage *outage);
 
-/* Appends "us-east-1 is down" to the text, or "looks down" while votes are missing. For a region
- * with too many errors, it describes the errors instead. */
+/* Appends "us-east-1 is down" to `text`, or "us-east-1 looks down" while too few regions vote it
+ * down. If the region answers but too many probes fail, it describes these errors instead. */
 void outage_say_down(const struct facts *facts, const struct outage *outage,
                      char text[CONCERN_TEXT_SIZE]);
 /* Appends the failing check, as in " (check api: status 503)", if this node knows of one. */
@@ -53,19 +53,21 @@ void outage_say_evidence(const struct facts *facts, const struct outage *outage,
 bool outage_say_why(const struct facts *facts, const struct outage *outage,
                     char text[CONCERN_TEXT_SIZE]);
 
-/* Writes the command for a failover that a person could run now, without risking data or a dead
- * destination. Returns false if there is none; `noctuactl explain` must then show the choices. */
+/* Writes the command for a failover that a person could run now to end the outage. It suggests only
+ * a failover that risks no data and whose destination is alive. Returns false if there is no such
+ * failover; the person must then look at the choices in `noctuactl explain`. */
 bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]);
 
-/* Like outage_find_way_out, but for a given destination, and whatever the votes on the active
- * region say. */
+/* Writes the command for a failover to region `to`, if a person could run it now without risking
+ * data or moving to a dead region. Otherwise returns false. Unlike outage_find_way_out, it doesn't
+ * matter whether the nodes see the active region down. */
 bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
                           char command[CONCERN_TEXT_SIZE]);
 
-/* Returns how many regions' nodes may fall silent while the service's active region can still be
- * voted down. Returns -1 if it can't be voted down even now. A node that is making its first probes
- * counts as an observer. */
+/* Returns how many more regions could lose their nodes, with enough observers left to vote the
+ * service's active region down. Returns -1 if there are too few observers already. A node that is
+ * still making its first probes counts as able to vote. */
 int outage_spare_observers(const struct facts *facts, uint32_t service);
 /* Returns the minimum of outage_spare_observers over all managed services, or INT_MAX if there is
  * none. `automatic_only` leaves out the services in mode observe. */

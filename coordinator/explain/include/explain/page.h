@@ -1,7 +1,7 @@
-/* The documents of the web page (docs/topics/http.md#the-web-page), and the versions of other
- * documents that the HTTP port serves. Anyone who reaches that port can read them without a
- * certificate, so they copy only explicitly named keys from other documents, and withhold the
- * output of programs. endpoints/page/documents.d.ts describes every key. */
+/* The JSON documents behind the web page (docs/topics/http.md#the-web-page), and the versions of
+ * other JSON documents that the HTTP port serves. Anyone who reaches that port can read them
+ * without a certificate. So they copy only explicitly named keys from the full documents, and
+ * withhold the output of runbooks' programs. endpoints/page/documents.d.ts describes every key. */
 #ifndef EXPLAIN_PAGE_H
 #define EXPLAIN_PAGE_H
 
@@ -17,13 +17,14 @@
  * if memory ran out. */
 json_t *document_page(const struct facts *facts, const char *service, const char *shown_by);
 
-/* Like document_status, but without the output of programs. */
+/* Like document_status, but without the output of runbooks' programs. */
 json_t *document_status_for_http(const struct facts *facts);
-/* Like document_timed_event, but without the output of programs. */
+/* Like document_timed_event, but without the output of runbooks' programs. */
 json_t *document_event_for_http(const struct state *state, uint64_t number);
 
-/* Returns how many bytes of the step's detail the reader may see, as a precision for "%.*s". With
- * facts->for_http, that excludes a program's output. */
+/* Returns how many bytes of step->detail the reader may see, as a precision for "%.*s". If the
+ * reader uses the HTTP port (facts->for_http), the count stops before the output of the step's
+ * program. */
 int document_shown_length(const struct facts *facts, const struct run_step *step);
 
 #endif

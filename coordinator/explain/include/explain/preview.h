@@ -1,8 +1,10 @@
-/* Previews a move as it would be proposed now: its plan, the readings of its gates, and a short
- * hash of the plan. The hash makes an operator's "yes" valid only for exactly what was shown.
+/* Previews a move as it would be proposed now: its plan, the results of its gates, and a short hash
+ * of the plan. An operator's confirmation carries the hash, so it is valid only for exactly the
+ * plan that the operator was shown.
  *
- * The documents show previews, and the operators' API turns a preview into the command that it
- * proposes. The functions are pure, and rely on core/policy.h. */
+ * The JSON output of commands such as `noctuactl plan` shows previews, and the operators' API turns
+ * a preview into the command that it proposes for the Raft log. The functions are pure, and rely on
+ * core/policy.h. */
 #ifndef EXPLAIN_PREVIEW_H
 #define EXPLAIN_PREVIEW_H
 
@@ -22,17 +24,20 @@ struct move_preview {
     uint64_t epoch; /* the epoch that the move would get */
     struct plan plan;
     struct gate_reading gates[GATE_COUNT];
-    struct mongo_view mongo; /* of the service's replica set */
-    /* The index in `mongo` of the member that would receive a forced config, or NONE_INDEX. */
+    struct mongo_view mongo; /* what the nodes know of the service's replica set */
+    /* If a person has declared members dead, `pinned` is the member to which the forced
+     * reconfiguration would be sent, as an index in `mongo`. Otherwise it is NONE_INDEX. */
     uint32_t pinned;
     uint32_t failing; /* the failing gates, as bits; never 0 if there is no plan */
     char hash[PLAN_HASH_SIZE];
 };
 
-/* Reads the gates like policy_read_gates, with the same parameters and result, but adjusts two
- * things for an automatic move so that they agree with `status`. The gate `verdict` passes as long
- * as the votes stand, even while the evidence is being renewed. And a node that doesn't lead
- * ignores the gate `clock`, and judges `confirmed` by its own stopwatch. */
+/* Evaluates the gates like policy_read_gates, and returns the failing ones as bits. For an
+ * automatic move it makes two adjustments, so that the result agrees with `noctuactl status`.
+ *
+ * First, the gate `verdict` passes as long as the committed votes say that the region is down, even
+ * while the leader waits for fresh reports as evidence. Second, a node that doesn't lead ignores
+ * the gate `clock`, and judges the gate `confirmed` by the time that it has measured itself. */
 uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_t to,
                             bool automatic, uint32_t skip, const struct mongo_view *view,
                             struct gate_reading gates[GATE_COUNT]);
@@ -47,18 +52,21 @@ uint32_t preview_choose_destination(const struct facts *facts, uint32_t service)
 enum core_error preview_move(const struct facts *facts, uint32_t service, enum execution_kind kind,
                              uint32_t to, uint32_t skipped_gates, struct move_preview *ret);
 
-/* Like preview_move, but with a person's statement about members of the replica set. `view` comes
- * from policy_merge_set_view, with `dead` or `readmit` filled in. */
+/* Like preview_move, for an operation in which a person declares members of the replica set dead,
+ * or readmits a member. The caller gets `view` from policy_merge_set_view, and then sets view->dead
+ * or view->readmit. */
 enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
                                     enum execution_kind kind, uint32_t to, uint32_t skipped_gates,
                                     const struct mongo_view *view, struct move_preview *ret);
 
-/* Makes the command that proposes the previewed move. The preview must have a destination. */
+/* Fills in the command for the Raft log that starts the previewed move. The preview must have a
+ * destination. */
 void preview_to_command(const struct state *state, const struct move_preview *preview,
                         struct command_move *ret);
 
-/* Makes the command for the run's current step, which is a failover or a switchover. Returns false
- * if the move can't begin now, and writes the reason to `why`. */
+/* Fills in the command for the Raft log that starts the move which a runbook asks for. The run's
+ * current step must be a failover or a switchover. If the move can't begin now, returns false and
+ * writes the reason to `why`. */
 bool preview_run_move(const struct facts *facts, const struct run *run, struct command_move *ret,
                       char why[REASON_SIZE]);
 

@@ -1,9 +1,10 @@
-/* Predicts what would happen if a service's active region died now. The rehearsal removes that
- * region from the facts: its nodes, their votes and links, and its members of the replica set. It
- * then reads the gates of an automatic failover, and makes its plan, with what is left.
+/* A rehearsal predicts what would happen if a service's active region died now. It leaves that
+ * region out of the facts: its nodes, their votes and links, and its members of the replica set.
+ * With what is left, it evaluates the gates of an automatic failover and makes the failover's plan.
  *
- * `ready`, `status` and the alarm `not_ready` show the result, on which Invariant 31
- * (docs/internals/protocol.md) rests. The functions are pure. */
+ * `noctuactl ready`, `noctuactl status` and the alarm `not_ready` show the result. Invariant 31 in
+ * docs/internals/protocol.md depends on it: if `ready` passes without a warning, and then only
+ * the active region dies, the failover completes. The functions are pure. */
 #ifndef EXPLAIN_REHEARSAL_H
 #define EXPLAIN_REHEARSAL_H
 
@@ -20,18 +21,23 @@ struct rehearsal {
     uint32_t leaders;   /* survivors with links to a quorum: any of them may be elected */
     uint32_t quorum;    /* how many voters it takes to elect a leader */
 
-    /* The remaining members are the view of the survivor that would make the best leader. */
-    uint32_t heard;   /* the survivors to which that node has links, and the node itself */
-    uint32_t to;      /* the destination; NONE_INDEX if no region is fit */
-    bool lacks_reach; /* The node could decide the move, but not carry it out (explain/reach.h). */
+    /* The fields from here on describe the failover as it would go if the best suited of the
+     * surviving nodes were the leader. */
+    uint32_t heard; /* that leader, and the surviving nodes to which it has links */
+    uint32_t to;    /* the destination; NONE_INDEX if no region is fit */
+    /* `lacks_reach`: that leader could decide the move, but can't reach a system that it needs to
+     * carry the move out (explain/reach.h). */
+    bool lacks_reach;
     /* The gates `verdict` and `confirmed` don't apply, because the region's death is assumed. */
     struct gate_reading gates[GATE_COUNT];
     uint32_t failing; /* the failing gates, as bits */
-    /* The gates of `failing` that would fail even if every surviving member were well. The replica
-     * set is laid out in such a way that a person must approve any move out of this region. */
+    /* Those gates of `failing` that would fail even if every surviving member of the replica set
+     * were healthy. They fail because of how the members are spread over the regions, so a person
+     * must approve any move out of the active region. */
     uint32_t by_layout;
-    /* The committed times at which the gates `cooldown` and `flapping` open. They may lie in the
-     * past, and are 0 if nothing has closed the gate. */
+    /* The times at which the gates `cooldown` and `flapping` stop blocking a move, on the clock of
+     * the committed state (state->time_ms). A time may lie in the past. It is 0 if nothing has ever
+     * made the gate block. */
     uint64_t cooldown_end_ms, flapping_end_ms;
     struct mongo_view mongo;
     /* Members that are alive, but that the member to promote can't reach. Bit n stands for member n
@@ -40,8 +46,9 @@ struct rehearsal {
     struct plan plan; /* has no steps if a gate rules out every plan */
 };
 
-/* Rehearses a failover to region `to`, or with NONE_INDEX to the region that the survivors would
- * choose. The service must be adopted. */
+/* Predicts a failover to region `to` after the death of the service's active region. If `to` is
+ * NONE_INDEX, the destination is the region that the surviving nodes would choose. The service must
+ * be adopted. */
 void rehearse(const struct facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret);
 
 /* Returns one word for the first thing that would stop the move: "quorum", the name of a gate other

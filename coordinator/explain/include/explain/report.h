@@ -1,5 +1,6 @@
-/* The documents of `noctuactl report` (docs/topics/report.md), made from the ledger
- * (core/ledger.h). They have these keys:
+/* The JSON documents of `noctuactl report` (docs/topics/report.md). They are made from the ledger
+ * (core/ledger.h), the state's long-term record of outages, backups and drills. They have these
+ * keys:
  *
  * report      {runbooks [..] (documents.h), at, since_ms, services [figures], outages [outage],
  *             backups [backup]}; the newest outage comes first
@@ -17,8 +18,8 @@
 
 #include "explain/documents.h"
 
-/* Builds the document `report`. An empty `service` stands for all services. If `since_ms` is 0, the
- * document reaches back as far as the data do. */
+/* Builds the JSON output of `noctuactl report` for the last `since_ms` milliseconds. If `since_ms`
+ * is 0, it covers all the data that are kept. An empty `service` stands for all services. */
 json_t *document_report_since(const struct facts *facts, const char *service, uint64_t since_ms);
 
 /* Returns the service's move with this epoch from the history, or NULL if it isn't kept. */

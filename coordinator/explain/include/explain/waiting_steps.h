@@ -1,31 +1,35 @@
-/* Measures for how long a step, or a whole move, makes no progress. The owner keeps the
- * stopwatches, and their readings become a part of the facts. */
+/* Measures for how long a step, or a whole move, has made no progress. The node keeps the start
+ * times in a struct waiting_steps, and updates them regularly with waiting_steps_note. The measured
+ * durations become facts->waiting. */
 #ifndef EXPLAIN_WAITING_STEPS_H
 #define EXPLAIN_WAITING_STEPS_H
 
 #include "explain/facts.h"
 
-/* A step of an open execution, for as long as it makes no progress. */
+/* Records which step of an open execution is making no progress, and since when. */
 struct waiting_step {
-    uint64_t epoch; /* 0: there is none */
+    uint64_t epoch; /* the execution's epoch; 0 if no step is waiting */
     uint32_t step;
-    uint64_t since_ms; /* CLOCK_BOOTTIME when this node saw it first */
+    uint64_t since_ms; /* CLOCK_BOOTTIME at which this node first saw the step waiting */
 };
 
-/* A move, for as long as course_progress stays the same. */
+/* Records since when a move has made no progress, that is, since when course_progress has returned
+ * the same value. */
 struct stalled_move {
-    uint64_t progress; /* 0: there is none */
+    uint64_t progress; /* that value; 0 if there is no move to time */
     uint64_t since_ms;
 };
 
 struct waiting_steps {
-    struct waiting_step of_service[SERVICE_MAX]; /* by place */
-    struct stalled_move moves[SERVICE_MAX];      /* likewise */
+    struct waiting_step of_service[SERVICE_MAX]; /* indexed like the spec's services */
+    struct stalled_move moves[SERVICE_MAX];      /* indexed like the spec's services */
 };
 
 void waiting_steps_note(struct waiting_steps *steps, const struct facts *facts);
-/* The stopwatches also run before a node has caught up, by the state on its disk. Their times count
- * only after it has caught up, and only if the move hasn't gone on meanwhile. */
+/* Returns how long the service's step and move have been waiting. After a restart, timing already
+ * begins before the node has caught up with the log, from the state on its disk. But both durations
+ * are 0 until the node has caught up, and the earlier time counts only if the move hasn't advanced
+ * meanwhile. */
 struct waiting_facts waiting_steps_read(const struct waiting_steps *steps,
                                         const struct facts *facts, uint32_t service);
 
