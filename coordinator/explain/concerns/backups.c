@@ -4,11 +4,13 @@
 #include "explain/backups.h"
 #include "rows.h"
 
-/* One failed listing is no reason to wake a person, so the page waits this long. */
+/* One failed attempt to list the backups in S3 is no reason to wake a person. So the alarm is only
+ * sent once listing has failed for this long. */
 #define UNREAD_PAGE_AFTER_MS (15 * 60 * 1000)
 
-/* Appends each backup that has the problem for which the concern's alarm stands. Returns whether
- * there is such a backup. */
+/* Appends to the concern's text each backup of the service that has the concern's problem.
+ * `concern->alarm` says which problem that is: the backup is late, is too small, or can't be
+ * listed. Returns whether any backup has that problem. */
 static bool describe_bad_backups(const struct facts *facts, uint32_t service,
                                  struct concern *concern) {
     for (uint32_t i = 0; i < facts->state->spec.services[service].backup_count; i++) {

@@ -15,7 +15,9 @@
 #include "explain/backups.h"
 #include "rows.h"
 
-/* What a row is about. The row's function is called once for each subject of that sort. */
+/* What a row of the table of concerns is about: the group, a service, a run of a runbook, an
+ * override (a veto, pause or maintenance) or a node. The row's function is called once for each
+ * such subject, for example once for each service. */
 enum subject { OF_GROUP, OF_SERVICE, OF_RUN, OF_OVERRIDE, OF_NODE };
 
 struct row {
@@ -27,8 +29,8 @@ struct row {
     const char *predicate;
 };
 
-/* The most urgent kinds come first. After a change, run `make reference` to regenerate the table in
- * the manual. */
+/* The table of all kinds of concerns, with the most urgent kinds first. After a change, run `make
+ * reference` to regenerate the table in docs/reference/alarms.md. */
 /* clang-format off */
 static const struct row rows[] = {
 #define ROW(word, subject, level, alarm, test, predicate, meaning, remedy) \
@@ -167,7 +169,9 @@ const struct concern_kind *concern_kind_at(uint32_t kind) {
 
 struct search {
     const struct facts *facts;
-    uint64_t alarms;  /* the ALARM_BITs that are wanted; may include the bit of ALARM_NONE */
+    /* Only concerns with one of these alarms are visited. This is a mask of ALARM_BITs, in which
+     * the bit of ALARM_NONE selects the concerns that have no alarm. */
+    uint64_t alarms;
     uint32_t service; /* NONE_INDEX to search all services */
     concern_visit visit;
     void *context;
@@ -182,8 +186,9 @@ static uint32_t count_subjects(const struct state *state, enum subject subject) 
     return counts[subject];
 }
 
-/* Returns the service to which a subject belongs. Returns NONE_INDEX for the group, a node, an
- * override of all services, and a run whose service is no longer in the spec. */
+/* Returns the index of the service to which a concern's subject belongs. Returns NONE_INDEX if the
+ * subject is the group, a node, an override (a veto, pause or maintenance) of all services, or a
+ * run whose service is no longer in the spec. */
 static uint32_t service_of_subject(const struct state *state, enum subject subject,
                                    uint32_t index) {
     switch (subject) {
@@ -202,7 +207,9 @@ static const char *service_name(const struct facts *facts, const struct concern 
     return concern->service == NONE_INDEX ? "" : facts->state->services[concern->service].name;
 }
 
-/* Evaluates one row for one subject, and passes the concern to the visitor if the concern holds. */
+/* Tests whether the concern in row `kind` of the table holds for the subject (such as a service or
+ * a node) at `index`. If it holds and the search asks for it, passes the concern to
+ * `search->visit`. */
 static void evaluate_row(const struct search *search, uint32_t kind, uint32_t index) {
     assert(kind < ARRAY_LENGTH(rows));
     const struct facts *facts = search->facts;
@@ -215,7 +222,8 @@ static void evaluate_row(const struct search *search, uint32_t kind, uint32_t in
                               .alarm = row->kind.alarm};
     bool is_wanted = search->service == NONE_INDEX || concern.service == NONE_INDEX ||
                      search->service == concern.service;
-    /* The alarm is checked again after the call, because the row's function may change it. */
+    /* visit_concerns has already compared the row's alarm with `search->alarms`. Compare again
+     * after calling `row->holds`, because that function may change the concern's alarm. */
     if (!is_wanted || !row->holds(facts, index, &concern) ||
         (search->alarms & ALARM_BIT(concern.alarm)) == 0) {
         return;
@@ -223,7 +231,7 @@ static void evaluate_row(const struct search *search, uint32_t kind, uint32_t in
     if (row->predicate != NULL) {
         concern_say(concern.sentence, "%s %s.", service_name(facts, &concern), row->predicate);
     }
-    /* A concern of level SOON becomes urgent once its alarm has been paged. */
+    /* A concern of level SOON rises to level NOW once its alarm has been sent to a person. */
     if (concern.level == CONCERN_SOON && concern.alarm != ALARM_NONE && facts->is_paged != NULL &&
         facts->is_paged(facts->paged_context, concern.alarm, service_name(facts, &concern))) {
         concern.level = CONCERN_NOW;
@@ -256,8 +264,10 @@ void concerns_of_service(const struct facts *facts, uint32_t service, concern_vi
     visit_concerns(&(struct search){facts, UINT64_MAX, service, visit, context});
 }
 
-/* Whether this node still lacks the readings, probes or waiting time to decide on the alarm. For
- * example, a node that has just started has no probe results, and its stopwatches begin at 0. */
+/* Whether it is too early for this node to tell if the service should have this alarm. The node may
+ * not have read the service's targets or backups yet, may have no probe results, or may not have
+ * timed a waiting move for long enough. For example, a node that has just started has no probe
+ * results, and counts every waiting time from 0. */
 static bool lacks_facts_for_alarm(const struct facts *facts, enum alarm alarm, uint32_t service) {
     assert(service < SERVICE_MAX);
     const struct service *s = &facts->state->services[service];
@@ -293,8 +303,8 @@ bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t ser
     if (!facts->was_caught_up) {
         return false;
     }
-    /* A new leader can't judge before REPORT_EXPIRE_MS has passed. By then, every living node has
-     * sent it a report. */
+    /* Some alarms are judged only by the leader. A new leader can't judge them until it has led for
+     * REPORT_EXPIRE_MS, because only then has every living node sent it a report. */
     if (alarm_judge(alarm) == ALARM_BY_LEADER &&
         (policy == NULL || facts->now_ms < policy->term_start_ms + REPORT_EXPIRE_MS)) {
         return false;
@@ -316,7 +326,8 @@ void concern_advise(struct concern *concern, const char *command) {
 }
 
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose) {
-    /* Cut the words if necessary, so that the command fits: a part of a command is useless. */
+    /* If the sentence would be too long, shorten `words` so that the whole command still fits. A
+     * truncated command would be useless. */
     size_t taken = strlen(concern->sentence) + strlen(purpose) + strlen(concern->command) + 5;
     concern_say(concern->sentence, "%.*s. %s: %s",
                 taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words, purpose,

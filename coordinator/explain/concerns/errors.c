@@ -1,6 +1,7 @@
 /* The concerns about a region that answers, but fails many of its probes ("Regions that fail in
- * part" in docs/internals/protocol.md). core/ counts the votes; this file says whether a move would
- * help. rows.h describes how these functions are called. */
+ * part" in docs/internals/protocol.md). core/ counts the regions' votes on those failures; this
+ * file tells people whether moving the service would help. rows.h describes how these functions are
+ * called. */
 #include "base/advice.h"
 #include "rows.h"
 #include "core/capacity.h"
@@ -9,8 +10,9 @@
 #include "explain/document_parts.h"
 #include "explain/outage.h"
 
-/* The page says whether another region is better, and the last node's opinion on that may still be
- * on its way. So the page waits this long. */
+/* How long the alarm `errors` waits before it is sent. Its text says whether a standby is better
+ * than the active region, and the wait gives the last node's opinion of the standby time to
+ * arrive. */
 #define ERRORS_PAGE_AFTER_MS 3000
 
 static bool is_standby(const struct state *state, uint32_t service, uint32_t region) {
@@ -18,8 +20,9 @@ static bool is_standby(const struct state *state, uint32_t service, uint32_t reg
            spec_may_serve(&state->spec, service, region);
 }
 
-/* Whether some node says that the active region has too many errors. A node only says so if the
- * check has the key `errors`, which allows a move because of errors. */
+/* Whether errors can move the service automatically, which is so if some node's opinion of the
+ * active region is ERRORS_TOO_MANY. A node only has that opinion if the failing check has the key
+ * `errors` in the spec. That key is what allows a move because of errors. */
 static bool errors_may_move_service(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool moves = false;
@@ -29,8 +32,9 @@ static bool errors_may_move_service(const struct state *state, uint32_t service)
     return moves;
 }
 
-/* Returns a standby that is better than the active region: the automatic choice if that qualifies,
- * otherwise the first such standby. Returns NONE_INDEX if no standby is better. */
+/* Returns a standby that would serve better than the active region, whose probes fail in part. If
+ * several standbys would, prefers the one that an automatic failover would choose, and otherwise
+ * takes the first. Returns NONE_INDEX if no standby is better. */
 static uint32_t find_better_standby(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     uint32_t chosen = preview_choose_destination(facts, service);
@@ -70,8 +74,8 @@ static void say_why_no_standby_helps(const struct facts *facts, uint32_t service
     }
 }
 
-/* The alarm stays open until the active region is well again, even if confirm windows open and
- * close in the meantime. */
+/* Whether many probes of the active region fail. This concern holds, and its alarm stays open,
+ * until the region is well again, even if confirm windows open and close in the meantime. */
 bool concern_errors(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -82,7 +86,8 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
         concern->alarm = ALARM_NONE;
     }
     concern->page_after_ms = ERRORS_PAGE_AFTER_MS;
-    /* If the errors have opened a confirm window, the concern about that window says more. */
+    /* If the errors have opened a confirm window, hide this concern. The concern about that window
+     * (in outage.c) tells people more. */
     concern->hidden = errors_are_the_reason(state, service);
     document_say_errors(facts, service, s->active, concern->text);
     concern_advise(concern, ADVICE(explain, s->name));

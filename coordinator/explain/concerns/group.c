@@ -11,7 +11,8 @@
 #include "explain/outage.h"
 
 #define CERTIFICATE_DAYS 7
-/* A report that arrives late makes a clock look wrong for a second, so the page waits this long. */
+/* An alarm about clocks is only sent once the problem has lasted this long. The wait is needed
+ * because a node's report that arrives late makes that node's clock look wrong for a second. */
 #define CLOCKS_STEADY_MS 2000
 
 /* Appends `before` and the names of the nodes that this node doesn't see. Appends nothing if this
@@ -88,8 +89,8 @@ bool concern_clock_wrong(const struct facts *facts, uint32_t group, struct conce
     return clocks_have_trouble(facts, CLOCKS_WRONG, "A node's clock is wrong.", concern);
 }
 
-/* The leader shows this concern for every node, but each node pages only about its own
- * certificate. */
+/* Whether a node's certificate or revocation list expires soon. The leader shows this concern for
+ * every node, but each node sends the alarm only for its own certificate. */
 bool concern_certificate(const struct facts *facts, uint32_t node, struct concern *concern) {
     const char *name = facts->state->nodes[node].name;
     const struct report *report = document_node_report(facts, node);
@@ -105,7 +106,8 @@ bool concern_certificate(const struct facts *facts, uint32_t node, struct concer
     return true;
 }
 
-/* The group has a quorum, but too few regions vote to declare an active region down. */
+/* Whether the group has a quorum of nodes, but too few regions vote to declare an active region
+ * down. In that case no failover would start by itself. */
 bool concern_few_observers(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     if (document_lacks_quorum(facts) || outage_least_spare_observers(facts, true) >= 0) {
@@ -131,8 +133,8 @@ static bool is_forgotten(const struct facts *facts, const struct override *overr
     return facts->wall_ms > override->wall_ms + facts->page_after.pause_forgotten_ms;
 }
 
-/* Writes the concern's sentence and command, and a text such as: by alice until 04:10:00Z, "bad
- * deploy" */
+/* Describes a veto, pause or maintenance. Writes the concern's sentence, the command that ends the
+ * override, and a text such as: by alice until 04:10:00Z, "bad deploy" */
 static void describe_override(const struct facts *facts, const struct override *override,
                               struct concern *concern) {
     bool of_all = override->service[0] == '\0';

@@ -1,6 +1,7 @@
 /* The concerns about a service's open or last operation: it is under way, one of its steps makes no
- * progress, it has stopped, or it has left too little capacity. turns.c covers moves that wait for
- * their destination or were given up. rows.h describes how these functions are called. */
+ * progress, it has stopped, or it has left too little capacity. turns.c covers moves whose
+ * destination is in trouble, and moves that Noctua gave up. rows.h describes how these functions
+ * are called. */
 #include <inttypes.h>
 
 #include "base/advice.h"
@@ -14,13 +15,14 @@
 #include "explain/document_parts.h"
 #include "explain/ending.h"
 
-/* How long Route 53 may take to report that a change is in sync. It usually needs less than 60
- * s. */
+/* After Route 53 has accepted a change, it may take this long to report that the change has reached
+ * all its name servers before the step counts as late. It usually needs less than 60 s. */
 #define SYNC_LATE_MS 180000
-/* Followers wait this much longer than the leader, because only the leader knows why a step
- * waits. */
+/* Followers wait this much longer than the leader before they report a step that makes no progress.
+ * The leader should report it first, because only the leader knows why the step waits. */
 #define OTHERS_LATER_MS 10000
-/* A move may end before anybody has looked, so its alarm stays open this long after the end. */
+/* The alarm that announces a move stays open this long after the move has ended. Otherwise a quick
+ * move could be over before anybody has noticed it. */
 #define MOVE_TOLD_AT_LEAST_MS 5000
 
 /* Returns the failing region that a failover leaves, or NONE_INDEX for any other operation. */
@@ -30,12 +32,14 @@ static uint32_t region_left(const struct execution *execution) {
 
 /* --- an operation that stopped --- */
 
-/* For an open operation, returns the step that holds it up until a person acts. While the operation
- * is being cancelled, only a step with an unknown result does that. For an ended operation, returns
- * the first step that failed, on which the later steps depended. Returns NULL if there is none. */
+/* Returns the step that has stopped the operation, or NULL if there is none. That is the first step
+ * that was refused or has an unknown result, not counting steps marked `continue_on_failure`. In an
+ * open operation, such a step holds everything up until a person acts. While the operation is being
+ * cancelled, a refused step holds nothing up, so only a step with an unknown result counts. */
 static const struct step *find_failed_step(const struct execution *execution) {
     bool open = execution_is_open(execution);
-    /* Automatic repairs are skipped: the inspector finds whatever they have left wrong. */
+    /* No step of an automatic repair counts as failed. The leader regularly inspects the DNS
+     * records, and so finds whatever such a repair has left wrong. */
     for (uint32_t i = 0; !execution_is_own_repair(execution) && i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool refused =
@@ -92,8 +96,8 @@ bool concern_stopped(const struct facts *facts, uint32_t service, struct concern
 
 /* --- an operation that goes on --- */
 
-/* Whether the waiting step writes a zone's records, while the latch has already moved the
- * traffic. */
+/* Whether `waiting` is a step that writes a zone's DNS records, and the move's write to the latch
+ * has already moved the traffic. */
 static bool moved_by_latch(const struct service *s, const struct step *waiting) {
     const struct execution *execution = &s->execution;
     bool moved = false;
@@ -132,8 +136,8 @@ static void say_why_step_waits(const struct facts *facts, const struct service *
     }
 }
 
-/* A step has made no progress for too long, either because of a forgotten pause or because of its
- * target. */
+/* Whether a step of the service's open operation has made no progress for too long. The cause is
+ * either a pause that somebody has forgotten, or a problem with the step's target. */
 bool concern_step_waits(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct waiting_facts *waiting = &facts->waiting[service];
@@ -144,7 +148,8 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
     const char *trouble = facts->trouble == NULL
                               ? ""
                               : facts->trouble(facts->readings_context, s->name, waiting->step);
-    /* A zone has taken the request, and the change only has to reach the name servers. */
+    /* True if a DNS zone has accepted the step's change, and the step only waits for that change to
+     * reach the name servers. Such a step may take longer before it counts as late. */
     bool awaits_sync = (step->phase == STEP_ACCEPTED || step->phase == STEP_CLOSING) &&
                        step_zone(facts->state, service, waiting->step) != NULL &&
                        trouble[0] == '\0';
@@ -155,7 +160,7 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
     struct course course;
     bool is_move = course_judge(facts, service, &course);
     if (is_move && course_is_held(&course)) {
-        return false; /* the concerns in turns.c cover this case */
+        return false; /* the move's destination is in trouble, which turns.c reports */
     }
     concern->region = region_left(&s->execution);
     concern->since_wall_ms = facts->wall_ms - waiting->for_ms;

@@ -1,7 +1,8 @@
 /* The concerns about a service whose active region is down. explain/outage.h decides which stage
- * the outage is in; this file chooses the alarm for each stage, and words it. Several of these
- * concerns may hold at once to keep their alarms open, but screens show only one of them. rows.h
- * describes how these functions are called. */
+ * the outage is in (undecided, being confirmed, waiting for approval, or blocked); this file
+ * chooses the alarm and writes the texts for each stage. Several of these concerns may hold at
+ * once, so that each keeps its alarm open. All but one are then marked `hidden`, and people see
+ * only that one. rows.h describes how these functions are called. */
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
@@ -12,13 +13,16 @@
 #include "explain/document_parts.h"
 #include "explain/outage.h"
 
-/* How long the page DOWN waits. The nodes notice an outage one after the other, and the leader may
- * have died with the region, so a decision takes some time even if all goes well. */
+/* How long an outage must last before the alarm `down` is sent. Even if all goes well, the group
+ * needs some time to decide on a failover: the nodes notice the outage one after the other, and the
+ * leader may have died with the region. */
 #define DOWN_PAGE_AFTER_MS 30000
-/* When a move counts as overdue. Invariant 30 (docs/internals/protocol.md) demands a page within a
- * minute. */
+/* If an outage has lasted this long and no move has been decided, the move counts as overdue, and
+ * the alarm `down` is sent. Invariant 30 (docs/internals/protocol.md) demands that a person is
+ * paged within a minute. */
 #define OVERDUE_AFTER_MS 55000
-#define DECISION_MS 5000 /* the time allowed for a decision after `confirm` has passed */
+/* How long the leader may take to decide on a move after the spec's `confirm` time has passed. */
+#define DECISION_MS 5000
 
 static const char *outage_service_name(const struct facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
@@ -28,7 +32,8 @@ static bool is_observed(const struct facts *facts, uint32_t service) {
     return facts->state->spec.services[service].mode == MODE_OBSERVE;
 }
 
-/* Like outage_judge, but returns false in mode observe. That mode has a row of its own, which pages
+/* Whether the service's active region has an outage about which people should be paged; if so,
+ * fills *ret. Always false in mode `observe`, where concern_observed reports the outage and pages
  * nobody. */
 static bool find_pageable_outage(const struct facts *facts, uint32_t service, struct outage *ret) {
     return !is_observed(facts, service) && outage_judge(facts, service, ret);
@@ -44,16 +49,18 @@ static void begin_outage_texts(const struct facts *facts, const struct outage *o
     outage_say_down(facts, outage, concern->sentence);
     const struct service *s = &facts->state->services[outage->service];
     uint32_t users = course_users_region(s);
-    /* Name the users' region only during a move, or while the service is half-moved. At other times
-     * Noctua can't be sure: after a released step, a person may have changed the records. */
+    /* Say which region the users are sent to only during a move, or while the service is
+     * half-moved. At other times Noctua can't be sure of that region: after releasing (giving up) a
+     * step, a person may have changed the DNS records by hand. */
     if (users != outage->region && (execution_is_moving(&s->execution) || s->half_moved)) {
         concern_say(concern->sentence, ", and users are still in %s",
                     document_region_name(facts->state, users));
     }
 }
 
-/* If the replica set has lost its majority, says so and returns true. Only a person may declare
- * members dead, so the page asks whether they are, and gives the command that says yes. */
+/* If the replica set has lost its majority, adds that to the concern's texts and returns true. Only
+ * a person may declare the silent members dead. So the text asks whether they are dead, and the
+ * concern's command is the failover that declares them dead. */
 static bool say_lost_majority(const struct facts *facts, const struct outage *outage,
                               struct concern *concern) {
     char line[CONCERN_TEXT_SIZE];
@@ -78,7 +85,8 @@ static bool say_why_service_stays(const struct facts *facts, const struct outage
     if (!outage_say_why(facts, outage, why)) {
         return false;
     }
-    /* While the confirm window runs, the replica set may still elect a primary by itself. */
+    /* Don't mention a lost majority while the confirm window runs, because the replica set may
+     * still elect a primary by itself. */
     bool is_early = outage->stage == OUTAGE_CONFIRMING;
     if (!is_early && say_lost_majority(facts, outage, concern)) {
         return true;
@@ -111,9 +119,11 @@ static uint64_t seconds_left_ms(uint64_t window_ms, uint64_t held_ms) {
     return held_ms < window_ms ? (window_ms - held_ms + 999) / 1000 * 1000 : 0;
 }
 
-/* Appends when the move comes, as a range if necessary. Probes that hang may delay the decision
- * beyond `confirm`, while probes that are refused don't. A person who wants to veto the move needs
- * to know the earlier time. */
+/* Appends how soon the failover will start: "in 20s", or a range such as "in 20s to 35s". The
+ * failover starts at the earlier time, when the spec's `confirm` has passed, if the region refuses
+ * the probes at once. It may start as late as the later time if the probes hang until their
+ * timeout. Both times are given, because a person who wants to veto the move needs to know the
+ * earlier one. */
 static void say_when_move_comes(uint64_t soonest_ms, uint64_t latest_ms,
                                 char text[CONCERN_TEXT_SIZE]) {
     char soonest[DURATION_TEXT_SIZE];
@@ -131,8 +141,9 @@ static void say_when_move_comes(uint64_t soonest_ms, uint64_t latest_ms,
     }
 }
 
-/* For an outage in which nothing holds the move: says when the move or the request for approval
- * comes, and how to stop or approve the move. */
+/* Describes what happens next in an outage whose failover nothing blocks. Says when the service
+ * will move, or when Noctua will ask for approval, and gives the command that stops or approves the
+ * move. */
 static void say_what_comes_next(const struct facts *facts, const struct outage *outage,
                                 struct concern *concern) {
     const struct service *s = &facts->state->services[outage->service];
@@ -179,22 +190,26 @@ bool concern_blocked(const struct facts *facts, uint32_t service, struct concern
     return true;
 }
 
-/* Returns the time after which the confirm window should have ended, and the leader should have
- * committed either a move or a note on why there is none. */
+/* Returns how long after the start of an outage the failover counts as overdue. By then the confirm
+ * window should have ended, and the leader should have committed either a move or a note on why the
+ * service stays. */
 static uint64_t overdue_ms(const struct facts *facts, uint32_t service) {
     uint64_t end_ms = facts->state->spec.services[service].policy.confirm_ms + DECISION_MS;
     return end_ms > OVERDUE_AFTER_MS ? end_ms : OVERDUE_AFTER_MS;
 }
 
-/* Whether the open window may last longer than the spec's `confirm`, as it does after false alarms
- * or with slow probes. People must then hear of the outage before the window ends. */
+/* Whether the open confirm window may last longer than the spec's `confirm`. That happens after
+ * false alarms, or if the probes are slow. In that case people must be paged about the outage
+ * before the window ends. */
 static bool window_outlasts_confirm(const struct facts *facts, const struct outage *outage) {
     const struct spec_policy *policy = &facts->state->spec.services[outage->service].policy;
     return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 &&
            pace_window_ms(facts->state, outage->service) > policy->confirm_ms;
 }
 
-/* Pages about every outage for which the group's own decision raises no page. */
+/* Raises the alarm `down` for an outage about which no other alarm (for a move, a request for
+ * approval or a blocked move) pages people. Examples are an outage that too few regions confirm,
+ * one whose failover is overdue, and one whose failover a person has rejected. */
 bool concern_down(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
     if (!find_pageable_outage(facts, service, &outage)) {
@@ -205,8 +220,9 @@ bool concern_down(const struct facts *facts, uint32_t service, struct concern *c
     if (concern->hidden && (outage.stage != OUTAGE_CONFIRMING || outage.down_nodes == 0)) {
         return false;
     }
-    /* The concern also holds, hidden, during a confirm window. That keeps its stopwatch running
-     * while windows open and close, or the quorum comes and goes. */
+    /* This concern also holds during a confirm window, though hidden from people. An alarm is only
+     * sent once its concern has lasted without a break. Holding on keeps that time counting while
+     * confirm windows open and close, or the quorum comes and goes. */
     bool is_usual = concern->hidden && !window_outlasts_confirm(facts, &outage);
     concern->page_after_ms = is_usual ? overdue_ms(facts, service) : DOWN_PAGE_AFTER_MS;
     concern_describe_outage(facts, &outage, concern);
@@ -223,7 +239,8 @@ bool concern_approval(const struct facts *facts, uint32_t service, struct concer
     return true;
 }
 
-/* The alarm stays open for as long as the confirm window is open. */
+/* Whether the active region is suspected. This concern holds, and its alarm stays open, for as long
+ * as the confirm window is open. */
 bool concern_suspect(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
     if (!facts->state->services[service].suspect.open ||
@@ -231,8 +248,9 @@ bool concern_suspect(const struct facts *facts, uint32_t service, struct concern
         return false;
     }
     concern->hidden = outage.stage != OUTAGE_CONFIRMING;
-    /* In a region with errors, runs of failed probes open one window after the other. The alarm
-     * `errors` already pages about that region, so these windows don't. */
+    /* If a region fails only some of its probes, several failures in a row open a confirm window
+     * again and again. The alarm `errors` already pages people about that region, so raise no alarm
+     * for these windows. */
     if (!outage.of_errors && errors_are_seen(facts->state, service, outage.region)) {
         concern->alarm = ALARM_NONE;
     }

@@ -1,15 +1,17 @@
 /* The functions that the rows of the table in concerns.c name, and the helpers that they share.
  *
- * Each concern_test examines one subject: a service, a run, an override or a node. `index` is the
- * subject's position in its array in the state, or 0 for the group. The caller has filled in the
- * concern from its row. The function returns whether the concern holds, and writes the concern's
- * text and command. It may also change what the row has set, such as the alarm. */
+ * Each concern_test examines one subject: a service, a run, an override (a veto, pause or
+ * maintenance), a node, or the whole group. `index` is the subject's position in its array in the
+ * state, or 0 for the group. The caller has filled in the concern from its row. The function
+ * returns whether the concern holds, and writes the concern's text and command. It may also change
+ * what the row has set, such as the alarm. */
 #ifndef EXPLAIN_CONCERNS_ROWS_H
 #define EXPLAIN_CONCERNS_ROWS_H
 
 #include "explain/concerns.h"
 
-/* How long a step may wait for its target to accept a request before people are told. */
+/* How long a step of an operation may wait for its target to accept a request. After that, a
+ * concern reports the step as late. */
 #define STEP_LATE_MS 30000
 
 typedef bool concern_test(const struct facts *facts, uint32_t index, struct concern *concern);
@@ -36,7 +38,8 @@ concern_test concern_records_elsewhere, concern_records_repaired, concern_answer
 /* runs.c */
 concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_run_missed,
     concern_backup_missing;
-/* backups.c. Two rows share concern_backup_bad; the row's alarm says which problem is meant. */
+/* backups.c. The concerns BACKUP LATE and BACKUP SMALL share concern_backup_bad, which tells them
+ * apart by `concern->alarm`. */
 concern_test concern_backup_bad, concern_backup_unread;
 /* writes.c */
 concern_test concern_no_primary, concern_writes_fail;
@@ -53,16 +56,18 @@ void concern_end_sentence(struct concern *concern, const char *words, const char
  * first part to the concern's text, and makes the rest the concern's command. */
 void concern_set_from_line(struct concern *concern, const char *line);
 
-/* Writes the text, sentence and command for an outage. All rows about outages use these words, and
- * so does `noctuactl explain`. */
+/* Writes the concern's text, sentence and command for an outage of the active region. All concerns
+ * about outages call this function, and so does `noctuactl explain`. */
 struct outage;
 void concern_describe_outage(const struct facts *facts, const struct outage *outage,
                              struct concern *concern);
 
-/* Whether the leader has read each of the service's zones, and its replica set, in this epoch. */
+/* Whether the leader has read each of the service's DNS zones, and its replica set if that has a
+ * fence, during the service's current epoch. */
 bool concern_targets_are_read(const struct facts *facts, uint32_t service);
-/* Whether this node reads targets, and the last reading failed for none of the service's zones, its
- * replica set and its latch. A target that hasn't been read yet counts as readable. */
+/* Whether this node can read all of the service's targets: its zones, its replica set and its
+ * latch. False if the last reading of any of them failed, and on a node that doesn't lead, because
+ * only the leader reads targets. A target that hasn't been read yet counts as readable. */
 bool concern_targets_are_readable(const struct facts *facts, uint32_t service);
 
 #endif

@@ -14,11 +14,12 @@
 #include "explain/page.h"
 #include "explain/document_parts.h"
 
-/* The page waits this long, because the person who has just started a run may be about to answer
- * its question. */
+/* A run must have waited for a person this long before the alarm is sent. The person who has just
+ * started the run may be about to answer the run's question anyway. */
 #define WAITS_PAGE_AFTER_MS 20000
-/* No command acknowledges a failed run. So the concern lasts this long, or until a later run of the
- * same runbook has ended. */
+/* How long the concern about a failed run lasts. It needs a time limit, because there is no command
+ * with which a person could acknowledge the failure. The concern ends sooner if a later run of the
+ * same runbook ends. */
 #define FAILURE_COUNTS_MS 3600000
 
 #define NUMBER_SIZE 24
@@ -121,8 +122,9 @@ bool concern_run_failed(const struct facts *facts, uint32_t index, struct concer
     return true;
 }
 
-/* Returns the time on which a majority of the clocks agrees. Returns 0 if they don't agree, or if
- * this node doesn't lead, since only the leader hears all clocks. */
+/* Returns the wall-clock time on which a majority of the nodes' clocks agrees. Returns 0 if no
+ * majority agrees. Also returns 0 on a follower, because only the leader receives the times of all
+ * nodes. */
 static uint64_t agreed_wall_ms(const struct facts *facts) {
     struct clocks clocks;
     if (facts->policy == NULL) {
@@ -167,8 +169,8 @@ bool concern_backup_missing(const struct facts *facts, uint32_t service, struct 
     return false;
 }
 
-/* The concern lasts until the runbook runs again, either by its schedule or by a person's
- * command. */
+/* Whether a scheduled run of one of the service's runbooks didn't begin. The concern lasts until
+ * that runbook runs again, either by its schedule or by a person's command. */
 bool concern_run_missed(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_service *spec = &facts->state->spec.services[service];

@@ -34,8 +34,9 @@ static bool append_advised_command(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* Advises an adoption, which restores a lost fence, or a repair, which corrects the records, or
- * both in that order. If one of them would be refused, advises `explain` instead. */
+/* Sets the concern's command to an adoption (if `adopts`), a repair (if `repairs`), or both in that
+ * order. An adoption restores a lost fence, and a repair corrects the DNS records. If one of them
+ * would be refused, the command is `noctuactl explain` instead. */
 static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, bool adopts,
                                    bool repairs, struct concern *concern) {
     if ((adopts && !append_advised_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
@@ -73,24 +74,27 @@ void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
     if (facts->target != NULL && step->zone < spec->zone_count) {
         facts->target(facts->readings_context, spec->name, spec->zones[step->zone].id, &target);
     }
-    /* Simply trying again is useless if the step was refused before its INTENT recorded a fence, or
-     * if Route 53 has refused a repair. The step's detail says whether the fence or the records
-     * were the obstacle. */
+    /* In two cases a plain repair would only fail again. Either the step was refused before it had
+     * recorded the zone's fence (in its INTENT log entry), or the step that Route 53 refused was
+     * itself part of a repair. The step's `detail` then says what the obstacle was. A wrong fence
+     * needs an adoption, and wrong records need a correction by hand. */
     bool was_hopeless = step->phase == STEP_REFUSED && !execution->cancelled &&
                         (step->fence_before[0] == '\0' || execution->kind == EXECUTION_REPAIR);
     bool adopts =
         step->phase == STEP_UNKNOWN || (was_hopeless && strstr(step->detail, "fence") != NULL);
     bool by_hand = was_hopeless && !adopts && step->zone != TARGET_NUMBER_OF_LATCH;
     if (target.result == TARGET_RIGHT || target.result == TARGET_FOREIGN) {
-        /* The leader has read the zone since the step failed, so use that reading. */
+        /* The leader has read the zone since the step failed. Choose the advice from that reading,
+         * which is newer than the step's error. */
         adopts = has_remedy(&target, "adopt") || step->phase == STEP_UNKNOWN;
         by_hand = has_remedy(&target, "edit") || (by_hand && step->fence_before[0] != '\0');
     }
     /* If the zone no longer exists, a person must make a new one. The new zone has no fence, so it
      * needs an adoption. */
     adopts = adopts || (by_hand && strstr(step->detail, "NoSuchHostedZone") != NULL);
-    /* The detail may end with a part of the command that is advised below. Cut that part off. */
-    const char *advice = strstr(step->detail, ": run noctuactl"); /* half of the command below */
+    /* The step's detail may end with advice of its own (": run noctuactl ..."). Cut that advice
+     * off, because advise_adopt_or_repair below gives the complete command. */
+    const char *advice = strstr(step->detail, ": run noctuactl");
     int length = (int)(advice != NULL ? (size_t)(advice - step->detail) : strlen(step->detail));
     concern_say(concern->text, "%s%.*s%s", length == 0 ? "" : ": ", length, step->detail,
                 by_hand ? BY_HAND ", then go on" : "");

@@ -1,6 +1,6 @@
 /* Advice on how to put a service's DNS records and fences right. The concerns about targets and
- * stopped moves use it. An adoption or a repair is first previewed against the current facts, so
- * that people aren't told to type a command that would be refused. */
+ * stopped moves use it. Before an adoption or a repair is advised, it is checked against the
+ * current state, so that people aren't told to type a command that would be refused. */
 #ifndef EXPLAIN_CONCERNS_TARGET_ADVICE_H
 #define EXPLAIN_CONCERNS_TARGET_ADVICE_H
 
@@ -11,13 +11,14 @@
 void concern_advise_on_target(const struct facts *facts, uint32_t service,
                               const struct target_facts *target, struct concern *concern);
 
-/* Like concern_advise_on_target, but for a failed step that should have written the active region's
- * records. */
+/* For a failed step that should have written the active region's DNS records: appends why the step
+ * failed to the concern's text, and sets the command that puts the records right. */
 void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
                                    const struct step *step, struct concern *concern);
 
-/* Finds the first zone whose records send users to another region, or whose fence is newer than the
- * group's epochs, and stores its reading in *ret. Returns false if this node knows no such zone. */
+/* Finds the service's first DNS zone whose records send users to a region that isn't active, or
+ * whose fence names an epoch that the group doesn't know. Stores the leader's last reading of that
+ * zone in *ret. Returns false if this node knows no such zone. */
 bool concern_find_zone_pointing_elsewhere(const struct facts *facts, uint32_t service,
                                           struct target_facts *ret);
 

@@ -1,6 +1,7 @@
-/* The concerns about a service at rest: what the leader has read at the service's targets (zones,
- * replica set and latch), and whether the next outage would be noticed and handled. target_advice.c
- * chooses the commands that put a target right. rows.h describes how these functions are called. */
+/* The concerns about a service between moves. Some report what the leader has found wrong when it
+ * read the service's targets (zones, replica set and latch). The others warn that the next outage
+ * wouldn't be noticed, or wouldn't lead to a failover. target_advice.c chooses the commands that
+ * put a target right. rows.h describes how these functions are called. */
 #include <assert.h>
 
 #include "base/advice.h"
@@ -13,21 +14,23 @@
 #include "explain/document_parts.h"
 #include "recent.h"
 
-/* Route 53's health checkers may need this long to change their result. */
+/* Name servers must answer with the wrong region for this long before the alarm is sent. Their
+ * answers depend on Route 53's health checks, which may need this long to change their result. */
 #define ANSWERS_PAGE_AFTER_MS 30000
 #define REPAIR_TOLD_MS 300000 /* how long the alarm about an automatic repair stays open */
 #define UNWATCHED_PAGE_AFTER_MS 45000
 
 /* Counts the service's zones, plus its replica set if that has a fence. The latch is not counted.
- * Returns 0 if this node reads no targets. */
+ * Returns 0 on a follower, because only the leader reads targets. */
 static uint32_t count_zones_and_set(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     return facts->target == NULL ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
 }
 
-/* Gets the last reading of one target. `index` counts the zones first, then the replica set if it
- * has a fence, and then the latch. Returns the zone's ID, NULL for the replica set, or
- * LATCH_NAME. */
+/* Stores the leader's last reading of one of the service's targets in *ret. `index` numbers the
+ * targets: first the zones, then the replica set if it has a fence, and then the latch. Returns the
+ * zone's ID if the target is a zone, NULL if it is the replica set, and LATCH_NAME if it is the
+ * latch. */
 static const char *read_target_at(const struct facts *facts, uint32_t service, uint32_t index,
                                   struct target_facts *ret) {
     assert(facts->target != NULL);
@@ -61,8 +64,8 @@ bool concern_targets_are_readable(const struct facts *facts, uint32_t service) {
     return all;
 }
 
-/* A person who has set `foreign_change: repair` doesn't expect this page, so say why Noctua doesn't
- * repair the records itself. */
+/* With `foreign_change: repair` in the spec, a person expects Noctua to correct records that point
+ * to the wrong region. If Noctua refuses to do that, appends the reason to the concern's text. */
 static void say_why_not_repaired(const struct state *state, uint32_t service,
                                  const struct target_facts *target, struct concern *concern) {
     const char *why;
@@ -86,7 +89,9 @@ bool concern_records_elsewhere(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* Whatever changed the records will probably do so again, so each repair pages anew. */
+/* Whether Noctua has recently begun an automatic repair of the service's DNS records. Each new
+ * repair pages people again, because whatever changed the records will probably change them once
+ * more. */
 bool concern_records_repaired(const struct facts *facts, uint32_t service,
                               struct concern *concern) {
     const struct service *s = &facts->state->services[service];
@@ -111,8 +116,8 @@ bool concern_records_repaired(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* Route 53's name servers answer with another region, although the records name the active region
- * or haven't been read yet. */
+/* Whether Route 53's name servers send users to a region that isn't active, although the records
+ * aren't known to be wrong: they name the active region, or the leader hasn't read them yet. */
 bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     const struct service *s = &facts->state->services[service];
@@ -150,7 +155,9 @@ bool concern_foreign_change(const struct facts *facts, uint32_t service, struct 
         struct target_facts target;
         const char *zone = read_target_at(facts, service, index, &target);
         if (target.result == TARGET_FOREIGN && !target.is_fenced) {
-            /* Hide the concern if RECORDS ELSEWHERE shows the same line. */
+            /* If the zone's records point to another region, or its fence is newer than the
+             * group's, the concern RECORDS ELSEWHERE already shows the same text. Hide this concern
+             * then. */
             concern->hidden =
                 index < spec->zone_count && (target_points_elsewhere(&target) || target.is_newer);
             describe_target(facts, service, zone, &target, concern);
@@ -172,8 +179,8 @@ bool concern_immovable(const struct facts *facts, uint32_t service, struct conce
     return false;
 }
 
-/* A person or an election has moved the primary out of the active region. The members' priorities
- * may bring it back, so the page waits. */
+/* Whether a person or an election has moved the replica set's primary out of the active region. The
+ * alarm is only sent after a delay, because the members' priorities may bring the primary back. */
 bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     const struct state *state = facts->state;
@@ -207,7 +214,8 @@ bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* No node has an opinion of the active region, so an outage would go unnoticed. */
+/* Whether no node can tell if the active region is up or down. An outage would then go
+ * unnoticed. */
 bool concern_unwatched(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -233,8 +241,9 @@ bool concern_unwatched(const struct facts *facts, uint32_t service, struct conce
     return true;
 }
 
-/* The service is at home, but its latch isn't armed, for example after a failback. The next
- * failover would then depend on Route 53's control plane. */
+/* Whether the service is in its home region, but its latch isn't armed (the DNS records aren't set
+ * up to follow the latch). That happens after a failback, for example. The next failover would then
+ * only work if Route 53 accepts changes to records. */
 bool concern_unprepared(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_service *spec = &facts->state->spec.services[service];
@@ -247,8 +256,10 @@ bool concern_unprepared(const struct facts *facts, uint32_t service, struct conc
     return true;
 }
 
-/* A leader reads the targets within seconds of its election and of each move. Until then `ready`
- * can't pass even if nothing is wrong, so this concern waits for those readings. */
+/* Whether a failover of the service would fail now, as `noctuactl ready` judges it. `ready` can't
+ * pass before the leader has read the service's targets, even if nothing is wrong. So this concern
+ * doesn't hold until the leader has read them, which it does within seconds of its election and of
+ * each move. */
 bool concern_not_ready(const struct facts *facts, uint32_t service, struct concern *concern) {
     char why[REASON_SIZE];
     if (facts->policy == NULL || !document_should_be_ready(facts, service) ||

@@ -1,6 +1,6 @@
 /* The concerns about a move that waits, a move that Noctua gave up (ended, undid or redirected),
- * and a data store that such a move may have left writable. The words come from explain/course.h
- * and explain/ending.h. rows.h describes how these functions are called. */
+ * and a data store that such a move may have left writable. The texts of these concerns come from
+ * explain/course.h and explain/ending.h. rows.h describes how these functions are called. */
 #include <inttypes.h>
 
 #include "base/advice.h"
@@ -13,10 +13,12 @@
 #include "explain/outage.h"
 #include "recent.h"
 
-/* An election in a replica set closes a gate for a moment, so the page waits this long. */
+/* A gate must block the undo or redirection of a move for this long before the alarm is sent. The
+ * wait is needed because an election in the replica set makes a gate fail for a moment. */
 #define GATE_PAGE_AFTER_MS 5000
-/* How long the alarm about a move that Noctua gave up stays open. No command acknowledges the
- * alarm, and the undo or redirection itself may be over in a second. */
+/* How long the alarm stays open after Noctua gave up a move (ended, undid or redirected it). The
+ * alarm can't simply last as long as the undo or redirection, which may be over in a second. It
+ * can't last until a person acknowledges it either, because there is no command for that. */
 #define TURN_TOLD_MS 300000
 
 /* --- a move that waits --- */
@@ -55,10 +57,11 @@ bool concern_turn_approval(const struct facts *facts, uint32_t service, struct c
     return move_waits_for(facts, service, COURSE_APPROVAL, concern);
 }
 
-/* Whether the move's destination is in trouble, or the move has made no progress for a minute.
- * Invariant 30 (docs/internals/protocol.md) demands a page for such a move. `has_switched` selects
- * moves after their switch, or before it. A stalled move is left to concern_step_waits if that
- * concern holds. */
+/* Whether the service's open move is stuck: its destination is in trouble, or the move has made no
+ * progress for a minute. Invariant 30 (docs/internals/protocol.md) demands that a person is paged
+ * about such a move. If `has_switched` is true, only a move that is past its `switch` step counts;
+ * otherwise only a move that is before it. Returns false for a move that merely makes no progress
+ * if concern_step_waits already reports that move. */
 static bool move_waits(const struct facts *facts, uint32_t service, bool has_switched,
                        struct concern *concern) {
     uint64_t stalled_ms = facts->waiting[service].stalled_ms;
@@ -71,7 +74,8 @@ static bool move_waits(const struct facts *facts, uint32_t service, bool has_swi
         (stalled_ms < COURSE_STALLED_MS || concern_step_waits(facts, service, &step_concern))) {
         return false;
     }
-    /* For a gate or a missing approval, BLOCKED or WAITS FOR APPROVAL shows the same text. */
+    /* If the move waits for a gate or for an approval, the concern BLOCKED or WAITS FOR APPROVAL
+     * already shows the same text. Hide this concern then. */
     concern->hidden = course.wait >= COURSE_GATE;
     concern->since_wall_ms = course_is_held(&course) ? 0 : facts->wall_ms - stalled_ms;
     describe_wait(facts, service, &course, concern);
@@ -88,8 +92,9 @@ bool concern_records_wait(const struct facts *facts, uint32_t service, struct co
 
 /* --- a move that Noctua gave up --- */
 
-/* Returns when the move ended. If the move began on a leader whose clock was ahead, it seems to
- * have taken no time. In that case only the event of its end has the right time. */
+/* Returns the wall-clock time at which the move ended. Usually that is its start plus `took_ms`.
+ * But if the move began on a leader whose clock was ahead, the start is too late and `took_ms` is
+ * 0. In that case the time is taken from the event that recorded the move's end. */
 static uint64_t ended_wall_ms(const struct state *state, const struct move *move) {
     for (uint64_t number = state->event_count; move->took_ms == 0; number--) {
         const struct event *event = document_find_event(state, number);
@@ -134,8 +139,9 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
         concern_say(concern->text, ". Epoch %" PRIu64 " is under way: ", s->execution.epoch);
         course_say(&course, concern->text);
     } else if (!s->half_moved) {
-        /* Say where the users are only if the service isn't half-moved. If it is, the records are
-         * only a guess, and HALF MOVED pages about that. */
+        /* Say which region the users are sent to only if the service isn't half-moved. For a
+         * half-moved service, Noctua could only guess where the DNS records point, and the concern
+         * HALF MOVED already pages people about that. */
         concern_say(concern->text, ". ");
         course_say_users(state, service, concern->text);
         if (!execution_is_open(&s->execution) && s->execution.epoch > ending.move->epoch) {
@@ -163,8 +169,9 @@ bool concern_move_redirected(const struct facts *facts, uint32_t service, struct
 
 /* --- a store that `before_switch` may have left writable --- */
 
-/* Advises a move to the active region. Such a move runs `before_switch`, and also brings the other
- * parts of a half-moved service back. */
+/* Sets the concern's command to a move whose destination is the region that is already active. Such
+ * a move runs the `before_switch` runbook, and also brings the parts of a half-moved service back
+ * from the other region. */
 static void advise_move_to_active(const struct facts *facts, uint32_t service,
                                   struct concern *concern) {
     const struct service *s = &facts->state->services[service];

@@ -1,18 +1,20 @@
-/* The concerns about a replica set that takes no writes, although no region is voted down for that:
- * the set has no primary, or its primary finishes no write. rows.h describes how these functions
- * are called. */
+/* The concerns about a replica set that takes no writes, for a reason that doesn't make the nodes
+ * vote any region down: the set has no primary, or its primary finishes no write. rows.h describes
+ * how these functions are called. */
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
 #include "explain/document_mongo.h"
 #include "explain/document_parts.h"
 
-/* The page waits this long, so that an election can end and each node can try the new primary. */
+/* The alarms of this file are only sent once the problem has lasted this long. That leaves time for
+ * an election in the replica set to end, and for each node to try the new primary. */
 #define PAGE_AFTER_MS 15000
 
-/* Whether some node sees the active region degraded or down; always false on a follower. This shows
- * that the primary is really missing: a node that can't log in, or hasn't asked yet, sees no
- * primary either, but its check doesn't fail. */
+/* Whether some node sees the active region degraded or down. Always false on a follower. The caller
+ * uses this to make sure that the replica set really has no primary. Seeing no primary isn't
+ * enough: a node that can't log in, or hasn't asked the set yet, sees none either. But such a
+ * node's check doesn't fail. */
 static bool some_node_sees_check_fail(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -24,8 +26,9 @@ static bool some_node_sees_check_fail(const struct facts *facts, uint32_t servic
     return is_missed;
 }
 
-/* With `steer: none`, the check `mongo` never votes a region down. A missing primary therefore
- * causes no outage and no page about one, and needs this concern. */
+/* Whether a replica set with `steer: none` (Noctua never promotes its members) has no primary. For
+ * such a set, the check `mongo` never votes a region down. A missing primary therefore doesn't
+ * count as an outage, and without this concern nobody would be paged. */
 bool concern_no_primary(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
@@ -56,8 +59,8 @@ static bool move_would_pass(const struct facts *facts, uint32_t service, enum ex
     return preview_move(facts, service, kind, to, 0, &move) == CORE_OK && move.failing == 0;
 }
 
-/* Adds the advice to fail over, if a failover would promote a member in another region than the
- * primary's and would pass its gates. */
+/* Advises a failover if it would help and is possible: its destination is not the region of the
+ * current primary, it would promote a member there, and all its gates would pass. */
 static void advise_failover(const struct facts *facts, uint32_t service, uint32_t primary_region,
                             struct concern *concern) {
     const char *name = facts->state->services[service].name;
@@ -75,8 +78,9 @@ static void advise_failover(const struct facts *facts, uint32_t service, uint32_
     }
 }
 
-/* The primary answers, but finishes no write. The replica set holds no election for that, and a
- * health URL may still pass, so only the nodes' `write_check` reveals the problem. */
+/* Whether the replica set's primary answers, but finishes no write. MongoDB doesn't elect another
+ * primary in that case, and the service's health URL may still pass. Only the nodes' test writes
+ * (`write_check` in the spec) reveal the problem. */
 bool concern_writes_fail(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];

@@ -1,6 +1,7 @@
-/* Describes a service's capacity for `status`, `plan` and `ready` (see capacity.h), and finds out
- * whether the active region runs fewer copies than its move wanted. Only the leader reads the
- * numbers of copies; core/capacity.h says how many are wanted. */
+/* Describes a service's capacity, which is the number of its copies (pods, tasks or instances) in
+ * each region, for `status`, `plan` and `ready` (see capacity.h). Also finds out whether the active
+ * region runs fewer copies than the move to it wanted. Only the leader reads how many copies run;
+ * core/capacity.h says how many are wanted. */
 #include "capacity.h"
 
 #include <assert.h>
@@ -13,8 +14,9 @@
 #include "base/text.h"
 #include "core/capacity.h"
 
-/* For this long after a move, an autoscaler that could run enough copies is expected to keep the
- * number that the move asked for. Afterwards it may follow the load. */
+/* For this long after a move, it is reported if an autoscaler runs fewer copies than the move asked
+ * for. After that, the autoscaler may scale down with the load, provided that its maximum is at
+ * least the number of copies that the move asked for. */
 #define FLOOR_WATCHED_MS (UINT64_C(24) * 3600 * 1000)
 
 struct copies_facts document_read_copies(const struct facts *facts, uint32_t service,
@@ -40,7 +42,8 @@ json_t *document_copies_then(const struct facts *facts, uint32_t service, enum s
     return document_format("%" PRIu32, copies);
 }
 
-/* Returns the obstacle to a raise, followed by what a person should check before a raise. */
+/* Returns a text about scaling up this capacity: first what would hinder that (or why the copies
+ * couldn't be read), and then what a person should check beforehand. Either part may be missing. */
 static json_t *copies_trouble(const struct copies_facts *copies) {
     if (copies->caution == NULL) {
         return document_text(copies->words);
@@ -127,9 +130,10 @@ struct copies_line document_copies_line(const struct facts *facts, uint32_t serv
     return line;
 }
 
-/* Whether users were sent to a cold standby that no majority of the nodes has seen alive since the
- * move was decided. A standby that came up and failed later doesn't count: that is an ordinary
- * outage. */
+/* Whether the last move sent users to a cold standby (a region that was scaled to zero copies), and
+ * that region hasn't come up yet. It counts as having come up once a majority of the nodes has seen
+ * it alive after the move was decided. If it came up and failed later, the result is false, because
+ * that is an ordinary outage. */
 static bool has_not_warmed_up(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -156,8 +160,9 @@ static uint32_t find_raising_step(const struct state *state, uint32_t service, u
     return NONE_INDEX;
 }
 
-/* Whether the copies that the move wanted have never all become ready. If the spec wants fewer
- * copies by now, that lower number is enough. If the result is true, `why` gets the reason. */
+/* Whether the move to the active region asked for more copies than have ever become ready there. If
+ * the spec has been changed to want fewer copies since, only that many need to be ready. If the
+ * result is true, `why` gets the reason. */
 static bool raise_is_unmet(const struct facts *facts, uint32_t service, uint32_t capacity,
                            const struct raise *raise, char why[REASON_SIZE]) {
     const struct service *s = &facts->state->services[service];
@@ -180,9 +185,11 @@ static bool raise_is_unmet(const struct facts *facts, uint32_t service, uint32_t
     return true;
 }
 
-/* Whether somebody has lowered the number of copies since the move raised it. If so, `why` says
- * who. Only a reading from after the raise counts. Losing the 10 % that are added to the peak is
- * tolerated, because a deployment restores the usual number. */
+/* Whether somebody has lowered the number of copies in the active region since the move raised it.
+ * If so, `why` says who. Only a reading that was taken after the move had raised the copies counts.
+ * Unless the spec gives `replicas`, a move asks for the old region's peak number of copies plus
+ * 10 %. Losing only those extra 10 % isn't reported, because the next deployment of the service
+ * normally takes them away. */
 static bool raise_was_set_back(const struct facts *facts, uint32_t service, uint32_t capacity,
                                const struct raise *raise, char why[REASON_SIZE]) {
     const struct state *state = facts->state;
@@ -229,8 +236,9 @@ bool document_short_of_capacity(const struct facts *facts, uint32_t service, cha
     return false;
 }
 
-/* Returns how many copies the run will find at `step`, if there are `copies` at its start. Earlier
- * `scale` steps of the run may raise the number. */
+/* Returns how many copies a runbook's run will find when it reaches `step`, given that there are
+ * `copies` when the run starts. The result is higher than `copies` if an earlier `scale` step of
+ * the run scales the same capacity up. */
 static uint32_t copies_at_step(const struct run *run, uint32_t step, uint32_t copies) {
     for (uint32_t i = 0; i < step; i++) {
         const struct spec_run_step *earlier = &run->steps[i].what;
@@ -254,8 +262,8 @@ bool document_append_restart_warnings(const struct facts *facts, const struct ru
         }
         uint32_t capacity = spec_find_capacity(&state->spec.services[service], step->text);
         struct copies_facts copies = document_read_copies(facts, service, capacity, region);
-        /* If the region is a standby, a move will have raised its copies before the runbook runs
-         * there. */
+        /* If the region is a standby, the runbook will only run there after a move. So count with
+         * the number of copies to which that move will have scaled the region up. */
         uint32_t raised = region == state->services[service].active
                               ? 0
                               : capacity_wanted(state, service, capacity);

@@ -8,14 +8,15 @@
 #include "recent.h"
 #include "yaml/mongo_uri.h"
 
-/* For this long after a new spec, nodes may not have applied it yet, or may not have made the first
- * probe of its checks. */
+/* For this long after a new spec was committed, a node may have no opinions for a harmless reason:
+ * it hasn't applied the spec yet, or hasn't finished the first probes of the spec's checks. */
 #define SPEC_IS_NEW_MS 10000
 
-/* The codes of probe/result.h that mean that a check gives no result until a person acts. If the
- * code is about a file, the file's name is put before the words. */
+/* The result codes of probes (see probe/result.h) which mean that the node can't make the check
+ * until a person fixes something, each with an explanation for that person. */
 static const struct reason {
-    const char *code, *words; /* behind the name of the file, if it is about one */
+    /* If the code is about a file, `words` is printed after that file's name. */
+    const char *code, *words;
 } reasons[] = {
     {"ca_missing", "isn't there (`ca`)"},
     {"ca_file", "can't be used as `ca`: event probe_file in the node's log says why"},
@@ -44,8 +45,9 @@ static const struct reason *find_reason_by_code(const char *code) {
     return NULL;
 }
 
-/* Returns the node's opinion of the region, or NULL if this node has no report of that node under
- * the current spec. */
+/* Returns the opinion that `node` has reported of the service in the region. Returns NULL if the
+ * local node has no report from `node`, or if that report was made under another spec than the
+ * current one. */
 static const struct report_opinion *reported_opinion(const struct facts *facts, uint32_t node,
                                                      uint32_t service, uint32_t region) {
     const struct report *report = document_node_report(facts, node);
@@ -102,16 +104,18 @@ bool document_node_is_probing(const struct facts *facts, uint32_t node, uint32_t
     if (opinion == NULL) {
         return false;
     }
-    /* An unknown opinion will soon be known if the check's last probe gave a real result, whether
-     * success or failure, and the node isn't cut off from its `control` hosts. */
+    /* Even if the node's opinion is still unknown, it will soon be known if two conditions hold.
+     * First, the check's last probe gave a real result, whether success or failure. Second, the
+     * node reaches at least one of its `control` hosts (hosts that it contacts to test its own
+     * network), or has none configured. */
     bool counts = opinion->failing_ms > 0 || text_equal(opinion->worst_code, "ok");
     const struct report *report = document_node_report(facts, node);
     bool is_cut_off = report->control_total > 0 && report->control_reachable == 0;
     return opinion->value != OPINION_UNKNOWN || (counts && !is_cut_off);
 }
 
-/* Returns the name that the spec gives the file which `code` is about, or "" if the code isn't
- * about a file. */
+/* If the probe's result `code` is about one of the check's TLS files (CA, certificate or key),
+ * returns that file's name as the spec gives it. Otherwise returns "". */
 static const char *file_of_code(const struct spec_check *check, const char *code) {
     return text_starts_with(code, "ca_")     ? check->ca_file
            : text_starts_with(code, "cert_") ? check->cert_file
@@ -119,8 +123,9 @@ static const char *file_of_code(const struct spec_check *check, const char *code
                                              : "";
 }
 
-/* Returns why the node can't make the check, from the first region for which it gives a reason.
- * Returns NULL if the node gives no such reason. */
+/* Returns why the node can't make the check, according to the node's report. The report has a
+ * result for each region, and the first result that is listed in `reasons` is used. Returns NULL if
+ * no result is listed there. */
 static const struct reason *find_reason_of_node(const struct facts *facts, uint32_t node,
                                                 uint32_t service, const char *check) {
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {

@@ -1,7 +1,8 @@
 /* The choices that a person has when a replica set keeps a service from moving: the set has lost
- * its majority, has no member to promote, or got a forced config with an unknown result. Each
- * choice is a line of text, usually with a command to paste. `explain`, `status SERVICE` and the
- * pages about outages show them. The functions are declared in forced.h and explain/documents.h. */
+ * its majority, has no member to promote, or was sent a forced reconfiguration whose result is
+ * unknown. Each choice is a line of text, usually with a command to paste. `explain`, `status
+ * SERVICE` and the alarms about outages show them. The functions are declared in forced.h and
+ * explain/documents.h. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,7 +12,8 @@
 #include "forced.h"
 #include "explain/document_mongo.h"
 
-/* A replica set that may be in a move's way, and the list of choices that is being built for it. */
+/* What is known about a replica set that may keep its service from moving, and the list of choices
+ * (lines of advice for a person) that is being built for that set. */
 struct stuck {
     const struct facts *facts;
     const struct spec_service *spec;
@@ -26,8 +28,9 @@ static bool majority_is_lost(const struct stuck *stuck) {
     return stuck->view.facts.member_total > 0 && stuck->voters_alive < stuck->need;
 }
 
-/* Whether a person may declare members dead. The spec must allow a forced config, and the view must
- * list all members of the set. */
+/* Whether a person may declare members of the replica set dead. The spec must allow a forced
+ * reconfiguration. Also, the nodes' reports must list every member of the set, which they don't if
+ * the set is too large. */
 static bool may_be_declared(const struct stuck *stuck) {
     return spec_forbids_force(&stuck->spec->mongo) == NULL &&
            stuck->view.facts.member_total == stuck->view.facts.member_count;
@@ -80,17 +83,19 @@ static void append_failover(const struct state *state, uint32_t service, uint32_
     buffer_finish(&members);
 }
 
-/* What a person's failover to one region would meet. */
+/* How the replica set and the gates would be judged if a person ordered a failover to one
+ * region. */
 struct reading {
     struct mongo_verdict verdict;
-    /* The failing gates, as bits. mongo_election is left out, because waiting is enough to pass
-     * it. */
+    /* The gates that fail, as bits. The gate mongo_election is never included: it only gives the
+     * set time to elect a primary, so it passes by itself after a while. */
     uint32_t failing;
     uint64_t early_ms; /* how much longer mongo_election holds the move */
 };
 
-/* Reads the gates of a move to the region; if the majority is lost, with the silent members
- * declared dead. */
+/* Evaluates the gates of a person's failover to the region, and stores the result in *ret. If the
+ * replica set has lost its majority, and members may be declared dead, assumes that the person
+ * declares all silent members dead. */
 static void read_region_gates(const struct stuck *stuck, uint32_t region, struct reading *ret) {
     struct policy_input nothing;
     struct gate_reading gates[GATE_COUNT];
@@ -134,8 +139,9 @@ static void say_member_to_promote(const struct stuck *stuck, const struct mongo_
     buffer_finish(&line);
 }
 
-/* Explains how to force a config by hand on the servers. This is the only way if Noctua may not
- * force a config, or doesn't know all the members that would stay. */
+/* Appends a choice that tells a person how to force a reconfiguration of the replica set by hand,
+ * on the MongoDB servers. `why` says why Noctua can't do it: for example, the spec forbids it, or
+ * Noctua doesn't know all the members that would stay in the set. */
 static void say_force_by_hand(const struct stuck *stuck, uint32_t region, const char *why) {
     const struct mongo_facts *set = &stuck->view.facts;
     struct mongo_verdict verdict;
@@ -154,8 +160,8 @@ static void say_force_by_hand(const struct stuck *stuck, uint32_t region, const 
     say_member_to_promote(stuck, &verdict);
 }
 
-/* For a region without a member to promote: says which of its members could be promoted if they
- * were healthy. */
+/* Appends a line for a region that has no member to promote. The line names the region's members
+ * that could be promoted once they answer or become secondaries. */
 static void say_nobody_to_promote(const struct stuck *stuck, uint32_t region) {
     const struct mongo_facts *set = &stuck->view.facts;
     struct buffer line;
@@ -348,7 +354,7 @@ bool document_append_choices_after_force(const struct facts *facts, uint32_t ser
 }
 
 /* Returns the first region in which a member could be promoted if the silent members were declared
- * dead, or NONE_INDEX. *ret gets the gates of a move to that region. */
+ * dead, or NONE_INDEX. *ret gets the results of the gates for a move to that region. */
 static uint32_t find_region_to_force(const struct stuck *stuck, struct reading *ret) {
     const struct service *s = &stuck->facts->state->services[stuck->service];
     for (uint32_t i = 0; i <= stuck->spec->target_count; i++) {
@@ -385,7 +391,8 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
         append_failover(state, service, to, &stuck.view.facts, stuck.silent, way_out.failing,
                         &line);
     }
-    /* Give the command only if all of it fits: a part of a command is useless. */
+    /* Give the failover command only if all of it fits into `text`, because a truncated command is
+     * useless. Otherwise point to `noctuactl explain`. */
     bool fits = to != NONE_INDEX && !line.failed && line.size_bytes < left;
     if (left > 0 && fits) {
         (void)text_copy(text + used, left, line.data);

@@ -1,13 +1,15 @@
 /* Says in words which nodes' clocks are wrong, for the concerns about clocks and for `noctuactl
- * nodes`. Only the leader hears all clocks; clocks_read in core/ compares them. */
+ * nodes`. Only the leader receives the times of all nodes; clocks_read in core/ compares those
+ * times. */
 #include <stdio.h>
 
 #include "base/text.h"
 #include "core/clocks.h"
 #include "explain/document_parts.h"
 
-/* Formats a clock's offset, such as "12s", "90m", "1h" or "3h25m". Reports may be late, so the
- * offset isn't exact: it is rounded to seconds, and from 10 minutes on to minutes. */
+/* Formats how far a node's clock is off, such as "12s", "90m", "1h" or "3h25m". The offset isn't
+ * exact, because the report that carries the node's time may arrive late. So it is rounded to
+ * seconds, or to minutes if it is 10 minutes or more. */
 static const char *offset_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
     uint64_t unit_ms = off_ms >= 600000 ? 60000 : 1000;
     uint64_t rounded_ms = (off_ms + unit_ms / 2) / unit_ms * unit_ms;
@@ -40,8 +42,8 @@ static uint32_t append_wrong_clocks(const struct state *state, const struct cloc
     return wrong;
 }
 
-/* If no majority agrees, no clock is known to be right. The differences are therefore given
- * relative to the leader's clock. */
+/* Describes the nodes' clocks when no majority of them agrees. No clock is then known to be right,
+ * so each clock is compared with the leader's. */
 static void append_disagreement(const struct facts *facts, const struct clocks *clocks,
                                 struct buffer *line) {
     const struct state *state = facts->state;

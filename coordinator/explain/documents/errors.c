@@ -1,5 +1,5 @@
-/* Turns the nodes' reports into the share of probes that fail in a region, for documents and for
- * the concerns about errors. See errors.h. */
+/* Turns the nodes' reports into the share of probes that fail in a region, for the JSON output of
+ * commands and for the concerns about errors. See errors.h. */
 #include "errors.h"
 
 #include <inttypes.h>
@@ -10,9 +10,11 @@ static uint32_t percent_of(const struct report_opinion *opinion, bool of_day) {
     return of_day ? opinion->errors_day_percent : opinion->errors_percent;
 }
 
-/* Returns the opinion with the highest share of errors that a majority of the reports has reached,
- * because one node with a bad network says nothing about the region. `of_day` selects the worst
- * share of the last 24 hours instead of the current share. Returns NULL if no node reports. */
+/* Returns the opinion of the node that reports the median share of failed probes in the region. So
+ * a majority of the reporting nodes sees at least that share. The median is used because one node
+ * with a bad network says nothing about the region. If `of_day` is true, the nodes' worst shares of
+ * the last 24 hours are compared instead of their current shares. Returns NULL if no node
+ * reports. */
 static const struct report_opinion *find_median(const struct facts *facts, uint32_t service,
                                                 uint32_t region, bool of_day) {
     const struct report_opinion *sorted[NODE_MAX];

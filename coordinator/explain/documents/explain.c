@@ -1,9 +1,10 @@
-/* The document of `noctuactl explain`: why a service was moved or wasn't, and what a person can do
- * about it.
+/* The JSON output of `noctuactl explain`: why a service was moved or wasn't, and what a person can
+ * do about it.
  *
- * init_story first decides what to explain: a move that a person asks about, the open or last
- * execution, a move that mode observe only recorded, or what automation would do now. The headline,
- * gates, choices and evidence are then all made from that `struct story`. */
+ * init_story first decides which move to explain. That is a move that a person asks about, the open
+ * or last execution, a move that Noctua would have made but only recorded (in mode `observe`), or
+ * the move that Noctua would make by itself now. The headline, gates, choices and evidence are then
+ * all made from the resulting `struct story`. */
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
@@ -28,14 +29,19 @@ struct story {
     const struct facts *facts;
     uint32_t service;
     const struct move_preview *asked; /* the move that a person asks about, or NULL */
-    struct move_preview automatic;    /* what automation would do now */
+    struct move_preview automatic;    /* the failover that Noctua would choose by itself now */
     struct outage outage;
-    bool is_down;                  /* the active region is down, or looks down */
-    bool lags;                     /* `automatic` leads to a region that only its lag rules out */
-    const struct event *last;      /* the result of find_last_ending; may be NULL */
-    bool of_execution;             /* the open or last execution is what is explained */
-    const struct move *would_have; /* the recorded move that is explained, or NULL */
-    const struct gate_reading *gates; /* of whichever move is explained */
+    bool is_down; /* the active region is down, or looks down */
+    /* No standby qualifies, and the destination of `automatic` is one that is refused for its
+     * replication lag. */
+    bool lags;
+    /* The newest event that ended a suspicion or a move of the service, or NULL. */
+    const struct event *last;
+    bool of_execution; /* true if the open or last execution is being explained */
+    /* If a move that mode `observe` only recorded is being explained, this is that move. Otherwise
+     * it is NULL. */
+    const struct move *would_have;
+    const struct gate_reading *gates; /* the gates of the move that is being explained */
     uint32_t failing;                 /* the bits of the failing gates among `gates` */
 };
 
@@ -56,8 +62,8 @@ static const struct event *find_last_ending(const struct state *state, const cha
     return NULL;
 }
 
-/* Returns the move that mode observe would have made, if that is the service's newest row in the
- * history. Otherwise returns NULL. */
+/* In mode `observe`, Noctua only records the moves that it would have made. If the service's newest
+ * entry in the history of moves is such a record, returns it. Otherwise returns NULL. */
 static const struct move *find_last_would_have(const struct state *state, const char *service) {
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
@@ -76,8 +82,9 @@ static uint32_t failing_gates(const struct gate_reading gates[GATE_COUNT]) {
     return failing;
 }
 
-/* Previews the automatic move. If there is no destination only because a region lags too much,
- * previews the move to that region, because a person wants to know of the lag. */
+/* Stores in `story->automatic` the failover that Noctua would choose by itself now. If no standby
+ * qualifies, and one of them is refused for its replication lag, stores the move to that standby
+ * instead. The explanation then shows the lag, which a person wants to know. */
 static void preview_automatic_move(struct story *story) {
     uint32_t laggard = preview_lagging_standby(story->facts, story->service);
     story->lags = laggard != NONE_INDEX;
@@ -99,8 +106,8 @@ static void init_story(struct story *story, const struct facts *facts, uint32_t 
     story->last = find_last_ending(facts->state, s->name);
     bool ended_last = story->last != NULL && story->last->kind != EVENT_UNSUSPECT;
     story->is_down = outage_judge(facts, service, &story->outage);
-    /* During an outage the last execution is of no interest, unless it is this outage's own move
-     * and has lapsed. */
+    /* During an outage, explain the outage rather than the last execution. The exception is a move
+     * that was decided during this outage and has lapsed (it ended before anything was sent). */
     bool has_lapsed = ended_last && story->last->kind == EVENT_LAPSED &&
                       story->last->index > story->outage.since_index;
     bool has_errors = service_is_managed(s) && errors_are_seen(facts->state, service, s->active);
@@ -264,8 +271,9 @@ static void offer(json_t *choices, const char *words, const char *command) {
                     document_format("%s%s%s", words, words[0] == '\0' ? "" : ": ", command));
 }
 
-/* If an undo or a redirection is due and a person can let it begin, offers the command for that. A
- * pause is left out here, because choices_of_open offers `resume` anyway. */
+/* If Noctua wants to undo or redirect the open move, but is held back by the mode, a veto or
+ * maintenance, offers the command that lets Noctua go ahead. If a pause holds it back, nothing is
+ * offered here, because choices_of_open offers `noctuactl resume` anyway. */
 static void offer_turn(const struct story *story, const struct course *course, json_t *choices) {
     bool undoes = course->turn_to == story->facts->state->services[story->service].active;
     if (course->turn_gate == GATE_MODE || course->turn_gate == GATE_VETOED ||
@@ -303,8 +311,9 @@ static void choices_of_open(const struct story *story, json_t *choices) {
                                       : ADVICE(resume, name));
 }
 
-/* Offers a person's failover to the region, with --skip for the gates that fail. Returns false, and
- * offers nothing, if even that move would be refused or the region looks down, too. */
+/* Appends to `choices` the command for a failover to the region `to`, with --skip for the gates
+ * that fail. Returns false, and appends nothing, if the failover would be refused even with --skip,
+ * or if both the active region and `to` look down. */
 static bool offer_failover(const struct story *story, uint32_t to, const char *words,
                            json_t *choices) {
     struct move_preview move;
@@ -358,8 +367,9 @@ static void offer_failovers(const struct story *story, json_t *choices) {
 
 static void choices_of_half_moved(const struct story *story, json_t *choices) {
     const struct service *s = &story->facts->state->services[story->service];
-    /* If `from` and `to` are equal, another operation has followed the move that stopped, and the
-     * direction of that move is no longer known. */
+    /* The last execution is usually the move that left the service half-moved. But if its `from`
+     * and `to` are equal, it is a later operation, such as a repair. The direction of the move is
+     * then no longer known, so the choices can't be labelled "continue" and "reverse". */
     bool knows_direction = s->execution.to != s->execution.from;
     (void)offer_failover(story, s->execution.to, knows_direction ? "continue" : "", choices);
     if (knows_direction) {
@@ -367,7 +377,8 @@ static void choices_of_half_moved(const struct story *story, json_t *choices) {
     }
 }
 
-/* Whether the service can still move, or ask for approval, without a person. */
+/* Whether waiting can help: without any action by a person, Noctua may still move the service, or
+ * go on to ask for approval of the move. */
 static bool is_worth_waiting(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
@@ -415,7 +426,8 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     }
 }
 
-/* A region in maintenance is never suspected, so offer to end the maintenance. */
+/* If the region that is down is in maintenance, offers the command that ends the maintenance.
+ * Noctua never suspects a region in maintenance, so no failover would start until then. */
 static void offer_unmaintenance(const struct story *story, json_t *choices) {
     const struct state *state = story->facts->state;
     const struct override *maintenance =
@@ -470,7 +482,8 @@ static json_t *choices_of(const struct story *story) {
     return choices;
 }
 
-/* Appends a log index, unless it is 0, isn't above the last one, or the list is full. */
+/* Appends the log index `index` to the JSON array `evidence`, and stores it in *last. Does nothing
+ * if `index` is 0, if it isn't greater than *last, or if the array is full. */
 static void append_evidence(json_t *evidence, uint64_t index, uint64_t *last) {
     if (index != 0 && index > *last && json_array_size(evidence) < EVIDENCE_MAX) {
         document_append(evidence, document_number(index));
@@ -508,7 +521,8 @@ static json_t *evidence_of(const struct story *story) {
     return evidence;
 }
 
-/* Returns the nodes' reports that the execution's decision has cited. */
+/* Returns the nodes' reports that the leader gave as evidence when it decided on the execution. The
+ * array is empty unless an execution is being explained. */
 static json_t *cited_of(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
@@ -542,8 +556,9 @@ static json_t *sent_sentence(const struct story *story) {
                                            attempts == 1 ? " was" : "s were");
 }
 
-/* Returns the writes that the move may lose. This is only given for a move that hasn't begun, not
- * for an execution or for a move that mode observe has recorded. */
+/* Describes which writes to the replica set the explained move may lose. This is only done for a
+ * move that is still to be made. Returns NULL for an execution, and for a move that mode `observe`
+ * only recorded. */
 static json_t *loss_of(const struct story *story) {
     const struct move_preview *move = story->asked != NULL ? story->asked : &story->automatic;
     bool past = story->of_execution || story->would_have != NULL;

@@ -22,7 +22,7 @@ void document_loss_line(const struct mongo_view *view, const struct mongo_verdic
     char about[TEXT_ABOUT_SIZE];
     if (verdict->kind != MONGO_CASE_FORCED) {
         buffer_append_text(line, "May be lost: nothing that a majority acknowledged");
-        return; /* an elected member has all of those writes */
+        return; /* a member that wins an election has every write that a majority acknowledged */
     }
     if (verdict->member == NONE_INDEX || verdict->lag_ms == UINT64_MAX) {
         buffer_append_text(line, "May be lost: nobody knows how much");
@@ -47,7 +47,8 @@ void document_loss_line(const struct mongo_view *view, const struct mongo_verdic
     }
 }
 
-/* Whether `bits` includes every member of the region in which the member at `index` is. */
+/* `bits` is a set of the replica set's members, by their positions in `facts`. Returns whether it
+ * includes all members that are in the same region as the member at `index`. */
 static bool is_whole_region(const struct mongo_facts *facts, uint32_t bits, uint32_t index) {
     assert(index < facts->member_count);
     uint32_t region = facts->members[index].region;
@@ -100,7 +101,8 @@ static void end_sentence(json_t *sentences, struct buffer *text) {
     buffer_clear(text);
 }
 
-/* Returns the surviving members that have a vote now, but would have none in the forced config. */
+/* Returns the members that aren't declared dead and have a vote now, but would lose that vote in
+ * the forced reconfiguration. The result has a bit for each member's position in `view`. */
 static uint32_t find_losing_votes(const struct mongo_view *view) {
     uint32_t bits = 0;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {

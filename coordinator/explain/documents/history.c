@@ -1,6 +1,6 @@
-/* The document of `noctuactl history`, and the documents of single events, which `watch` and the
- * HTTP port stream. The state keeps the newest moves and events in two ring buffers; this file
- * finds them there, and gives each event a sentence. */
+/* The JSON output of `noctuactl history`, and the JSON for single events, which `noctuactl watch`
+ * and the HTTP port stream. The state keeps the newest moves and events in two ring buffers; this
+ * file finds them there, and gives each event a sentence. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -154,9 +154,9 @@ json_t *document_event(const struct event *event, uint64_t number) {
     return row;
 }
 
-/* For the event of a move's end, or of a step that was accepted, done or refused, returns the time
- * since that move or step began. Returns UINT64_MAX for other events, and if the event of the
- * beginning is no longer kept. */
+/* If `event` records the end of a move, returns how long the move took. If it records that a step
+ * was accepted, done or refused, returns the time since that step began. Returns UINT64_MAX for any
+ * other event, and if the event that recorded the beginning has been overwritten. */
 static uint64_t event_took_ms(const struct state *state, const struct event *event,
                               uint64_t number) {
     bool of_move = event->kind == EVENT_MOVE_ENDED;
@@ -183,8 +183,9 @@ static uint64_t event_took_ms(const struct state *state, const struct event *eve
     return UINT64_MAX;
 }
 
-/* If Noctua gave the move up, says so in the event's text. The plain result "half-moved" would send
- * a person to repair something that the next epoch is already repairing. */
+/* `row` is the JSON for the event of a move's end. If Noctua gave that move up (ended, undid or
+ * redirected it), replaces the row's text with one that says so. The usual text may only say
+ * "half-moved", which would make a person try to fix what Noctua's next move is already fixing. */
 static void add_ending(const struct state *state, const struct event *event, json_t *row) {
     const struct ending ending = ending_of_epoch(state, event->service, event->epoch);
     char words[CONCERN_TEXT_SIZE] = "";
@@ -238,9 +239,11 @@ static bool service_matches(const struct history_query *query, const char *servi
            text_equal(query->service, service);
 }
 
-/* Adds a row with the result "done" for an open operation that has finished its own work, and only
- * continues a move's raise of capacity (a repair, for example). The history has no row for it yet,
- * but `--wait` takes its exit status from the row of its epoch. */
+/* An operation such as a repair may have finished its own steps, but stay open to finish scaling up
+ * the copies that an earlier move asked for. If the query asks for the epoch of such an operation,
+ * appends a row for it with the result "done". The history only gets its real row when the
+ * operation ends, but a command with `--wait` needs a row now, because it takes its exit status
+ * from that row. */
 static void append_done_but_raising(const struct state *state, const struct history_query *query,
                                     json_t *rows) {
     uint32_t service =

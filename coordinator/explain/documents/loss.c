@@ -8,18 +8,18 @@
 
 #define LOSS_TEXT_SIZE 160
 #define WRITES_TEXT_SIZE (TEXT_ABOUT_SIZE + 16)
-/* While the set has a primary, the age of the figures is only shown if they are at least this
- * old. */
+/* An estimate of lost writes is based on a reading of the replica set. While the set has a primary,
+ * the age of that reading is only shown if it is at least this old. */
 #define OLD_MS 10000
 
-/* Rounds up to the precision of document_duration. That function rounds down, which would make an
- * upper bound look smaller than it is. */
+/* Rounds a duration up to the smallest unit that document_duration prints for it. document_duration
+ * itself rounds down, which would make an upper bound on lost writes look smaller than it is. */
 static uint64_t rounded_up(uint64_t ms) {
     uint64_t unit = ms < 1000 ? 1 : ms < 10000 ? 100 : ms < UINT64_C(7200) * 1000 ? 1000 : 60000;
     return ms % unit == 0 ? ms : ms + unit - ms % unit;
 }
 
-/* Returns a text such as ", ~50 writes", or "" if the number isn't known. */
+/* Returns a text such as ", ~50 writes", or "" if the number of writes isn't known. */
 static const char *writes_text(uint64_t writes, char text[WRITES_TEXT_SIZE]) {
     char about[TEXT_ABOUT_SIZE];
     if (writes == UINT64_MAX) {
@@ -30,9 +30,9 @@ static const char *writes_text(uint64_t writes, char text[WRITES_TEXT_SIZE]) {
     return text;
 }
 
-/* Writes how much may be lost. While the set has a primary, this is an upper bound: "<=420ms, ~50
- * writes". Without a primary it is an estimate, because the last writes aren't known: "~94s (51s
- * old), ~12,300 writes". */
+/* Puts into `text` how much data a move may lose, as a time span and a number of writes. While the
+ * replica set has a primary, this is an upper bound: "<=420ms, ~50 writes". Without a primary it is
+ * an estimate, because the last writes aren't known: "~94s (51s old), ~12,300 writes". */
 static void amount_text(const struct mongo_loss *loss, bool has_primary,
                         char text[LOSS_TEXT_SIZE]) {
     char lag[DURATION_TEXT_SIZE];
@@ -68,9 +68,10 @@ static json_t *loss_text(enum mongo_case kind, const struct mongo_loss *loss, bo
     }
 }
 
-/* Returns the loss of adopting the members that a forced config left out, or NULL for any other
- * adoption. The adopted config wins over the forced one, so the members with the forced config roll
- * their writes back when they return. */
+/* Describes the writes that an adoption loses if the only members that answer are those that an
+ * earlier forced reconfiguration left out. Returns NULL for any other adoption. The adoption makes
+ * the config of those members win over the forced config. So when the members with the forced
+ * config return, they roll back what they have written since. */
 static json_t *loss_of_adoption(const struct facts *facts, uint32_t service) {
     struct target_facts set = {.result = TARGET_NOT_READ};
     if (facts->target != NULL) {
@@ -115,8 +116,9 @@ json_t *document_loss(const struct facts *facts, const struct move_preview *prev
     return object;
 }
 
-/* Returns the column `lost` of the history. "0" promises that no write which a majority
- * acknowledged was lost. "none known", after a forced config, promises nothing. */
+/* Returns the text for the column `lost` of `noctuactl history`. "0" promises that the move lost no
+ * write that a majority had acknowledged. "none known" is shown after a forced reconfiguration:
+ * Noctua knows of no lost write, but can't promise that there was none. */
 static json_t *lost_text(const struct move *move) {
     char lag[DURATION_TEXT_SIZE];
     char writes[WRITES_TEXT_SIZE];

@@ -1,6 +1,6 @@
-/* Notices when an allocation fails while a document is being built, so that nobody gets an
- * incomplete document. See explain/document_memory.h. The flag is per thread, because the endpoints
- * have a thread of their own. */
+/* Notices when an allocation fails while a JSON document is being built, so that an incomplete
+ * document is never sent. See explain/document_memory.h. Each thread has its own flag
+ * `allocation_failed`, because the HTTP endpoints run on a thread of their own. */
 #include "explain/document_memory.h"
 
 #include <stdlib.h>

@@ -41,7 +41,8 @@ bool document_set_stalls_without(const struct mongo_facts *facts, uint32_t lost)
     return count.data_alive < count.data_need;
 }
 
-/* Whether a member's trouble, a word of mongo/result.h, means that the node can't log in. */
+/* Whether `trouble`, the code for why a query to a member failed (see mongo/result.h), means that
+ * the node can't log in to that member. */
 static bool is_login_trouble(const char *trouble) {
     return text_equal(trouble, "auth") || text_equal(trouble, "credentials") ||
            text_equal(trouble, "key_encrypted");
@@ -80,8 +81,9 @@ bool document_would_impose(const struct left_out *left_out, const struct mongo_v
     return primary->version >= MONGO_TERM_FIRST_VERSION && left_out->known_term > primary->term;
 }
 
-/* Returns the hosts that a forced config left out, and that are still outside the set. With
- * `imposing`, returns only those whose old config would win if they came back. */
+/* Returns the hosts that a forced reconfiguration left out of the replica set, and that haven't
+ * been readmitted. If `imposing` is true, returns only the hosts whose old config would replace the
+ * set's current config if they came back. */
 static json_t *left_out_hosts(const struct service *service, const struct mongo_view *view,
                               bool imposing) {
     json_t *hosts = json_array();
@@ -130,8 +132,9 @@ static json_t *member_row(const struct state *state, const struct mongo_view *vi
     return row;
 }
 
-/* For a set whose config no node has read yet: fills the view with the hosts that a node has tried,
- * and with the reasons why they didn't answer. */
+/* Used while no node has read the replica set's config, so that its members aren't known. Fills
+ * `view` instead with the hosts that one node has tried to reach, and with the reasons why they
+ * didn't answer. */
 static void fill_view_with_seeds(const struct facts *facts, uint32_t service,
                                  struct mongo_view *view) {
     for (uint32_t n = 0; n < facts->state->node_count && view->facts.member_count == 0; n++) {
@@ -173,16 +176,16 @@ struct failing_writes document_failing_writes(const struct facts *facts, uint32_
         if (report == NULL || report->spec_index != state->spec_index) {
             continue;
         }
-        /* A node that sees no primary has not tried. */
+        /* Don't count "no_primary" as a failed write: a node that sees no primary hasn't tried to
+         * write. */
         const char *trouble = report->mongo[service].write_trouble;
         if (trouble[0] != '\0' && !text_equal(trouble, "no_primary")) {
             failing = (struct failing_writes){failing.node_count + 1, trouble};
-            /* "no_primary" is no failed write: a node that sees no primary hasn't tried to write.
-             */
         }
     }
-    /* Every node that can write does so within one round. Failures only count if no write has
-     * succeeded for that long, plus the time for a report. */
+    /* Every node that is able to write makes a successful test write (`write_check`) at least once
+     * in `round_ms`. So the failures only count if no node's test write has succeeded for that
+     * long, plus the time that a node needs to report it. */
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     uint64_t round_ms = (uint64_t)MONGO_CANARY_MS + mongo->interval_ms + mongo->timeout_ms;
     return view->facts.write_age_ms > round_ms + REPORT_INTERVAL_MS

@@ -1,5 +1,5 @@
-/* The documents about the group itself: its nodes and quorum (`noctuactl nodes`), its version, and
- * the revisions of its spec. explain/documents.h lists their keys. */
+/* The JSON output about the group itself: its nodes and quorum (`noctuactl nodes`), its version,
+ * and the revisions of its spec. explain/documents.h lists the JSON keys. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -17,9 +17,10 @@ static const char *node_role(const struct facts *facts, uint32_t node) {
                                                : "follower";
 }
 
-/* Returns the age of what is known about a node: 0 while the node reports in time, and null if this
- * node has no report of it. For this node itself, returns the time since its last contact with the
- * leader, or 0 if it leads. */
+/* Returns how out of date the local node's knowledge of `node` is, in milliseconds. That is 0 while
+ * the reports of `node` arrive on time, and otherwise the time since its last report. It is JSON
+ * null if the local node has no report from `node`. If `node` is the local node, returns the time
+ * since its last contact with the leader, or 0 if it leads. */
 static json_t *behind_ms(const struct facts *facts, uint32_t node, const struct report *report) {
     const struct policy_input *policy = facts->policy;
     if (text_equal(facts->state->nodes[node].name, facts->node)) {
@@ -68,7 +69,8 @@ static json_t *node_row(const struct facts *facts, uint32_t node) {
     return row;
 }
 
-/* A node that isn't in the group yet: it is joining, or waits to be added. */
+/* Returns the row of `noctuactl nodes` for a node that isn't in the group yet. Such a node is
+ * joining, or waits for a person to add it. */
 static json_t *stranger_row(const struct facts *facts, const struct stranger_facts *stranger) {
     json_t *row = json_object();
     document_set(row, "name", document_text(stranger->name));
@@ -86,8 +88,8 @@ static json_t *stranger_row(const struct facts *facts, const struct stranger_fac
     return row;
 }
 
-/* Returns why no failover would start by itself although the group has a quorum, or NULL if a
- * failover would start. */
+/* Assuming that the group has a quorum, returns the reason why automatic failovers can't start.
+ * Returns NULL if they can. */
 static const char *why_automation_stopped(const struct facts *facts) {
     char clocks[REASON_SIZE];
     if (facts->state->halted) {

@@ -1,6 +1,7 @@
-/* The small pieces that all documents share: JSON values, texts for times and durations, which
- * reports and nodes this node sees, the values and limits of gates, and the target of a step.
- * explain/document_parts.h and explain/documents.h describe the functions. */
+/* The helpers that the JSON output of all commands shares. They make JSON values, format times and
+ * durations, say which nodes and reports this node sees, describe the values and limits of gates,
+ * and name the target of a step. explain/document_parts.h and explain/documents.h describe the
+ * functions. */
 #include "explain/document_parts.h"
 
 #include <assert.h>
@@ -209,9 +210,10 @@ bool document_is_moving(const struct service *service) {
 bool document_waits_for_approval(const struct facts *facts, uint32_t service,
                                  const struct move_preview *preview) {
     const struct suspect *suspect = &facts->state->services[service].suspect;
-    /* Each TICK makes the nodes renew their evidence, and only the leader has that evidence. So the
-     * gates `verdict` and `confirmed` may fail for a moment, or on a follower. Ignore them once the
-     * committed note says that the leader has asked for approval. */
+    /* The gates `verdict` and `confirmed` need fresh reports from the nodes, and only the leader
+     * receives those. So these two gates may fail on a follower. They may also fail on the leader
+     * for a moment after each TICK (a log entry that every node must answer with a new report).
+     * Ignore both gates once the log records that the leader has asked for approval. */
     uint32_t renewed =
         suspect->note == NOTE_ASKED ? GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) : 0;
     return suspect->open && facts->state->spec.services[service].mode == MODE_ADVISE &&
@@ -369,7 +371,8 @@ void document_gate_limit(enum gate gate, const struct gate_reading *reading,
     (void)text_copy(text, GATE_TEXT_SIZE, word);
 }
 
-/* The gates of a replica set are hidden where they don't apply, except for replication_lag. */
+/* Whether the gate is listed in the output. A gate about the replica set is left out if it doesn't
+ * apply to the move. All other gates are always listed, and so is replication_lag. */
 static bool gate_is_shown(enum gate gate, const struct gate_reading *reading) {
     return reading->result != GATE_NOT_APPLICABLE || !gate_is_of_set(gate) ||
            gate == GATE_REPLICATION_LAG;

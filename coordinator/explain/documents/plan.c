@@ -1,6 +1,6 @@
-/* The document of `noctuactl plan`, which is also shown before a person confirms a move: what the
- * move would do step by step, its gates, how long it should take, and its warnings. The plan itself
- * comes from explain/preview.h. */
+/* The JSON output of `noctuactl plan`, which is also shown before a person confirms a move: what
+ * the move would do step by step, its gates, how long it should take, and its warnings. The plan
+ * itself comes from explain/preview.h. */
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 #include "explain/document_mongo.h"
 #include "explain/document_parts.h"
 
-/* Describes the target of step `i` as it is before the step. Returns NULL if there is nothing to
- * show. */
+/* Returns a short text for the state of the target of step `i` before the step runs, such as the
+ * current region or number of copies. Returns NULL if there is nothing to show. */
 static json_t *text_before_step(const struct facts *facts, const struct move_preview *preview,
                                 uint32_t i) {
     const struct state *state = facts->state;
@@ -36,7 +36,8 @@ static json_t *text_before_step(const struct facts *facts, const struct move_pre
     }
 }
 
-/* Describes the target of step `i` as it will be after the step. */
+/* Returns a short text for the state of the target of step `i` after the step has run, such as the
+ * new region or number of copies. */
 static json_t *text_after_step(const struct facts *facts, const struct move_preview *preview,
                                uint32_t i) {
     const struct state *state = facts->state;
@@ -90,8 +91,9 @@ static json_t *plan_steps(const struct facts *facts, const struct move_preview *
     return rows;
 }
 
-/* Returns how long the service's last successful operation of this kind took; failovers and
- * switchovers count as one kind. If there is none, returns the sum of the steps' usual times. */
+/* Estimates how long the previewed operation will take. The estimate is the duration of the
+ * service's last successful operation of the same kind; failovers and switchovers count as one
+ * kind. If there is no such operation, it is the sum of the usual times of the plan's steps. */
 static uint64_t expected_ms(const struct facts *facts, const struct move_preview *preview) {
     const struct state *state = facts->state;
     uint64_t sum_ms = 0;
@@ -112,8 +114,9 @@ static uint64_t expected_ms(const struct facts *facts, const struct move_preview
     return sum_ms;
 }
 
-/* Returns the longest time from the start of an outage to the automatic decision, which comes
- * before the steps. Returns NULL unless the plan is a move and the mode is `auto`. */
+/* Returns the longest time from the start of an outage until Noctua decides on a failover by
+ * itself. The plan's steps only begin after that time. Returns NULL unless the plan is a move and
+ * the service's mode is `auto`. */
 static json_t *decision_ms(const struct state *state, const struct move_preview *preview) {
     const struct spec_service *spec = &state->spec.services[preview->service];
     if (spec->mode != MODE_AUTO || !execution_kind_moves(preview->kind)) {

@@ -1,6 +1,6 @@
 /* Warnings about the nodes that run the programs of runbooks: which nodes can't start a program,
- * and which silent node may still be running one. `ready` and the documents of runs show them. The
- * functions are declared in explain/document_parts.h. */
+ * and which silent node may still be running one. `noctuactl ready` and the output about runs
+ * (runs.c) show them. The functions are declared in explain/document_parts.h. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,8 @@
-/* The documents of `noctuactl report`: outages, recovery times and lost writes compared with the
+/* The JSON output of `noctuactl report`: outages, recovery times and lost writes compared with the
  * spec's objectives, the results of backups and drills, and the post-mortem of one move.
- * explain/report.h lists the keys. The data come from ring buffers in the state (core/ledger.h), so
- * each figure must allow for older rows that have been overwritten. */
+ * explain/report.h lists the JSON keys. The data come from ring buffers in the state
+ * (core/ledger.h). Those overwrite their oldest entries, so each calculation must allow for entries
+ * that are missing. */
 #include "explain/report.h"
 
 #include <assert.h>
@@ -12,7 +13,8 @@
 #include "explain/document_parts.h"
 
 #define UNKNOWN UINT64_MAX
-#define LEAD_IN_MS 10000 /* how much earlier than the outage or move a timeline begins */
+/* The list of events in a post-mortem begins this long before the outage or the move. */
+#define LEAD_IN_MS 10000
 
 static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms : b_ms;
@@ -25,9 +27,10 @@ static uint64_t elapsed_ms(uint64_t from_ms, uint64_t to_ms) {
 
 /* --- outages --- */
 
-/* Iterates over all outages, with `n` counting from 0: first each service's record of its open
- * outage, then the ended outages, newest first. The record of a service without an open outage has
- * an empty name. Returns NULL after the last outage. */
+/* Returns outage number `n`, or NULL if `n` is past the last outage. Callers count `n` up from 0 to
+ * visit all outages. The first records are the open outages, one record for each service; if a
+ * service has no open outage, the `service` name in its record is empty. The outages that have
+ * ended follow, newest first. */
 static const struct outage_record *outage_at(const struct state *state, uint64_t n) {
     if (n < state->spec.service_count) {
         return &state->services[n].outage;
@@ -80,9 +83,10 @@ struct worst {
 };
 
 struct figures {
-    uint64_t from_ms; /* the wall time at which the figures begin */
+    uint64_t from_ms; /* the wall-clock time at which the reported period begins */
     uint64_t count, down_ms;
-    uint64_t repair_count, repair_ms; /* only of the outages whose end is known */
+    /* The number and the total duration of the outages whose end is known. */
+    uint64_t repair_count, repair_ms;
     struct worst rto, database_rto, rpo;
 };
 
@@ -92,9 +96,10 @@ static void note_worst(struct worst *worst, uint64_t ms) {
     worst->ms = ms == UNKNOWN ? worst->ms : later_of(worst->ms, ms);
 }
 
-/* Returns the time since which the ledger holds every outage of the service, or 0 if the ledger
- * doesn't cover the service. Once the ring buffer has wrapped, it has lost whatever came before its
- * oldest row. */
+/* Returns the time since which the ledger (the state's ring buffer of outages) holds every outage
+ * of the service. Returns 0 if the ledger doesn't record the service's outages yet. Once the ring
+ * buffer has wrapped around, the result is no earlier than the end of the oldest outage that is
+ * still kept. */
 static uint64_t ledger_start_wall_ms(const struct state *state, uint32_t service) {
     uint64_t ms = state->services[service].watched_wall_ms;
     if (ms != 0 && state->outage_count > OUTAGE_MAX) {
@@ -103,8 +108,9 @@ static uint64_t ledger_start_wall_ms(const struct state *state, uint32_t service
     return ms;
 }
 
-/* Adds an outage to the figures. If it began before figures->from_ms, only the part after that time
- * counts as downtime, but all other figures count the whole outage. */
+/* Adds an outage to the service's statistics in `figures`. If the outage began before the reported
+ * period (figures->from_ms), only the part within the period counts as downtime. The recovery and
+ * repair times still use the outage's whole duration. */
 static void add_outage(const struct facts *facts, const struct outage_record *outage,
                        struct figures *figures) {
     uint64_t end_ms = outage_end_ms(facts, outage);
@@ -133,7 +139,8 @@ static void add_losses(const struct state *state, const char *service, struct fi
             note_worst(&figures->rpo, move->lost_ms);
         }
     }
-    /* If moves of this period may have been overwritten, their losses are unknown. */
+    /* If the ring buffer of moves may have overwritten a move of the reported period, nobody knows
+     * how many writes that move lost. Mark the worst loss as unknown then. */
     if (state->move_count > MOVE_MAX &&
         state->moves[state->move_count % MOVE_MAX].wall_ms > figures->from_ms) {
         note_worst(&figures->rpo, UNKNOWN);
@@ -189,7 +196,9 @@ static void fill_runs(const struct state *state, uint32_t service, uint64_t want
     const struct service *s = &state->services[service];
     struct run_tally backups = {0}, drills = {0};
     uint64_t first_day = wanted_ms / DAY_MS;
-    if (state->run_day_count > RUN_DAY_MAX) { /* the oldest day may have lost some of its rows */
+    /* If the ring buffer of days has wrapped around, skip its oldest day, whose entries may be
+     * partly overwritten. */
+    if (state->run_day_count > RUN_DAY_MAX) {
         first_day =
             later_of(first_day, state->run_days[state->run_day_count % RUN_DAY_MAX].day + 1);
     }
@@ -285,8 +294,8 @@ const struct move *document_find_move(const struct state *state, const char *ser
     return NULL;
 }
 
-/* Returns the outage that the move ended, or else the newest outage that overlaps the move in time.
- * Returns NULL if there is neither. */
+/* Returns the outage to which `move` put an end. If there is none, returns the service's newest
+ * outage that overlaps the move in time. Returns NULL if there is neither. */
 static const struct outage_record *find_outage(const struct facts *facts, const struct move *move) {
     const struct outage_record *found = NULL;
     const struct outage_record *outage;
@@ -301,9 +310,10 @@ static const struct outage_record *find_outage(const struct facts *facts, const 
     return found;
 }
 
-/* Sets the timeline to the events of the service and of the whole group between the two times. The
- * move's own events are included even if a wrong clock dates them outside of that period. Only the
- * newest HISTORY_EVENT_MAX events are kept. */
+/* Sets the key `timeline` in a move's post-mortem. It lists the events of the move's service, and
+ * those of the whole group, from `from_ms` to `to_ms`. The move's own events are included even if a
+ * wrong clock dates them outside of that period. Only the newest HISTORY_EVENT_MAX events are
+ * listed. */
 static void fill_timeline(const struct state *state, const struct move *move, uint64_t from_ms,
                           uint64_t to_ms, json_t *document) {
     uint64_t first = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX + 1 : 1;

@@ -1,4 +1,4 @@
-/* The documents about runbooks: their runs (`noctuactl runs`), the preview of a run that hasn't
+/* The JSON output about runbooks: their runs (`noctuactl runs`), the preview of a run that hasn't
  * been started, and each runbook's schedule and results for `noctuactl report`. explain/documents.h
  * lists the keys. */
 #include <assert.h>
@@ -13,8 +13,9 @@
 #include "core/schedule.h"
 #include "explain/document_parts.h"
 
-/* Returns how long the same step took in the newest other run of this runbook in which it
- * succeeded, or UINT64_MAX if no such run is kept. */
+/* Returns how long this step of the run usually takes. The time comes from the newest other run of
+ * the same runbook in which the same step succeeded. Returns UINT64_MAX if the state has no such
+ * run. */
 static uint64_t usual_step_ms(const struct state *state, const struct run *run, uint32_t step) {
     const struct run *last = NULL;
     for (uint32_t i = 0; i < state->run_count; i++) {
@@ -145,7 +146,8 @@ static json_t *run_row(const struct facts *facts, const struct run *run) {
     return row;
 }
 
-/* The order of the list: open runs first, and otherwise newer runs first. */
+/* Whether `noctuactl runs` lists run `a` before run `b`. Open runs come before ended runs, and
+ * otherwise the newer run comes first. */
 static bool comes_before(const struct run *a, const struct run *b) {
     return run_is_open(a) != run_is_open(b) ? run_is_open(a) : a->number > b->number;
 }

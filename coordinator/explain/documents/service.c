@@ -1,6 +1,7 @@
-/* The document of `noctuactl status SERVICE`: what is known of one service, region by region and
- * node by node. Also the document of the service's open or last execution, which `explain`, the web
- * page and the answers to commands include. explain/documents.h lists the keys. */
+/* The JSON output of `noctuactl status SERVICE`: what is known of one service, region by region and
+ * node by node. This file also builds the JSON for the service's open or last execution, which is
+ * part of `explain`, the web page and the answers to commands. explain/documents.h lists the JSON
+ * keys. */
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
@@ -288,8 +289,9 @@ static json_t *duration_between(uint64_t start_ms, uint64_t end_ms) {
     return start_ms == 0 || end_ms < start_ms ? json_null() : document_number(end_ms - start_ms);
 }
 
-/* Returns the last problem that this leader's executor had with step `i`. Returns "" if there was
- * none, the step has ended, or this node doesn't lead. */
+/* Returns the last problem that this node, as leader, had while it carried out step `i` of the
+ * service's open execution. Returns "" if there was no problem, the step has ended, or this node
+ * doesn't lead. */
 static const char *step_trouble(const struct facts *facts, uint32_t service, uint32_t i) {
     const struct service *s = &facts->state->services[service];
     if (facts->trouble == NULL || !execution_is_open(&s->execution) ||
@@ -387,8 +389,9 @@ static json_t *node_names(const struct state *state) {
     return rows;
 }
 
-/* Returns the choices that are too urgent to wait until a person runs `explain`: those about a
- * replica set that has lost its majority, or whose forced config has an unknown result. Returns
+/* Returns the choices (lines of advice, with commands) that `status SERVICE` shows itself, because
+ * they are too urgent to wait until a person runs `explain`. They are about a replica set that has
+ * lost its majority, or that was sent a forced reconfiguration whose result is unknown. Returns
  * JSON null if there are none. */
 static json_t *urgent_choices(const struct facts *facts, const struct move_preview *preview) {
     const struct service *s = &facts->state->services[preview->service];

@@ -1,4 +1,4 @@
-/* The document of `noctuactl status` and of the endpoint /status: one screen that says whether
+/* The JSON output of `noctuactl status` and of the endpoint /status: one screen that says whether
  * anything is wrong. It has a row for each service, with its state and what would happen if its
  * active region died. summary.c adds the concerns. explain/documents.h lists the keys. */
 #include <limits.h>
@@ -37,8 +37,8 @@ static const char *suspect_state(const struct facts *facts, uint32_t service) {
     return has_votes ? "confirming" : "suspect";
 }
 
-/* Lowering a standby's copies doesn't count as moving: it moves nothing, and gives way to any
- * failover. */
+/* Whether `status` shows the service as moving. An operation that only scales a standby down
+ * (EXECUTION_STANDBY) doesn't count: it moves nothing, and any failover may interrupt it. */
 static bool is_moving(const struct service *service) {
     return document_is_moving(service) && service->execution.kind != EXECUTION_STANDBY;
 }
@@ -84,8 +84,9 @@ const char *document_service_state(const struct facts *facts, uint32_t service) 
     return document_lacks_quorum(facts) ? "unknown" : "ok";
 }
 
-/* For a service whose active region is already suspected, says what the open confirm window will
- * lead to. Returns NULL if a gate holds the move, or the time isn't known. */
+/* Says what will happen when the service's open confirm window ends: "waits for approval", or
+ * "moves in ~20s". Returns NULL if a gate blocks the move, or if the time of the move isn't
+ * known. */
 static json_t *if_window_ends(const struct facts *facts, uint32_t service) {
     struct move_preview preview;
     preview_automatic(facts, service, &preview);
@@ -157,9 +158,10 @@ static uint32_t likely_destination(const struct facts *facts, uint32_t service) 
     return is_moving(s) ? s->execution.to : preview_choose_destination(facts, service);
 }
 
-/* Returns the name of the step that the execution is working on. Capacity is raised beside the
- * other steps, so a step of capacity is only named while the move is preparing, or when no other
- * step is left. */
+/* Returns the name of the step that the execution is working on. Steps that scale capacity run in
+ * parallel with the other steps, and the other steps are preferred. So a scaling step is only named
+ * while the move is preparing (a switchover that waits for its copies before it does anything
+ * else), or when no other step is left. */
 static const char *current_step(const struct execution *execution) {
     bool preparing = execution_is_preparing(execution);
     const char *first = "";
@@ -221,7 +223,8 @@ static json_t *verdict_of_active(const struct state *state, uint32_t service) {
     return document_text(opinion_text(votes_verdict(&votes)));
 }
 
-/* Whether the open operation has switched, and has not yet changed the records of every zone. */
+/* Whether the open operation has already made its destination the active region, but hasn't yet
+ * changed the DNS records of every zone. */
 static bool records_lag(const struct service *s) {
     bool lag = false;
     for (uint32_t i = 0; i < s->execution.step_count; i++) {
@@ -232,9 +235,11 @@ static bool records_lag(const struct service *s) {
     return lag && execution_is_open(&s->execution) && s->execution.to == s->active;
 }
 
-/* Returns the regions to which some of the service's records may point. During a move, the zones
- * change one by one. After a move that stopped or gave way, the state doesn't tell which zone names
- * which region, so every region of the service counts. */
+/* Returns the regions to which some of the service's DNS records may point. The active region is
+ * always among them. During a move, so is the region that the move leaves, because the zones change
+ * one by one. If a move stopped halfway, or was interrupted by a new failover, the state doesn't
+ * record which zone points to which region. Every region in which the service may run is then
+ * returned. */
 static json_t *regions_with_users(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool is_unknown = s->half_moved || (s->execution.turn == TURN_TAKEOVER &&

@@ -17,12 +17,14 @@ struct summary {
     json_t *rows;
     bool has_first;
     struct concern first;        /* the most important concern so far */
-    bool is_urgent[SERVICE_MAX]; /* by service: it has a concern of level NOW */
+    bool is_urgent[SERVICE_MAX]; /* for each service, whether it has a concern of level NOW */
 };
 
-/* The concern with the highest rank gives the summary its sentence. An outage ranks above other
- * urgent concerns, which may be its cause, and a move ranks above concerns that can wait. Among
- * equal ranks, the earlier row of the table in concerns.c wins. */
+/* Ranks a concern by its importance. The sentence of the concern with the highest rank becomes the
+ * summary at the top of `status`. An outage ranks above all other urgent concerns, even though one
+ * of those may have caused it. A move in progress ranks below the urgent concerns, but above those
+ * that can wait. If ranks are equal, the concern that comes first in the table in concerns.c
+ * wins. */
 static int concern_rank(const struct concern *concern) {
     if (concern->level == CONCERN_NOW) {
         return concern->region != NONE_INDEX && concern->alarm != ALARM_MOVE_TURNED ? 4 : 3;
@@ -69,8 +71,8 @@ static void add_concern_line(void *context, const struct concern *concern) {
         return;
     }
     note_concern(summary, concern);
-    /* An outage gets no line, because the summary's sentence already says all that the line
-     * would. */
+    /* A concern about an outage gets no line in the list of concerns, because the summary sentence
+     * above that list already says the same. */
     if (concern->region == NONE_INDEX || concern->alarm == ALARM_MOVE_STOPPED ||
         concern->alarm == ALARM_MOVE_TURNED) {
         document_append(summary->rows,
@@ -80,9 +82,10 @@ static void add_concern_line(void *context, const struct concern *concern) {
     }
 }
 
-/* Appends "shop, search, mail and 1 more need attention. " if a service other than the one in the
- * sentence has an urgent concern. This goes before the sentence, because the sentence may end with
- * a command to copy. */
+/* Appends the names of all services with an urgent concern: "shop, search, mail and 1 more need
+ * attention. ". Appends nothing if the summary sentence is already about the only such service. The
+ * caller puts this text before the summary sentence, because that sentence may end with a command
+ * for people to copy. */
 static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT_SIZE]) {
     const struct state *state = summary->facts->state;
     char names[CONCERN_TEXT_SIZE] = "";

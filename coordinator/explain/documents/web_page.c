@@ -1,6 +1,7 @@
-/* The two documents of the web page: one about the whole group, and one about a service. See
- * explain/page.h. They are put together from the documents of the CLI. The HTTP port asks for no
- * certificate, so every key that is copied is named here, and withheld.c removes what may be
+/* The two JSON documents that the web page loads: one about the whole group, and one about a
+ * service. See explain/page.h. They are put together from the JSON output of noctuactl's commands.
+ * The HTTP port asks for no client certificate, so anybody who reaches it can read them. Therefore
+ * only the keys that this file names are copied, and withheld.c removes values that may be
  * secret. */
 #include "explain/page.h"
 
@@ -35,8 +36,8 @@ static json_t *pick_keys(json_t *document, const char *keys) {
 
 /* --- an operation, compared with how long its steps usually take --- */
 
-/* Returns the service's newest move that ended well before the current execution, or NULL if no
- * such move is kept. */
+/* Returns the service's newest successful move that is older than its current execution. Returns
+ * NULL if the history holds no such move. */
 static const struct move *find_earlier_move(const struct state *state, const struct service *s) {
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
@@ -72,7 +73,8 @@ static bool time_earlier_steps(const struct state *state, const struct execution
             if (event->kind == EVENT_STEP_DONE) {
                 done_wall_ms[i] = event->wall_ms;
             } else if (done_wall_ms[i] >= event->wall_ms) {
-                /* The loop goes back in time, so the step's oldest event sets the final value. */
+                /* The outer loop goes back in time, so this value is overwritten until the step's
+                 * oldest event, its start, is reached. */
                 ret_ms[i] = done_wall_ms[i] - event->wall_ms;
             }
         }
@@ -80,8 +82,9 @@ static bool time_earlier_steps(const struct state *state, const struct execution
     return false;
 }
 
-/* Describes the open execution, or else the last one. The usual time of each step is taken from the
- * service's previous move. If there is none, or its events are gone, the estimates of steps.def are
+/* Describes the service's open execution, or else its last one. Each step also gets the time that
+ * it usually takes, which is the time that it took in the service's previous move. If there is no
+ * previous move, or that move's events have been overwritten, the estimates in steps.def are
  * used. */
 static json_t *operation_of(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
@@ -114,9 +117,10 @@ static json_t *operation_of(const struct facts *facts, uint32_t service) {
 
 /* --- a service's regions --- */
 
-/* Whether an operation in this region is open, or has ended since the copies were read. The leader
- * reads them only once a minute, so such a reading may show the standby's two copies although
- * twelve run by now. */
+/* Whether the leader's reading of the region's copies may be out of date. That is so if an
+ * operation with this region as its destination is open, or has ended since the reading. The leader
+ * reads the copies only once a minute. So the reading may still show a standby's two copies, for
+ * example, although a move has scaled it up to twelve. */
 static bool reading_is_outdated(const struct facts *facts, uint32_t service, uint32_t region,
                                 const struct copies_facts *copies) {
     const struct execution *execution = &facts->state->services[service].execution;
@@ -172,8 +176,9 @@ static json_t *service_region_rows(const struct facts *facts, uint32_t service) 
 
 /* --- the timeline --- */
 
-/* Whether the event belongs in the service's timeline. If `service` is "", the group's timeline is
- * meant, which leaves finished steps and opinions to the timelines of the services. */
+/* Whether the event belongs in the timeline (the web page's list of events) of `service`. If
+ * `service` is "", the timeline of the whole group is meant. That timeline omits details such as
+ * finished steps and changed opinions, which only each service's own timeline shows. */
 static bool is_in_timeline(const struct event *event, const char *service) {
     bool of_service = service[0] != '\0' && text_equal(event->service, service);
     switch (event->kind) {
@@ -270,8 +275,9 @@ static json_t *web_page_of_group(const struct facts *facts) {
     return page;
 }
 
-/* While the service is neither moving nor suspected, `explain` shows the gates of the last
- * operation. The web page shows the gates of the next failover instead. */
+/* Returns the parts of `noctuactl explain` that the web page shows for a service. There is one
+ * difference: while the service is neither moving nor suspected, `explain` shows the gates of the
+ * last operation, but the web page shows those of the next failover. */
 static json_t *explanation_of(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     json_t *explanation =

@@ -1,7 +1,8 @@
-/* Removes possible secrets from the documents that the HTTP port serves. That port asks for no
- * certificate, and a runbook's program may print a password. So the port shows how a program ended,
- * but never its output or arguments, and shows only the host of a step's URL. The functions are
- * declared in withheld.h and explain/page.h. */
+/* Removes possible secrets from the JSON that the HTTP port serves. That port asks for no client
+ * certificate, so anybody who reaches it can read the JSON, and a runbook's program may print a
+ * password. Therefore the port shows how a program ended, but never the program's output or
+ * arguments. Of the URL in a runbook's step, it shows only the host. The functions are declared in
+ * withheld.h and explain/page.h. */
 #include "withheld.h"
 
 #include <stdio.h>
@@ -10,8 +11,9 @@
 #include "base/text.h"
 #include "explain/page.h"
 
-/* Returns the length of the part of a program's detail that may be shown. The detail has the form
- * "ended with status 3: LAST LINE OF OUTPUT". */
+/* `detail` says how a runbook's program ended, in the form "ended with status 3: LAST LINE OF
+ * OUTPUT". Returns the length of the part before the output, which is the part that the HTTP port
+ * may show. */
 static int length_before_output(const char *detail) {
     const char *output = strstr(detail, ": ");
     return (int)(output == NULL ? strlen(detail) : (size_t)(output - detail));
@@ -28,9 +30,9 @@ json_t *document_status_for_http(const struct facts *facts) {
     return document_status(&shown);
 }
 
-/* Whether the event's detail may contain a program's output. An event about a run doesn't name its
- * step, so the detail only counts as safe if it equals the text or detail of a step that runs no
- * program. */
+/* Whether the event's `detail` may contain the output of a runbook's program. An event about a run
+ * doesn't say which step its detail came from. So the detail is assumed to contain output, unless
+ * it equals the text or the detail of one of the run's steps that runs no program. */
 static bool may_quote_output(const struct state *state, const struct event *event) {
     if (event->kind != EVENT_RUN_ASKS && event->kind != EVENT_RUN_ENDED) {
         return false;

@@ -1,5 +1,5 @@
-/* Helpers with which web_page.c takes from other documents only what the web page may show. The
- * HTTP port asks for no certificate, so anybody who reaches it can read the result. */
+/* Helpers with which web_page.c takes from the JSON output of commands only what the web page may
+ * show. The HTTP port asks for no certificate, so anybody who reaches it can read the result. */
 #ifndef EXPLAIN_DOCUMENTS_WITHHELD_H
 #define EXPLAIN_DOCUMENTS_WITHHELD_H
 

@@ -6,8 +6,10 @@
 #include "core/mongo_steer.h"
 #include "explain/document_mongo.h"
 
-/* The command that people are advised to run. It names its own writeConcern, because it would
- * otherwise wait for the very default concern that can't be met. */
+/* The mongosh command that people are advised to run when too few members are left to meet the
+ * replica set's default write concern. The command sets that default to "majority". It passes a
+ * writeConcern of its own (w: 1), because it would otherwise wait for the old default, which can't
+ * be met. */
 #define SET_MAJORITY                                                                               \
     "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: \"majority\"}, "            \
     "writeConcern: {w: 1}})"
