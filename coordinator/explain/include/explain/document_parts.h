@@ -42,9 +42,9 @@ char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
 
 /* Returns the input that core/policy.h needs to evaluate gates. On the leader that is
  * facts->policy, which has the reports of all nodes. On another node, the function puts this node's
- * own report into the caller's buffer `nothing`, and returns that buffer. */
+ * own report into the caller's buffer `own_input`, and returns that buffer. */
 const struct policy_input *document_policy_input(const struct facts *facts,
-                                                 struct policy_input *nothing);
+                                                 struct policy_input *own_input);
 
 /* Returns whether this node hears from `node`. On the leader, that means that it has a recent
  * report from `node`. On other nodes, it means that the link to `node` is up. */

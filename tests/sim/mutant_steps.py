@@ -1,0 +1,193 @@
+"""The deliberate bugs in the executor and the drivers."""
+
+from mutant import CORE, Mutant
+
+STEP_MUTANTS = {
+    "lucky-heir": Mutant(
+        "a node that has failed to reach a zone gets leadership for one test that passes",
+        ["leadership doesn't circle"],
+        [("coordinator/executor/reach_watch.c", "tested->owed_passes = REACH_PASSES_AFTER_FAILURE;",
+          "tested->owed_passes = 1;")],
+        world=(4, 100),
+        options=("--ready",),
+    ),
+    "attempt-uncommitted": Mutant(
+        "a request is sent whose ATTEMPT isn't known to be committed",
+        ["intent first (11)"],
+        [("coordinator/executor/attempt.c",
+          "    if (error != ERROR_OK || answer != CORE_OK) {\n        task_on_proposed(context, error, answer, index);",
+          "    if (error == ERROR_OK && answer != CORE_OK) {\n        task_on_proposed(context, error, answer, index);"),
+         ("coordinator/executor/attempt.c",
+          "task_step(task, service)->phase != STEP_ATTEMPTED) {\n        task_end(task, 0);\n        return;\n    }\n    if (late &&",
+          "index == UINT64_MAX) {\n        task_end(task, 0);\n        return;\n    }\n    if (late &&"),
+         ("coordinator/executor/attempt.c",
+          "    if (late || task_is_cancelled(task, service)) {", "    if (task_is_cancelled(task, service)) {"),
+         ("coordinator/executor/steps.c",
+          "        .deadline_boottime_ms = task_send_until_ms(task->proposed_ms, &target),",
+          "        .deadline_boottime_ms = task_send_until_ms(executor_now(task->executor), &target),"),
+         ("coordinator/executor/task.c",
+          "    if (!executor->leads || executor->closing || executor->term != task->term) {",
+          "    if (executor->closing) {")],
+        world=(6, 100),
+    ),
+    "lease-new-leader": Mutant(
+        "a new leader doesn't wait for what the last one has granted",
+        ["one holder of a lease (2)"],
+        [("coordinator/executor/leases.c",
+          "    uint64_t until_ms = leases->term_start_ms + outlasting_ms(s->longest_lease_ms);",
+          "    uint64_t until_ms = leases->term_start_ms + 0 * outlasting_ms(s->longest_lease_ms);")],
+        world=(2, 100),
+        options=("--staged", "handovers", "--with", "lease"),
+    ),
+    "refusal-counts": Mutant(
+        "a refused reply is taken as the outcome",
+        ["refused is not there (14)", "refused never lands (14)"],
+        [("coordinator/executor/steps.c",
+          "    if (sent->reply != DRIVER_REPLY_ACCEPTED) {\n",
+          "    if (sent->reply == DRIVER_REPLY_REFUSED) {\n"
+          "        task_propose_outcome(task, service, STEP_REFUSED, sent->message);\n        return;\n"
+          "    }\n    if (sent->reply != DRIVER_REPLY_ACCEPTED) {\n"),
+         (CORE + "apply/step.c", "return is_burnt || unsent;", "return true;"),
+         (CORE + "execution.c",
+          '    {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,',
+          '    {STEP_ATTEMPTED, ON_REFUSED, STEP_REFUSED, ANY, NULL, "mutant"},\n'
+          '    {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,')],
+        world=(8, 100),
+        options=("--wild",),
+    ),
+    "upsert": Mutant(
+        "UPSERT instead of compare-and-swap",
+        ["exactly once (12)", "chain of fences (13)"],
+        [("coordinator/driver/route53/xml_bodies.c",
+          "    code = delete_fence(&body, target, change, error);\n",
+          "    code = false ? delete_fence(&body, target, change, error) : ERROR_OK;\n"),
+         ("coordinator/driver/route53/xml_bodies.c", '    write_items(&body, "DELETE", before);\n', ""),
+         ("coordinator/driver/route53/xml_bodies.c",
+          'write_fence(&body, "CREATE"', 'write_fence(&body, "UPSERT"'),
+         ("coordinator/driver/route53/xml_bodies.c",
+          'write_items(&body, "CREATE"', 'write_items(&body, "UPSERT"')],
+        world=(1, 100),
+        options=("--wild",),
+    ),
+    "fence-not-compared": Mutant(
+        "a batch compares the records, and goes over whatever fence is there",
+        ["exactly once (12)", "chain of fences (13)", "nothing of an older epoch (13, 16)",
+         "refused never lands (14)"],
+        [("coordinator/driver/route53/xml_bodies.c",
+          "    code = delete_fence(&body, target, change, error);\n",
+          "    if (change->fence_after == NULL) {\n"
+          "        code = delete_fence(&body, target, change, error);\n"
+          "    }\n"),
+         ("coordinator/driver/route53/xml_bodies.c",
+          'write_fence(&body, "CREATE"', 'write_fence(&body, "UPSERT"')],
+        world=(5, 100),
+        options=("--wild",),
+    ),
+    "fence-unchecked": Mutant(
+        "a move begins whatever fence is there",
+        ["chain of fences (13)"],
+        [(CORE + "apply/step.c", "    bool ours = fence_parse(a->command->step.fence,",
+          "    if (step->kind != STEP_KIND_COUNT) {\n        return CORE_OK;\n    }\n"
+          "    bool ours = fence_parse(a->command->step.fence,"),
+         ("coordinator/executor/intents.c",
+          "    if (reading->fence_present && fence_parse(reading->fence, state->cluster, &there) &&\n"
+          "        (there.incarnation >",
+          "    if (reading->fence_present && fence_parse(reading->fence, state->cluster, &there) &&\n"
+          "        step->kind == STEP_KIND_COUNT && (there.incarnation >"),
+         ("coordinator/executor/intents.c",
+          "    if (!ours || !text_equal(there.service, name)) {",
+          "    if (step->kind == STEP_KIND_COUNT) {")],
+        world=(25, 100),
+        options=("--wild",),
+    ),
+    "burn-with-records": Mutant(
+        "a burn writes the records as well",
+        ["records follow their fence (12)"],
+        [("coordinator/executor/steps.c", "    task->sending = action;\n",
+          "    const struct step *step = task_step(task, service);\n"
+          "    static struct driver_blob blobs[2];\n"
+          "    if (action == ACTION_BURN && step->kind == STEP_DNS) {\n"
+          "        const struct blob *from[2] = {&state->blobs[step->state_before],\n"
+          "                                      &state->blobs[step->state_after]};\n"
+          "        for (int i = 0; i < 2; i++) {\n"
+          "            blobs[i].size_bytes = from[i]->size_bytes;\n"
+          "            memcpy(blobs[i].bytes, from[i]->bytes, from[i]->size_bytes);\n"
+          "        }\n"
+          "        change.state_before = &blobs[0];\n"
+          "        change.state_after = &blobs[1];\n"
+          "    }\n"
+          "    task->sending = action;\n")],
+        world=(13, 100),
+        options=("--wild",),
+    ),
+    "fence-apart": Mutant(
+        "a fence is written in a batch of its own, before its records",
+        ["records follow their fence (12)"],
+        [("coordinator/driver/route53/xml_bodies.c", '    write_items(&body, "DELETE", before);\n', ""),
+         ("coordinator/driver/route53/xml_bodies.c", '    write_items(&body, "CREATE", after);\n',
+          "    (void)write_items;\n")],
+        world=(1, 100),
+        options=("--wild",),
+    ),
+    "records-apart": Mutant(
+        "records are written in a batch of their own, before their fence",
+        ["records follow their fence (12)"],
+        [("coordinator/driver/route53/xml_bodies.c", "    code = delete_fence(&body, target, change, error);",
+          "    code = before != NULL ? ERROR_OK : delete_fence(&body, target, change, error);"),
+         ("coordinator/driver/route53/xml_bodies.c", "target, change->fence_after, error);",
+          "target, before != NULL ? NULL : change->fence_after, error);")],
+        world=(1, 100),
+        options=("--wild",),
+    ),
+    "state-after-close": Mutant(
+        "the inspector looks at a state that is gone",
+        ["ended by a signal"],
+        [("coordinator/executor/inspector.c",
+          "    if (!poller_end_request(&inspector->poller)) {",
+          "    if (!poller_end_request(&inspector->poller) && inspector->poller.options.every_ms == 0) {")],
+        world=(18, 100),
+        options=("--wild",),
+    ),
+    "dead-cluster-awaited": Mutant(
+        "a failover waits for a cluster that is silent or refuses",
+        ["a failure is followed by a move (22)"],
+        [("coordinator/executor/capacity_steps.c", "    return !prepares && (silent || refused) ?",
+          "    return !prepares && silent && refused && heard_ms == 0 ?")],
+        world=(13, 100),
+        options=("--with", "capacity"),
+    ),
+    "raise-lowers": Mutant(
+        "a move sets the number of copies, also where there are more",
+        ["moves lower no capacity (23)"],
+        [("coordinator/driver/kubernetes/want.c", "CAPACITY_RAISED && replicas < number",
+          "CAPACITY_RAISED && replicas != number")],
+        world=(6, 100),
+        options=("--with", "capacity"),
+    ),
+    "late-lowering": Mutant(
+        "a lowering that comes late isn't refused",
+        ["nothing is lowered after a later raise (23)"],
+        [("coordinator/driver/kubernetes/want.c", "    if (driver_fence_is_valid(mark)) {\n",
+          "    if (want->aim == CAPACITY_LOWERED) {\n    } else if (driver_fence_is_valid(mark)) {\n"),
+         ("coordinator/driver/kubernetes/want.c", "    if (old_value != NULL) {\n", "    if (false) {\n")],
+        world=(26, 300),
+        options=("--staged", "late-requests", "--with", "warm", "--without",
+                 "operator,cluster-dead,cluster-slow,cluster-refuses,copies-late,copies-missing,copies-set-back,"
+                 "request-lost,reply-lost"),
+    ),
+    "program-again": Mutant(
+        "a node that has restarted starts the program that its earlier process was to start",
+        ["a program starts where the log says (26)", "a program starts once (26)"],
+        [("coordinator/executor/local_programs.c", " && step->boot == programs->boot && !step->has_begun &&", " &&")],
+        world=(1, 100),
+        options=("--with", "runbooks"),
+    ),
+    "repair-unread": Mutant(
+        "a repair overwrites what a person has written since the inspector read the records",
+        ["no repair against a person (33)"],
+        [("coordinator/executor/intents.c", "    return !execution_is_own_repair(&s->execution) ||",
+          "    return true ||")],
+        world=(2, 100),
+        options=("--staged", "old-records"),
+    ),
+}
