@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "recent.h"
 #include "yaml/mongo_uri.h"
+#include "yaml/control.h"
 
 /* For this long after a new spec was committed, a node may have no opinions for a harmless reason:
  * it hasn't applied the spec yet, or hasn't finished the first probes of the spec's checks. */
@@ -106,11 +107,11 @@ bool document_node_is_probing(const struct facts *facts, uint32_t node, uint32_t
     }
     /* Even if the node's opinion is still unknown, it will soon be known if two conditions hold.
      * First, the check's last probe gave a real result, whether success or failure. Second, the
-     * node reaches at least one of its `control` hosts (hosts that it contacts to test its own
+     * node reaches enough of its `control` hosts (hosts that it contacts to test its own
      * network), or has none configured. */
     bool counts = opinion->failing_ms > 0 || text_equal(opinion->worst_code, "ok");
     const struct report *report = document_node_report(facts, node);
-    bool is_cut_off = report->control_total > 0 && report->control_reachable == 0;
+    bool is_cut_off = report->control_reachable < control_need(report->control_total);
     return opinion->value != OPINION_UNKNOWN || (counts && !is_cut_off);
 }
 
