@@ -149,8 +149,15 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
     if (is_paused(m)) {
         sim_broken(m->sim, HELD, "svc%u: %s starts under a pause", m->s + 1, step->name);
     }
-    if (judged_is_of_cut_over(step->kind) && m->move->is_of_living &&
-        judged_is_open_step(execution, STEP_CAPACITY)) {
+    bool is_early = judged_is_of_cut_over(step->kind) && m->move->is_of_living &&
+                    judged_is_open_step(execution, STEP_CAPACITY);
+    if (is_early && execution->automatic &&
+        m->sim->judged->services[m->s].voted_down_us[execution->from] != 0) {
+        /* The origin was voted down before the decision, and no majority has seen it alive since.
+         */
+        judge_is_dead(m->sim, m->state, m->s, execution->from, "a failover cuts over at once");
+        m->move->is_of_living = false;
+    } else if (is_early) {
         sim_broken(m->sim, COSTS, "svc%u: %s of %s starts before the copies are ready", m->s + 1,
                    step->name, kind_of(m));
     }

@@ -402,7 +402,7 @@ DEAD_DESTINATION = {
         "a move that has moved users and is still open starts no `cooldown`",
         ["cooldown (9)"],
         [(RECENT, " && may_start_cooldown(&s->execution)) {", " && false) {")],
-        world=(26, 100),
+        world=(31, 100),
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
 }
@@ -446,7 +446,7 @@ TURNS = {
         "a move is undone or redirected under a veto",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_VETOED"),
-        world=(5, 100),
+        world=(54, 100),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
     "turn-under-pause": Mutant(
@@ -489,14 +489,14 @@ TURNS = {
         [TURNED],
         [(MOVE, "    if (!execution->automatic) {\n        return would_be_half_moved",
           "    if (!execution->automatic && !would_be_half_moved(s)) {\n        return would_be_half_moved")],
-        world=(5, 100),
+        world=(27, 100),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
     "turn-unpaged": Mutant(
         "a move that is ended, undone or redirected pages nobody",
         ["a move that Noctua gives up is paged (30)"],
         [(CONCERNS + "turns.c", "if (ending.kind != kind || !service_is_managed(s)) {", "if (true) {")],
-        world=(2, 100),
+        world=(3, 100),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
     "counted-at-switch": Mutant(
@@ -545,7 +545,7 @@ MEMORY = {
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "from != NONE_INDEX ? from : execution->from", "execution->from"),
          (MOVE, "from == to && stray != NONE_INDEX ? stray : from;", "from;")],
-        world=(15, 100),
+        world=(52, 100),
         options=("--with", "before-switch,capacity,third-region,two-services"),
     ),
     "writable-forgotten": Mutant(

@@ -271,7 +271,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | {
         [(CORE + "apply/decide.c", "suspect_age_ms >= confirm_ms;", "suspect_age_ms >= confirm_ms / 2;"),
          (CORE + "verdict/steady.c", "confirm_ms = state->spec.services[service].policy.confirm_ms;",
           "confirm_ms = state->spec.services[service].policy.confirm_ms / 2;")],
-        world=(2, 100),
+        world=(3, 100),
         options=("--wild",),
     ),
     "one-clock": Mutant(
