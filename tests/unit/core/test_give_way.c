@@ -1,6 +1,8 @@
 /* A move to the active region gives way to the next failover when that region dies. */
 #include "core/capacity.h"
 #include "core/debts.h"
+#include "core/pending.h"
+#include "core/standing.h"
 #include "plan_rules.h"
 #include "play.h"
 
@@ -404,4 +406,51 @@ TEST(test_only_the_fence_of_a_debt_allows_a_second_intent_at_the_latch, PLAY) {
     group->state->feature_level = 4;
     assert_int_equal(intend_latch_again(group, of_latch), CORE_OK);
     assert_int_equal(intend_latch_again(group, of_latch), CORE_PHASE);
+}
+
+TEST(test_a_read_of_a_debts_fence_at_the_latch_starts_the_step_over, PLAY) {
+    struct group *group = open_switched(WITH_LATCH);
+    struct target_reading reading = {.fence_present = true};
+    char fence[FENCE_SIZE];
+    const char *why;
+    (void)send_latch(group);
+    swap_health(group);
+    assert_takes_over(group, EAST);
+    play_until_sent(group, STEP_DNS);
+    uint32_t latch = send_latch(group).step;
+    struct service *service = group_service(group);
+    struct debt *debt = &service->debts[service->debt_count - 1];
+    fence_format(fence, group->state->cluster, debt->eid);
+    reading.fence = fence;
+    assert_int_equal(step_after_read(group->state, 0, latch, &reading, &why), ACTION_INTEND);
+    assert_false(step_has_lost_to_debt(group->state, 0, latch, "not a fence"));
+    debt->of_latch = false;
+    assert_int_equal(step_after_read(group->state, 0, latch, &reading, &why), ACTION_UNKNOWN);
+    debt->of_latch = true;
+    service->execution.phase = EXECUTION_CANCELLING;
+    assert_false(step_has_lost_to_debt(group->state, 0, latch, fence));
+}
+
+TEST(test_users_stay_in_a_living_region_while_the_destination_is_down, PLAY) {
+    struct group *group = open_switched(WITH_MORE_REGIONS);
+    assert_false(move_keeps_users_in(group->state, 0, NORTH));
+    play_vote(group, WEST, OPINION_DOWN);
+    assert_true(move_keeps_users_in(group->state, 0, NORTH));
+    assert_false(move_keeps_users_in(group->state, 0, EAST)); /* the east is dead */
+    group_service(group)->execution.skipped_gates |= GATE_BIT(GATE_TARGET_HEALTHY);
+    assert_false(move_keeps_users_in(group->state, 0, NORTH));
+}
+
+TEST(test_a_cold_standby_counts_as_dead_only_while_it_is_probed, PLAY) {
+    struct group *group = play_open(WITH_COLD | WITH_MORE_REGIONS);
+    play_failover(group);
+    play_vote(group, WEST, OPINION_UP);
+    play_until_sent(group, STEP_DNS);
+    play_vote(group, WEST, OPINION_DOWN);
+    struct service *service = group_service(group);
+    service->back_ms[NORTH] = service->back_ms[EAST];
+    service->down_ms[NORTH] = service->down_ms[EAST];
+    assert_int_equal(standing_of(group->state, 0, NORTH), STANDING_DEAD);
+    assert_true(move_keeps_users_in(group->state, 0, NORTH));
+    assert_false(move_keeps_users_in(group->state, 0, EAST)); /* the move's origin is probed */
 }

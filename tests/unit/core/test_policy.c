@@ -209,6 +209,13 @@ static void no_steps(struct state *s) {
     s->services[0].execution.phase = EXECUTION_RUNNING;
     s->services[0].execution.step_count = 0;
 }
+static void too_many_steps(struct state *s) {
+    s->services[0].execution.phase = EXECUTION_RUNNING;
+    s->services[0].execution.step_count = STEP_MAX + 1;
+}
+static void promoted_but_whole(struct state *s) {
+    s->services[0].promoted_away = true;
+}
 static void early_step(struct state *s) {
     s->services[0].execution.phase = EXECUTION_DECIDED;
     s->services[0].execution.begun_index = 0;
@@ -230,8 +237,8 @@ static void under_a_veto(struct state *s) {
 
 TEST(test_each_invariant) {
     static void (*const breaks[])(struct state *) = {
-        high_epoch, other_name, nowhere_active, two_worlds,    deep_in_debt,
-        old_open,   no_steps,   early_step,     blind_attempt, under_a_veto};
+        high_epoch, other_name, nowhere_active, two_worlds,   deep_in_debt,   old_open,
+        no_steps,   early_step, blind_attempt,  under_a_veto, too_many_steps, promoted_but_whole};
     for (size_t i = 0; i < ARRAY_LENGTH(breaks); i++) {
         struct group group;
         group_open_adopted(&group);

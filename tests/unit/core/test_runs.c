@@ -345,6 +345,21 @@ TEST(test_invariants_of_runs, RUNS) {
     *run = good;
 }
 
+TEST(test_only_a_later_veto_by_a_person_counts_as_an_answer, RUNS) {
+    struct group *group = *state;
+    struct run *run = start_scaling(group);
+    assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    assert_false(state_has_persons_veto_after(group->state, "nocturnal", 0));
+    assert_int_equal(group_override(group, OVERRIDE_VETO, "", 0), CORE_OK);
+    uint64_t index = group->index;
+    assert_true(state_has_persons_veto_after(group->state, "nocturnal", index - 1));
+    assert_false(state_has_persons_veto_after(group->state, "nocturnal", index));
+    run->number = index; /* a run's veto has the index of the entry that began the run */
+    assert_false(state_has_persons_veto_after(group->state, "nocturnal", 0));
+    run->phase = RUN_DONE;
+    assert_true(state_has_persons_veto_after(group->state, "nocturnal", 0));
+}
+
 TEST(test_all_places_are_open, RUNS) {
     struct group *group = *state;
     const struct run *run = start_scaling(group);
