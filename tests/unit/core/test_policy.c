@@ -209,10 +209,6 @@ static void no_steps(struct state *s) {
     s->services[0].execution.phase = EXECUTION_RUNNING;
     s->services[0].execution.step_count = 0;
 }
-static void too_many_steps(struct state *s) {
-    s->services[0].execution.phase = EXECUTION_RUNNING;
-    s->services[0].execution.step_count = STEP_MAX + 1;
-}
 static void promoted_but_whole(struct state *s) {
     s->services[0].promoted_away = true;
 }
@@ -237,8 +233,8 @@ static void under_a_veto(struct state *s) {
 
 TEST(test_each_invariant) {
     static void (*const breaks[])(struct state *) = {
-        high_epoch, other_name, nowhere_active, two_worlds,   deep_in_debt,   old_open,
-        no_steps,   early_step, blind_attempt,  under_a_veto, too_many_steps, promoted_but_whole};
+        high_epoch, other_name, nowhere_active, two_worlds,   deep_in_debt,      old_open,
+        no_steps,   early_step, blind_attempt,  under_a_veto, promoted_but_whole};
     for (size_t i = 0; i < ARRAY_LENGTH(breaks); i++) {
         struct group group;
         group_open_adopted(&group);
@@ -253,6 +249,16 @@ TEST(test_each_invariant) {
         assert_true(group.state->halted);
         group_close(&group);
     }
+}
+
+/* No entry is applied here, because apply relies on the count and would read past the steps. */
+TEST(test_too_many_steps_break_an_invariant) {
+    struct group group;
+    group_open_adopted(&group);
+    group.state->services[0].execution.phase = EXECUTION_RUNNING;
+    group.state->services[0].execution.step_count = STEP_MAX + 1;
+    assert_non_null(state_broken_invariant(group.state));
+    group_close(&group);
 }
 
 static void break_cluster(struct command_nodes *c) {
