@@ -227,9 +227,21 @@ static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t
     skip(evacuee, why, ADVICE(explain, evacuee->name));
 }
 
+/* Whether the move only raises or lowers capacity, which users don't wait for. */
+static bool only_scales(const json_t *move) {
+    const char *phase = field_text(move, "phase");
+    return text_equal(phase, "raising") || text_equal(phase, "lowering");
+}
+
 /* Whether some of the service's records may still point to the evacuated region. */
 static bool has_users(const struct evacuation *evacuation, const json_t *row) {
     const json_t *regions = json_object_get(row, "users_may_be_in");
+    if (regions == NULL) {
+        /* Older nodes don't send that key. Then a move out of the region must have ended whole. */
+        const json_t *move = move_out(evacuation, row);
+        return move != NULL && (text_equal(field_text(row, "state"), "half-moved") ||
+                                (is_open(move) && !only_scales(move)));
+    }
     bool has = false;
     for (size_t i = 0; i < json_array_size(regions); i++) {
         has = has || text_equal(line_of(json_array_get(regions, i)), evacuation->region);
@@ -237,21 +249,33 @@ static bool has_users(const struct evacuation *evacuation, const json_t *row) {
     return has;
 }
 
-/* Another region serves it, whoever moved it. */
-static void take_left(struct evacuee *evacuee, const json_t *move, const json_t *row,
-                      const json_t *status) {
+/* Skips a service that no move will take further, but whose records may lead to the region. */
+static void skip_left_behind(const struct evacuation *evacuation, struct evacuee *evacuee,
+                             const json_t *status) {
+    const json_t *concern = find_concern(status, "RECORDS ELSEWHERE", evacuee->name);
+    char why[REASON_SIZE];
+    if (concern != NULL) {
+        skip(evacuee, field_text(concern, "text"), field_text(concern, "command"));
+        return;
+    }
+    (void)snprintf(why, sizeof why, "some of its records may point to %s", evacuation->region);
+    skip(evacuee, why, ADVICE(explain, evacuee->name));
+}
+
+/* Updates a service that is active in another region, whoever has moved it there. */
+static void take_left(const struct evacuation *evacuation, struct evacuee *evacuee,
+                      const json_t *move, const json_t *row, const json_t *status) {
     if (field_text(row, "active")[0] == '\0') {
         skip(evacuee, "not adopted", ADVICE(adopt, evacuee->name));
         return;
     }
-    /* One that only raises or lowers capacity has nothing left that users wait for. */
-    bool follows = is_open(move) &&
-                   (evacuee->has_users || (!text_equal(field_text(move, "phase"), "raising") &&
-                                           !text_equal(field_text(move, "phase"), "lowering")));
+    bool follows = is_open(move) && (evacuee->has_users || !only_scales(move));
     evacuee->state = follows ? EVACUEE_SWITCHED : EVACUEE_MOVED;
     (void)TEXT_COPY(evacuee->to, field_text(row, "active"));
     if (!follows && text_equal(field_text(row, "state"), "half-moved")) {
         skip_ended(evacuee, json_object_get(row, "move"), status);
+    } else if (!follows && evacuee->has_users) {
+        skip_left_behind(evacuation, evacuee, status);
     }
 }
 
@@ -286,7 +310,7 @@ static void take_row(const struct evacuation *evacuation, struct evacuee *evacue
     } else {
         /* A failover that has taken the move's place begins in another region. */
         move = evacuee->has_users ? json_object_get(row, "move") : move;
-        take_left(evacuee, move, row, status);
+        take_left(evacuation, evacuee, move, row, status);
     }
     if (evacuee->state < EVACUEE_MOVING) {
         return;
@@ -351,7 +375,7 @@ static uint32_t count_there(const struct evacuation *evacuation) {
     return count;
 }
 
-/* Older nodes don't say where users may be, so every move must also have come to its end. */
+/* The region is empty when no service has users there, and every move out of it has ended. */
 bool evacuation_is_empty(const struct evacuation *evacuation) {
     return count_there(evacuation) == 0 && evacuation_count(evacuation, EVACUEE_SWITCHED) == 0;
 }

@@ -235,19 +235,37 @@ static bool records_lag(const struct service *s) {
     return lag && execution_is_open(&s->execution) && s->execution.to == s->active;
 }
 
+/* Whether the leader's last reading of one of the service's zones shows that records may point to
+ * this region. A finding that names no region of the spec counts for every region. */
+static bool zone_may_point_to(const struct facts *facts, uint32_t service, uint32_t region) {
+    const struct spec *spec = &facts->state->spec;
+    for (uint32_t z = 0; facts->target != NULL && z < spec->services[service].zone_count; z++) {
+        struct target_facts zone;
+        facts->target(facts->readings_context, spec->services[service].name,
+                      spec->services[service].zones[z].id, &zone);
+        if (!target_points_elsewhere(&zone)) {
+            continue;
+        }
+        uint32_t named = spec_find_region(spec, zone.points_to);
+        if (named == region || (named == NONE_INDEX && spec_may_serve(spec, service, region))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the regions to which some of the service's DNS records may point. The active region is
  * always among them. During a move, so is the region that the move leaves, because the zones change
- * one by one. If a move stopped halfway, or was interrupted by a new failover, the state doesn't
- * record which zone points to which region. Every region in which the service may run is then
- * returned. */
-static json_t *regions_with_users(const struct state *state, uint32_t service) {
+ * one by one. If a move stopped halfway, the state doesn't record which zone points to which
+ * region. Every region in which the service may run is then returned. */
+static json_t *regions_with_users(const struct facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    bool is_unknown = s->half_moved || (s->execution.turn == TURN_TAKEOVER &&
-                                        (execution_is_moving(&s->execution) || records_lag(s)));
     json_t *regions = json_array();
     for (uint32_t r = 0; s->adopted && r < state->spec.region_count; r++) {
         if (r == s->active || (records_lag(s) && r == s->execution.from) ||
-            (is_unknown && spec_may_serve(&state->spec, service, r))) {
+            (s->half_moved && spec_may_serve(&state->spec, service, r)) ||
+            zone_may_point_to(facts, service, r)) {
             document_append(regions, document_region(state, r));
         }
     }
@@ -263,7 +281,7 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     document_set(row, "name", document_text(spec->name));
     document_set(row, "owner", document_text(spec->owner));
     document_set(row, "active", s->adopted ? document_region(state, s->active) : NULL);
-    document_set(row, "users_may_be_in", regions_with_users(state, service));
+    document_set(row, "users_may_be_in", regions_with_users(facts, service));
     document_set(row, "epoch", document_number(s->epoch));
     document_set(row, "mode", document_text(mode_text(spec->mode)));
     document_set(row, "state", document_text(document_service_state(facts, service)));

@@ -507,14 +507,50 @@ TEST(test_a_first_look_finds_users_who_were_left_behind) {
     assert_false(is_empty_with("half-moved", "ended", EAST, "HALF MOVED"));
 }
 
-TEST(test_with_older_nodes_a_move_must_end_before_the_region_is_empty) {
+/* Whether the east is empty, by the status of nodes that don't send `users_may_be_in`. */
+static bool is_empty_for_older_nodes(const char *state, const char *phase, const char *concern) {
     struct evacuation evacuation;
-    json_t *status =
-        json_pack("{s:[{s:s, s:s, s:{s:s, s:s, s:s}}]}", "services", "name", "shop", "active", WEST,
-                  "move", "kind", "failover", "phase", "running", "from", EAST);
+    json_t *status = json_pack("{s:[{s:s, s:s, s:s, s:{s:s, s:s, s:s}}], s:[{s:s, s:s, s:s}]}",
+                               "services", "name", "shop", "active", WEST, "state", state, "move",
+                               "kind", "failover", "phase", phase, "from", EAST, "concerns", "word",
+                               concern, "service", "shop", "command", "noctuactl explain shop");
     evacuation_init(&evacuation, EAST);
     assert_true(evacuation_take_status(&evacuation, status));
-    assert_false(evacuation_is_empty(&evacuation));
+    bool is_empty = evacuation_is_empty(&evacuation);
     evacuation_finish(&evacuation);
     json_decref(status);
+    return is_empty;
+}
+
+TEST(test_with_older_nodes_a_move_must_end_whole_before_the_region_is_empty) {
+    assert_true(is_empty_for_older_nodes("ok", "ended", ""));
+    assert_true(is_empty_for_older_nodes("moving", "raising", ""));
+    assert_false(is_empty_for_older_nodes("moving", "running", ""));
+    assert_false(is_empty_for_older_nodes("moving", "running", "STOPPED"));
+    assert_false(is_empty_for_older_nodes("half-moved", "ended", "HALF MOVED"));
+}
+
+TEST(test_a_service_that_left_users_behind_is_skipped_with_a_reason) {
+    static const struct {
+        const char *state, *concern, *why, *command;
+    } services[] = {
+        {"records-elsewhere", "RECORDS ELSEWHERE", "zone Z1 is wrong", "noctuactl repair shop"},
+        {"released", "", "some of its records may point to " EAST, "noctuactl explain shop"},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(services); i++) {
+        struct evacuation evacuation;
+        json_t *status =
+            json_pack("{s:[{s:s, s:s, s:s, s:[s, s]}], s:[{s:s, s:s, s:s, s:s}]}", "services",
+                      "name", "shop", "active", WEST, "state", services[i].state, "users_may_be_in",
+                      EAST, WEST, "concerns", "word", services[i].concern, "service", "shop",
+                      "text", "zone Z1 is wrong", "command", "noctuactl repair shop");
+        evacuation_init(&evacuation, EAST);
+        assert_true(evacuation_take_status(&evacuation, status));
+        assert_false(evacuation_is_empty(&evacuation));
+        assert_int_equal(evacuation.evacuees[0].state, EVACUEE_SKIPPED);
+        assert_string_equal(evacuation.evacuees[0].why, services[i].why);
+        assert_string_equal(evacuation.evacuees[0].command, services[i].command);
+        evacuation_finish(&evacuation);
+        json_decref(status);
+    }
 }

@@ -512,13 +512,34 @@ TEST(test_the_status_says_where_users_may_be, SHOWN) {
     dns->phase = STEP_DONE;
     expect_users_in(1);
     dns->phase = STEP_WAITING;
-    move->turn = TURN_TAKEOVER;
-    expect_users_in(3);
     group_service(&group)->execution.phase = EXECUTION_ENDED;
     expect_users_in(1);
     expect_text("services.0.users_may_be_in.0", "us-west-2");
     group_service(&group)->half_moved = true;
     expect_users_in(3);
+}
+
+static void read_stray_zone(const void *region, const char *service, const char *zone,
+                            struct target_facts *ret) {
+    (void)service, (void)zone;
+    *ret = (struct target_facts){
+        .result = TARGET_FOREIGN, .words = "edited", .remedy = "repair", .points_to = region};
+}
+
+TEST(test_users_may_be_where_a_zone_points, SHOWN) {
+    static const struct {
+        const char *points_to;
+        size_t region_count;
+    } zones[] = {{"", 1}, {"us-west-2", 2}, {"another region", 3}};
+    struct facts facts;
+    open_with(WITH_NORTH);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.target = read_stray_zone;
+    for (size_t i = 0; i < ARRAY_LENGTH(zones); i++) {
+        facts.readings_context = zones[i].points_to;
+        keep(document_status(&facts));
+        assert_int_equal(json_array_size(at("services.0.users_may_be_in")), zones[i].region_count);
+    }
 }
 
 TEST(test_only_the_leader_knows_the_gates_of_a_replica_set, SHOWN) {

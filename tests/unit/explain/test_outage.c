@@ -345,8 +345,13 @@ TEST(test_first_probes_are_no_concern, SHOWN) {
     show(document_status, LEADER_PLACE);
     assert_int_equal(json_array_size(at("concerns")), 0);
     expect_number("spare_observers", 0);
-    for (uint32_t n = 0; n < 3; n++) { /* with so few control hosts, a node never votes */
+    for (uint32_t n = 0; n < 3; n++) {
         group.reports[n]->control_total = 3;
+        group.reports[n]->control_reachable = 2;
+    }
+    show(document_status, LEADER_PLACE);
+    assert_int_equal(json_array_size(at("concerns")), 0);
+    for (uint32_t n = 0; n < 3; n++) { /* with so few control hosts, a node never votes */
         group.reports[n]->control_reachable = 1;
     }
     show(document_status, LEADER_PLACE);
