@@ -45,6 +45,8 @@ struct inspector {
     /* The values of `service` and `target_index` at which the regular round continues after a
      * replica set was read out of turn. */
     uint32_t turn_service, turn_target_index;
+    /* For each service, whether its latch's bucket failed to answer in the current round. */
+    bool latch_was_silent[SERVICE_MAX];
 };
 
 static bool anything_moves(const struct state *state) {
@@ -426,6 +428,8 @@ static void on_target_read(void *context, const struct error *error,
         is_to_be_read(&state->services[s]) && inspection_is_current(finding, &state->services[s]);
     if (counts && error == NULL) {
         note_epoch(inspector, finding->service, reading);
+    } else if (counts && text_equal(finding->zone, LATCH_NAME)) {
+        inspector->latch_was_silent[s] = error->code == ERROR_TIMEOUT;
     }
     if (counts && inspector->is_out_of_turn && error != NULL && error->code == ERROR_UNAVAILABLE) {
         /* Read the replica set again soon: its new config may not have reached a majority of the
@@ -444,6 +448,23 @@ static void on_target_read(void *context, const struct error *error,
         *slot = *finding;
     }
     advance_to_next_target(inspector);
+}
+
+/* Returns true, and fills *ret_error, if the bucket of the current service's latch has timed out
+ * for an earlier service in this round. The inspector reads one target at a time. If it waited for
+ * the same bucket once for each service, it would notice edited records many minutes late. */
+static bool bucket_is_silent(const struct inspector *inspector, const struct spec *spec,
+                             struct error *ret_error) {
+    const char *bucket = spec->services[inspector->service].latch.bucket.id;
+    for (uint32_t s = 0; s < inspector->service; s++) {
+        if (inspector->latch_was_silent[s] &&
+            text_equal(spec->services[s].latch.bucket.id, bucket)) {
+            (void)error_set(ret_error, ERROR_TIMEOUT, "the bucket %s didn't answer for %s", bucket,
+                            spec->services[s].name);
+            return true;
+        }
+    }
+    return false;
 }
 
 static void read_target(struct inspector *inspector, const struct state *state) {
@@ -466,6 +487,11 @@ static void read_target(struct inspector *inspector, const struct state *state) 
         target_of_zone(state, inspector->service, inspector->target_index, &inspector->target);
     }
     poller_begin_request(&inspector->poller);
+    struct error silence;
+    if (kind == KIND_LATCH && bucket_is_silent(inspector, &state->spec, &silence)) {
+        on_target_read(inspector, &silence, NULL);
+        return;
+    }
     driver_read(inspector->drivers[kind], &inspector->target, "", on_target_read, inspector);
 }
 
@@ -497,6 +523,7 @@ static void forget_findings(struct poller *poller) {
     memset(inspector->set_is_due, 0, sizeof inspector->set_is_due);
     inspector->turn_service = 0;
     inspector->turn_target_index = 0;
+    memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
     memset(inspector->found, 0, sizeof inspector->found);
     inspector->found_count = 0;
     memset(inspector->fence_epochs, 0, sizeof inspector->fence_epochs);
@@ -522,6 +549,7 @@ static void read_next_target(struct poller *poller) {
     }
     inspector->service = 0;
     inspector->target_index = 0;
+    memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
     poller_continue_in(&inspector->poller, inspector->poller.options.every_ms);
 }
 

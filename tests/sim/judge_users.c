@@ -155,9 +155,8 @@ static void judge_silence(const struct look *look) {
         return;
     }
     bool is_open = execution_is_open(&look->service->execution);
-    /* The leader reads one target at a time, so each silent latch delays the zones. */
-    uint64_t latches_us =
-        kept->was_latch_silent[look->zone] ? look->state->spec.service_count * LATCH_READ_US : 0;
+    /* The leader reads one target at a time, so the latches' silent bucket delays the zones. */
+    uint64_t latches_us = kept->was_latch_silent[look->zone] ? LATCH_READ_US : 0;
     bool is_unread = kept->was_unreadable[look->zone] &&
                      kept->readable_us[look->zone] < INSPECTION_US + latches_us;
     if (look->region != look->service->active && !(is_open && kept->move.has_switched) &&

@@ -18,6 +18,7 @@
 /* X(NAME, "word"): the limits in docs/reference/limits.md that the judge accepts. */
 #define USERS_EXCUSE_TABLE(X)                                                                      \
     X(VOTES_MISSING, "votes-missing")                                                              \
+    X(VOTED_DEAD, "voted-dead")                                                                    \
     X(CLOCKS_JUMPED, "clocks-jumped")                                                              \
     X(CHECK_SKIPPED, "check-skipped")                                                              \
     X(ORDERED, "ordered-move")                                                                     \

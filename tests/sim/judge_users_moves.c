@@ -153,8 +153,8 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
                     judged_is_open_step(execution, STEP_CAPACITY);
     if (is_early && execution->automatic &&
         m->sim->judged->services[m->s].voted_down_us[execution->from] != 0) {
-        /* The origin was voted down before the decision, and no majority has seen it alive since.
-         */
+        /* The origin has been voted down, and no majority has seen it alive since. */
+        judge_users_excuse(m->sim, m->s, EXCUSE_VOTED_DEAD);
         judge_is_dead(m->sim, m->state, m->s, execution->from, "a failover cuts over at once");
         m->move->is_of_living = false;
     } else if (is_early) {

@@ -165,6 +165,48 @@ static void inspect(struct scene *scene, struct inspection *ret_zone,
     scene_end_poller(scene, POLLER(looking.inspector));
 }
 
+/* Three services. The first two keep their latches in the same bucket. */
+static int setup_two_buckets(void **state) {
+    static struct scene scene;
+    struct spec *spec = spec_example();
+    spec_add_latch(spec);
+    (void)spec_add_service(spec, "shop");
+    (void)TEXT_COPY(spec->services[spec_add_service(spec, "mail")].latch.bucket.id, "other");
+    scene_open_with(&scene, spec);
+    free(spec);
+    *state = &scene;
+    return 0;
+}
+
+TEST(test_a_silent_bucket_is_asked_once_in_a_round, setup_two_buckets, teardown_scene) {
+    struct scene *scene = *state;
+    struct looking looking = {.scene = scene};
+    const struct poller_options options = {
+        .loop = &scene->loop,
+        .clock = &scene->clock,
+        .proposer = {.state = state_of, .context = &looking},
+        .every_ms = 60000,
+    };
+    looking.inspector = inspector_create(&options, SCENE_DRIVER_LIST(scene));
+    scene_begin_poller(scene, POLLER(looking.inspector));
+    while (inspector_find(looking.inspector, "mail", LATCH_NAME) == NULL) {
+        (void)uv_run(&scene->loop, UV_RUN_ONCE);
+        struct played_request *read = scene->request_count > 0 ? scene_read(scene) : NULL;
+        if (read != NULL && read->target == latch_of(scene)) {
+            scene_fail_read(scene, read, ERROR_TIMEOUT, "no answer");
+        } else if (read != NULL) {
+            scene_answer(scene, read);
+        }
+    }
+    struct inspection shop = *inspector_find(looking.inspector, "shop", LATCH_NAME);
+    struct inspection mail = *inspector_find(looking.inspector, "mail", LATCH_NAME);
+    poller_close(POLLER(looking.inspector));
+    scene_end_poller(scene, POLLER(looking.inspector));
+    assert_int_equal(shop.result, INSPECTION_UNREADABLE);
+    assert_string_equal(shop.words, "the bucket latch didn't answer for nocturnal");
+    assert_int_equal(mail.result, INSPECTION_RIGHT);
+}
+
 TEST(test_what_is_right, LATCHED) {
     struct scene *scene = *state;
     struct inspection zone, latch;
