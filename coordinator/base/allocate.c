@@ -1,6 +1,7 @@
 #include "base/allocate.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 void *allocate_zeroed(size_t size_bytes) {
     void *memory = calloc(1, size_bytes);
@@ -8,4 +9,12 @@ void *allocate_zeroed(size_t size_bytes) {
         abort();
     }
     return memory;
+}
+
+char *allocate_text(const char *text) {
+    char *copy = strdup(text);
+    if (copy == NULL) {
+        abort();
+    }
+    return copy;
 }
