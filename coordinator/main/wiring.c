@@ -326,8 +326,9 @@ static enum error_code start_observer(struct noctuad *node, struct error *error)
                                        .state = node->state,
                                        .proposer = {propose, current_state, node},
                                        .spec_index = OBSERVER_NO_SPEC};
-    return probe_mongo_create(node->loop, node->clock, node->entropy, &sets, &node->observer.sets,
-                              error);
+    node->observer.sets = probe_mongo_create(node->loop, node->clock, node->entropy, &sets);
+    (void)error;
+    return ERROR_OK;
 }
 
 static enum error_code start_pollers(struct noctuad *node, struct error *error) {

@@ -1,3 +1,5 @@
+/* Keeps the names of members that have split horizons, and which name has answered (see
+ * mongo/address_book.h). */
 #include "mongo/address_book.h"
 
 #include <string.h>

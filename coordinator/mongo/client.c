@@ -1,66 +1,73 @@
+/* The pool of threads that runs libmongoc, and the hand-over of questions and answers between the
+ * loop and those threads (see mongo/client.h). lane.c has what a thread does for one question. */
 #include "mongo/client.h"
 
 #include <assert.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/queue.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "lane.h"
 
 #define STACK_BYTES (512 * 1024) /* OpenSSL and the resolver need less than half of it */
 
-/* A question. The loop's part and the thread's part are told apart by `stage`, which changes under
- * the pool's lock only. */
+/* The stage of a job tells whether the loop or a thread may use the job. The stage changes only
+ * under the pool's lock. */
 enum stage {
-    STAGE_QUEUED,    /* in its way's queue */
-    STAGE_RUNNING,   /* a thread has it */
-    STAGE_DONE,      /* in the pool's list, for the loop */
-    STAGE_ABANDONED, /* answered already; the thread that has it frees it */
+    STAGE_QUEUED,    /* in its link's queue */
+    STAGE_RUNNING,   /* a thread runs the job */
+    STAGE_DONE,      /* in the pool's `done` queue, from which the loop takes the job */
+    STAGE_ABANDONED, /* the callback was called already; the running thread frees the job */
 };
 
+/* One question to a member. */
 struct job {
-    struct job *next;  /* in the queue, or in the list of those done */
-    struct job *after; /* in the loop's list of all that are unanswered */
-    struct way *way;
+    STAILQ_ENTRY(job) next; /* in the link's queue, or in the pool's `done` queue */
+    struct mongo_link *link;
     enum stage stage;
     enum mongo_manner manner;
     char database[NAME_SIZE + 1];
-    bson_t *command; /* NULL: a look-up */
+    bson_t *command; /* NULL: the job looks up the seeds */
     uint32_t timeout_ms;
     struct mongo_outcome outcome;
-    /* The loop's. */
+    /* Only the loop uses the following members. */
+    SLIST_ENTRY(job) next_unanswered;
     uint64_t begin_ms, deadline_ms;
     mongo_reply_cb callback;
     void *context;
 };
 
-/* The threads' part of a link: outlives it while a thread hangs in it. */
-struct way {
-    struct mongo_lane *lane;
-    struct job *first, *last; /* queued */
-    struct way *next_ready;
-    bool busy, ready, failed, orphan;
-    /* How its last question ended, if that was after its deadline and by our own fault; else OK. A
-     * login that is refused slowly must not look like a member that hangs. */
+STAILQ_HEAD(job_queue, job);
+STAILQ_HEAD(link_queue, mongo_link);
+
+/* A link outlives mongo_link_destroy until a thread has closed its connection. */
+struct mongo_link {
+    struct mongo_client *client; /* only the loop uses this member */
+    struct mongo_lane lane;
+    struct job_queue jobs;
+    STAILQ_ENTRY(mongo_link) next; /* in one of the pool's queues */
+    bool busy;                     /* a thread runs one of the link's jobs */
+    bool ready;                    /* the link waits for a thread, in the queue of ready_queue() */
+    bool failed;                   /* the last job got no answer from the server */
+    bool orphan;                   /* mongo_link_destroy was called */
+    /* The result of the last job if its login failed after the deadline, and otherwise OK. A login
+     * that is refused slowly must not look like a member that hangs. */
     enum mongo_result late;
 };
 
-struct ready_list {
-    struct way *first, *last;
-};
-
+/* What the loop shares with the threads. The pool outlives the client while a thread hangs. */
 struct pool {
     pthread_mutex_t lock;
     pthread_cond_t wake;
-    uv_async_t *async; /* NULL: the loop is gone */
+    uv_async_t *async; /* NULL: the client was destroyed, and the threads must end */
     uint32_t thread_max, thread_count, idle_count, busy_count, failed_busy_count;
-    uint32_t starting_count; /* threads that haven't looked for work yet */
-    bool closing;
-    struct ready_list good, failed; /* links whose last question went well, or not */
-    struct way *leaving;            /* links that are gone, whose connections must be closed */
-    struct job *done;               /* newest first */
+    uint32_t starting_count;        /* threads that haven't looked for work yet */
+    struct link_queue good, failed; /* the ready links, by the outcome of their last job */
+    struct link_queue leaving;      /* destroyed links whose connections must still be closed */
+    struct job_queue done;
 };
 
 struct mongo_client {
@@ -68,69 +75,11 @@ struct mongo_client {
     struct pool *pool;
     uv_async_t async;
     uv_timer_t timer;
-    struct job *unanswered;
-    uint64_t question_count;
+    SLIST_HEAD(, job) unanswered; /* the jobs whose callbacks weren't called yet */
     uint32_t link_count, open_handles;
     void (*on_closed)(void *context);
     void *closed_context;
 };
-
-struct mongo_link {
-    struct mongo_client *client;
-    struct way *way;
-};
-
-/* --- the pool; all of it under its lock --- */
-
-static void make_ready(struct pool *pool, struct way *way) {
-    struct ready_list *list = way->failed ? &pool->failed : &pool->good;
-    assert(!way->ready && !way->busy && way->first != NULL);
-    way->ready = true;
-    way->next_ready = NULL;
-    if (list->last != NULL) {
-        list->last->next_ready = way;
-    } else {
-        list->first = way;
-    }
-    list->last = way;
-}
-
-static void remove_ready(struct pool *pool, struct way *way) {
-    struct ready_list *lists[] = {&pool->good, &pool->failed};
-    for (size_t i = 0; i < ARRAY_LENGTH(lists) && way->ready; i++) {
-        struct way *before = NULL;
-        for (struct way *at = lists[i]->first; at != NULL; before = at, at = at->next_ready) {
-            if (at != way) {
-                continue;
-            }
-            *(before == NULL ? &lists[i]->first : &before->next_ready) = way->next_ready;
-            lists[i]->last = lists[i]->last == way ? before : lists[i]->last;
-            way->ready = false;
-            break;
-        }
-    }
-}
-
-static struct way *take_first(struct ready_list *list) {
-    struct way *way = list->first;
-    list->first = way->next_ready;
-    list->last = list->first == NULL ? NULL : list->last;
-    way->ready = false;
-    return way;
-}
-
-static uint32_t failed_busy_max(const struct pool *pool) {
-    return (pool->thread_max + 1) / 2;
-}
-
-/* Those that went well come first, and members that are gone get half of the threads at most. */
-static struct way *take_ready(struct pool *pool) {
-    if (pool->good.first != NULL) {
-        return take_first(&pool->good);
-    }
-    bool may = pool->failed_busy_count < failed_busy_max(pool);
-    return pool->failed.first != NULL && may ? take_first(&pool->failed) : NULL;
-}
 
 static void free_job(struct job *job) {
     bson_destroy(job->command);
@@ -138,65 +87,9 @@ static void free_job(struct job *job) {
     free(job);
 }
 
-static void run(struct way *way, struct job *job) {
-    if (job->command == NULL) {
-        mongo_lane_look_up(way->lane, &job->outcome);
-    } else {
-        mongo_lane_ask(way->lane, job->database, job->command, job->manner, job->timeout_ms,
-                       &job->outcome);
-    }
-}
-
-/* Hands a finished job over; true: nobody waits for it. */
-static bool hand_over(struct pool *pool, struct job *job) {
-    if (job->stage == STAGE_ABANDONED) {
-        return true;
-    }
-    job->stage = STAGE_DONE;
-    job->next = pool->done;
-    pool->done = job;
-    if (pool->async != NULL) {
-        (void)uv_async_send(pool->async);
-    }
-    return false;
-}
-
-/* One turn with the next question of `way`; unlocks meanwhile. */
-static void work(struct pool *pool, struct way *way) {
-    struct job *job = way->first;
-    bool counted_failed = way->failed;
-    way->first = job->next;
-    way->last = way->first == NULL ? NULL : way->last;
-    way->busy = true;
-    job->stage = STAGE_RUNNING;
-    pool->busy_count++;
-    pool->failed_busy_count += counted_failed;
-    (void)pthread_mutex_unlock(&pool->lock);
-    run(way, job);
-    (void)pthread_mutex_lock(&pool->lock);
-    pool->busy_count--;
-    pool->failed_busy_count -= counted_failed;
-    way->busy = false;
-    way->failed = mongo_result_is_failure(job->outcome.result);
-    bool unwanted = hand_over(pool, job);
-    bool is_late_login = unwanted && mongo_result_is_login(job->outcome.result);
-    way->late = is_late_login ? job->outcome.result : MONGO_RESULT_OK;
-    bool orphan = way->orphan;
-    if (!orphan && way->first != NULL) {
-        make_ready(pool, way);
-    }
-    if (!unwanted && !orphan) {
-        return;
-    }
-    (void)pthread_mutex_unlock(&pool->lock);
-    if (unwanted) {
-        free_job(job);
-    }
-    if (orphan) {
-        mongo_lane_destroy(way->lane);
-        free(way);
-    }
-    (void)pthread_mutex_lock(&pool->lock);
+static void free_link(struct mongo_link *link) {
+    mongo_lane_disconnect(&link->lane);
+    free(link);
 }
 
 static void free_pool(struct pool *pool) {
@@ -205,14 +98,87 @@ static void free_pool(struct pool *pool) {
     free(pool);
 }
 
-/* Closing a connection says goodbye to the server, which may hang: never on the loop. */
-static void say_goodbye(struct pool *pool) {
-    struct way *way = pool->leaving;
-    pool->leaving = way->next_ready;
+/* --- the pool: except for thread_main, these functions are called with its lock held --- */
+
+static struct link_queue *ready_queue(struct pool *pool, const struct mongo_link *link) {
+    return link->failed ? &pool->failed : &pool->good;
+}
+
+static void make_ready(struct pool *pool, struct mongo_link *link) {
+    assert(!link->ready && !link->busy && !STAILQ_EMPTY(&link->jobs));
+    link->ready = true;
+    STAILQ_INSERT_TAIL(ready_queue(pool, link), link, next);
+}
+
+static void remove_ready(struct pool *pool, struct mongo_link *link) {
+    STAILQ_REMOVE(ready_queue(pool, link), link, mongo_link, next);
+    link->ready = false;
+}
+
+static uint32_t failed_busy_max(const struct pool *pool) {
+    return (pool->thread_max + 1) / 2;
+}
+
+/* Returns the link that a free thread must serve, or NULL. Links whose last job has failed come
+ * last, and get at most half of the threads. */
+static struct mongo_link *find_ready(const struct pool *pool) {
+    if (!STAILQ_EMPTY(&pool->good)) {
+        return STAILQ_FIRST(&pool->good);
+    }
+    return pool->failed_busy_count < failed_busy_max(pool) ? STAILQ_FIRST(&pool->failed) : NULL;
+}
+
+/* Hands a finished job to the loop, or frees the job if nobody waits for it any more. */
+static void finish_job(struct pool *pool, struct mongo_link *link, struct job *job) {
+    enum mongo_result result = job->outcome.result;
+    bool is_late = job->stage == STAGE_ABANDONED;
+    link->failed = result != MONGO_RESULT_OK && result != MONGO_RESULT_SERVER;
+    link->late = is_late && mongo_result_is_login(result) ? result : MONGO_RESULT_OK;
+    if (is_late) {
+        free_job(job);
+        return;
+    }
+    job->stage = STAGE_DONE;
+    STAILQ_INSERT_TAIL(&pool->done, job, next);
+    if (pool->async != NULL) {
+        (void)uv_async_send(pool->async);
+    }
+}
+
+/* Frees a destroyed link. Closing its connection talks to the server and may hang, so this is done
+ * on a thread, and without the lock. */
+static void close_link(struct pool *pool, struct mongo_link *link) {
     (void)pthread_mutex_unlock(&pool->lock);
-    mongo_lane_destroy(way->lane);
-    free(way);
+    free_link(link);
     (void)pthread_mutex_lock(&pool->lock);
+}
+
+/* Runs the first job of a ready link. The lock is released while libmongoc blocks. */
+static void run_job(struct pool *pool, struct mongo_link *link) {
+    struct job *job = STAILQ_FIRST(&link->jobs);
+    STAILQ_REMOVE_HEAD(&link->jobs, next);
+    remove_ready(pool, link);
+    link->busy = true;
+    job->stage = STAGE_RUNNING;
+    pool->busy_count++;
+    pool->failed_busy_count += link->failed;
+    (void)pthread_mutex_unlock(&pool->lock);
+    if (job->command == NULL) {
+        mongo_lane_look_up(&link->lane, &job->outcome);
+    } else {
+        mongo_lane_ask(&link->lane, job->database, job->command, job->manner, job->timeout_ms,
+                       &job->outcome);
+    }
+    (void)pthread_mutex_lock(&pool->lock);
+    pool->busy_count--;
+    pool->failed_busy_count -= link->failed;
+    link->busy = false;
+    finish_job(pool, link, job);
+    if (link->orphan) {
+        close_link(pool, link);
+    } else if (!STAILQ_EMPTY(&link->jobs)) {
+        make_ready(pool, link);
+    }
 }
 
 static void *thread_main(void *context) {
@@ -220,12 +186,14 @@ static void *thread_main(void *context) {
     (void)pthread_mutex_lock(&pool->lock);
     pool->starting_count--;
     while (true) {
-        struct way *way = take_ready(pool);
-        if (way != NULL) {
-            work(pool, way);
-        } else if (pool->leaving != NULL) {
-            say_goodbye(pool);
-        } else if (pool->closing) {
+        struct mongo_link *link = find_ready(pool);
+        if (link != NULL) {
+            run_job(pool, link);
+        } else if (!STAILQ_EMPTY(&pool->leaving)) {
+            link = STAILQ_FIRST(&pool->leaving);
+            STAILQ_REMOVE_HEAD(&pool->leaving, next);
+            close_link(pool, link);
+        } else if (pool->async == NULL) {
             break;
         } else {
             pool->idle_count++;
@@ -241,8 +209,8 @@ static void *thread_main(void *context) {
     return NULL;
 }
 
-/* A thread more, where none is idle for what has just become ready. Without one the question waits
- * for another thread, or ends at its deadline. */
+/* Wakes an idle thread for a link that has become ready, and starts a thread if too few are idle.
+ * If no thread can be started, the job waits for a busy thread, or ends at its deadline. */
 static void want_thread(struct pool *pool) {
     pthread_attr_t attributes;
     pthread_t thread;
@@ -253,10 +221,11 @@ static void want_thread(struct pool *pool) {
     }
     uint32_t waiting = 0;
     uint32_t failed_busy = pool->failed_busy_count;
-    for (const struct way *at = pool->good.first; at != NULL; at = at->next_ready) {
+    const struct mongo_link *link;
+    STAILQ_FOREACH(link, &pool->good, next) {
         waiting++;
     }
-    for (const struct way *at = pool->failed.first; at != NULL; at = at->next_ready) {
+    STAILQ_FOREACH(link, &pool->failed, next) {
         waiting += failed_busy++ < failed_busy_max(pool);
     }
     if (waiting <= pool->idle_count + pool->starting_count ||
@@ -265,7 +234,7 @@ static void want_thread(struct pool *pool) {
     }
     (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     (void)pthread_attr_setstacksize(&attributes, STACK_BYTES);
-    (void)sigfillset(&all); /* signals are the loop's */
+    (void)sigfillset(&all); /* only the loop's thread handles signals */
     (void)pthread_sigmask(SIG_SETMASK, &all, &old);
     if (pthread_create(&thread, &attributes, thread_main, pool) == 0) {
         pool->thread_count++;
@@ -281,46 +250,24 @@ static uint64_t now_ms(void) {
     return uv_hrtime() / 1000000;
 }
 
-static void unlist(struct job *job, struct mongo_client *client) {
-    struct job **at = &client->unanswered;
-    while (*at != job) {
-        at = &(*at)->after;
-    }
-    *at = job->after;
-}
-
-/* Takes it off whatever it stands in, so that only the caller knows it; false: a thread has it and
- * will free it. */
+/* Takes a job out of its queue, so that the caller may free the job. Returns false if a thread is
+ * running the job; that thread then frees it. */
 static bool take_back(struct pool *pool, struct job *job) {
-    struct way *way = job->way;
-    bool ours = true;
+    struct mongo_link *link = job->link;
     (void)pthread_mutex_lock(&pool->lock);
-    if (job->stage == STAGE_QUEUED) {
-        struct job *before = NULL;
-        for (struct job *at = way->first; at != job; at = at->next) {
-            before = at;
-        }
-        *(before == NULL ? &way->first : &before->next) = job->next;
-        way->last = way->last == job ? before : way->last;
-        if (way->first == NULL) {
-            remove_ready(pool, way);
-        }
-    } else if (job->stage == STAGE_RUNNING) {
+    bool is_running = job->stage == STAGE_RUNNING;
+    if (is_running) {
         job->stage = STAGE_ABANDONED;
-        ours = false;
+    } else if (job->stage == STAGE_DONE) {
+        STAILQ_REMOVE(&pool->done, job, job, next);
     } else {
-        struct job **at = &pool->done;
-        while (*at != job) {
-            at = &(*at)->next;
+        STAILQ_REMOVE(&link->jobs, job, job, next);
+        if (link->ready && STAILQ_EMPTY(&link->jobs)) {
+            remove_ready(pool, link);
         }
-        *at = job->next;
     }
     (void)pthread_mutex_unlock(&pool->lock);
-    return ours;
-}
-
-static void answer(struct job *job, const struct mongo_reply *reply) {
-    job->callback(job->context, reply);
+    return !is_running;
 }
 
 static void give_up(struct mongo_client *client, struct job *job, enum mongo_result result,
@@ -329,7 +276,7 @@ static void give_up(struct mongo_client *client, struct job *job, enum mongo_res
     mongo_reply_cb callback = job->callback;
     void *context = job->context;
     reply.took_ms = (uint32_t)(now_ms() - job->begin_ms);
-    unlist(job, client);
+    SLIST_REMOVE(&client->unanswered, job, job, next_unanswered);
     if (take_back(client->pool, job)) {
         free_job(job);
     }
@@ -340,17 +287,15 @@ static void deliver_done(struct mongo_client *client) {
     while (true) {
         struct pool *pool = client->pool;
         (void)pthread_mutex_lock(&pool->lock);
-        struct job **at = &pool->done;
-        while (*at != NULL && (*at)->next != NULL) {
-            at = &(*at)->next; /* the oldest */
+        struct job *job = STAILQ_FIRST(&pool->done);
+        if (job != NULL) {
+            STAILQ_REMOVE_HEAD(&pool->done, next);
         }
-        struct job *job = *at;
-        *at = NULL;
         (void)pthread_mutex_unlock(&pool->lock);
         if (job == NULL) {
             return;
         }
-        unlist(job, client);
+        SLIST_REMOVE(&client->unanswered, job, job, next_unanswered);
         struct mongo_reply reply = {
             .result = job->outcome.result,
             .server_code = job->outcome.server_code,
@@ -359,7 +304,7 @@ static void deliver_done(struct mongo_client *client) {
             .detail = job->outcome.detail,
             .is_anonymous = job->outcome.is_anonymous,
         };
-        answer(job, &reply);
+        job->callback(job->context, &reply);
         free_job(job);
     }
 }
@@ -370,34 +315,31 @@ static void on_async(uv_async_t *async) {
     deliver_done(async->data);
 }
 
-/* Why there is no answer, as far as is known: of a question that never got a thread nothing is. */
-static enum mongo_result silence_of(struct mongo_client *client, const struct job *job) {
-    (void)pthread_mutex_lock(&client->pool->lock);
-    bool starved = job->stage == STAGE_QUEUED && !job->way->busy;
-    enum mongo_result late = job->way->late;
-    (void)pthread_mutex_unlock(&client->pool->lock);
-    return starved ? MONGO_RESULT_BUSY : late != MONGO_RESULT_OK ? late : MONGO_RESULT_TIMEOUT;
-}
-
+/* Ends a job at its deadline. A job that never got a thread says nothing about the member. */
 static void expire(struct mongo_client *client, struct job *job) {
-    enum mongo_result result = silence_of(client, job);
-    give_up(client, job, result,
-            result == MONGO_RESULT_BUSY      ? "no thread was free"
-            : result == MONGO_RESULT_TIMEOUT ? "no answer in time"
-                                             : "the last login was refused, too late");
+    (void)pthread_mutex_lock(&client->pool->lock);
+    bool starved = job->stage == STAGE_QUEUED && !job->link->busy;
+    enum mongo_result late = job->link->late;
+    (void)pthread_mutex_unlock(&client->pool->lock);
+    if (starved) {
+        give_up(client, job, MONGO_RESULT_BUSY, "no thread was free");
+    } else if (late != MONGO_RESULT_OK) {
+        give_up(client, job, late, "the last login was refused, too late");
+    } else {
+        give_up(client, job, MONGO_RESULT_TIMEOUT, "no answer in time");
+    }
 }
 
 static void on_timer(uv_timer_t *timer) {
     struct mongo_client *client = timer->data;
-    deliver_done(client); /* a loop that was late must first see what came in time */
+    deliver_done(client); /* after a delay of the loop, answers count before deadlines */
     uint64_t now = now_ms();
-    struct job **at = &client->unanswered;
-    while (*at != NULL) {
-        if ((*at)->deadline_ms <= now) {
-            expire(client, *at);
-            at = &client->unanswered; /* the callback may have changed the list */
+    for (struct job *job = SLIST_FIRST(&client->unanswered); job != NULL;) {
+        if (job->deadline_ms <= now) {
+            expire(client, job);
+            job = SLIST_FIRST(&client->unanswered); /* the callback may have changed the list */
         } else {
-            at = &(*at)->after;
+            job = SLIST_NEXT(job, next_unanswered);
         }
     }
     arm(client);
@@ -405,7 +347,8 @@ static void on_timer(uv_timer_t *timer) {
 
 static void arm(struct mongo_client *client) {
     uint64_t first_ms = UINT64_MAX;
-    for (const struct job *job = client->unanswered; job != NULL; job = job->after) {
+    const struct job *job;
+    SLIST_FOREACH(job, &client->unanswered, next_unanswered) {
         first_ms = job->deadline_ms < first_ms ? job->deadline_ms : first_ms;
     }
     if (first_ms == UINT64_MAX || uv_is_closing((uv_handle_t *)&client->timer)) {
@@ -419,13 +362,8 @@ static void arm(struct mongo_client *client) {
 
 static struct job *new_job(struct mongo_link *link, uint32_t timeout_ms, mongo_reply_cb callback,
                            void *context) {
-    struct job *job = calloc(1, sizeof *job);
-    if (job == NULL) {
-        struct mongo_reply reply = {.result = MONGO_RESULT_INTERNAL, .detail = "out of memory"};
-        callback(context, &reply);
-        return NULL;
-    }
-    job->way = link->way;
+    struct job *job = allocate_zeroed(sizeof *job);
+    job->link = link;
     job->timeout_ms = timeout_ms;
     job->begin_ms = now_ms();
     job->deadline_ms = job->begin_ms + timeout_ms;
@@ -437,19 +375,11 @@ static struct job *new_job(struct mongo_link *link, uint32_t timeout_ms, mongo_r
 static void start_job(struct mongo_link *link, struct job *job) {
     struct mongo_client *client = link->client;
     struct pool *pool = client->pool;
-    struct way *way = link->way;
-    client->question_count++;
-    job->after = client->unanswered;
-    client->unanswered = job;
+    SLIST_INSERT_HEAD(&client->unanswered, job, next_unanswered);
     (void)pthread_mutex_lock(&pool->lock);
-    if (way->last != NULL) {
-        way->last->next = job;
-    } else {
-        way->first = job;
-    }
-    way->last = job;
-    if (!way->busy && !way->ready) {
-        make_ready(pool, way);
+    STAILQ_INSERT_TAIL(&link->jobs, job, next);
+    if (!link->busy && !link->ready) {
+        make_ready(pool, link);
     }
     want_thread(pool);
     (void)pthread_mutex_unlock(&pool->lock);
@@ -460,9 +390,6 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
                     enum mongo_manner manner, uint32_t timeout_ms, mongo_reply_cb callback,
                     void *context) {
     struct job *job = new_job(link, timeout_ms, callback, context);
-    if (job == NULL) {
-        return;
-    }
     job->manner = manner;
     bool fits = TEXT_COPY(job->database, database);
     assert(fits);
@@ -473,26 +400,15 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
 
 void mongo_link_look_up(struct mongo_link *link, uint32_t timeout_ms, mongo_reply_cb callback,
                         void *context) {
-    struct job *job = new_job(link, timeout_ms, callback, context);
-    if (job != NULL) {
-        start_job(link, job);
-    }
+    start_job(link, new_job(link, timeout_ms, callback, context));
 }
 
 struct mongo_link *mongo_link_create(struct mongo_client *client,
                                      const struct mongo_target *target) {
-    struct mongo_link *link = calloc(1, sizeof *link);
-    struct way *way = calloc(1, sizeof *way);
-    struct mongo_lane *lane = mongo_lane_create(target);
-    if (link == NULL || way == NULL || lane == NULL) {
-        free(link);
-        free(way);
-        mongo_lane_destroy(lane);
-        return NULL;
-    }
-    way->lane = lane;
+    struct mongo_link *link = allocate_zeroed(sizeof *link);
     link->client = client;
-    link->way = way;
+    link->lane.target = *target;
+    STAILQ_INIT(&link->jobs);
     client->link_count++;
     return link;
 }
@@ -503,44 +419,40 @@ void mongo_link_destroy(struct mongo_link *link) {
     }
     struct mongo_client *client = link->client;
     struct pool *pool = client->pool;
-    struct way *way = link->way;
-    struct job **at = &client->unanswered;
-    while (*at != NULL) {
-        if ((*at)->way == way) {
-            give_up(client, *at, MONGO_RESULT_CANCELLED, "the asker gave up");
-            at = &client->unanswered; /* the callback may have changed the list */
+    for (struct job *job = SLIST_FIRST(&client->unanswered); job != NULL;) {
+        if (job->link == link) {
+            give_up(client, job, MONGO_RESULT_CANCELLED, "the asker gave up");
+            job = SLIST_FIRST(&client->unanswered); /* the callback may have changed the list */
         } else {
-            at = &(*at)->after;
+            job = SLIST_NEXT(job, next_unanswered);
         }
     }
     (void)pthread_mutex_lock(&pool->lock);
-    assert(way->first == NULL && !way->ready);
-    way->orphan = true; /* a thread that has it frees it */
-    bool is_unused = !way->busy && pool->thread_count == 0;
-    if (!way->busy && !is_unused) {
-        way->next_ready = pool->leaving;
-        pool->leaving = way;
+    assert(STAILQ_EMPTY(&link->jobs) && !link->ready);
+    link->orphan = true; /* if the link is busy, its thread frees it */
+    if (pool->thread_count == 0) {
+        free_link(link); /* no thread has ever connected it, so this can't block */
+    } else if (!link->busy) {
+        STAILQ_INSERT_HEAD(&pool->leaving, link, next);
         (void)pthread_cond_signal(&pool->wake);
     }
     (void)pthread_mutex_unlock(&pool->lock);
-    if (is_unused) {
-        mongo_lane_destroy(way->lane);
-        free(way);
-    }
     assert(client->link_count > 0);
     client->link_count--;
-    free(link);
 }
 
 enum error_code mongo_client_create(uv_loop_t *loop, uint32_t thread_max,
                                     struct mongo_client **ret_client, struct error *error) {
-    struct mongo_client *client = calloc(1, sizeof *client);
-    struct pool *pool = calloc(1, sizeof *pool);
-    if (client == NULL || pool == NULL || uv_async_init(loop, &client->async, on_async) != 0) {
+    struct mongo_client *client = allocate_zeroed(sizeof *client);
+    if (uv_async_init(loop, &client->async, on_async) != 0) {
         free(client);
-        free(pool);
         return error_set(error, ERROR_NO_MEMORY, "mongo: out of memory");
     }
+    struct pool *pool = allocate_zeroed(sizeof *pool);
+    STAILQ_INIT(&pool->good);
+    STAILQ_INIT(&pool->failed);
+    STAILQ_INIT(&pool->leaving);
+    STAILQ_INIT(&pool->done);
     (void)pthread_mutex_init(&pool->lock, NULL);
     (void)pthread_cond_init(&pool->wake, NULL);
     pool->thread_max = thread_max == 0 ? MONGO_THREAD_MAX : thread_max;
@@ -571,14 +483,13 @@ void mongo_client_destroy(struct mongo_client *client, void (*on_closed)(void *c
         on_closed(context);
         return;
     }
-    assert(client->link_count == 0 && client->unanswered == NULL);
+    assert(client->link_count == 0 && SLIST_EMPTY(&client->unanswered));
     struct pool *pool = client->pool;
     client->on_closed = on_closed;
     client->closed_context = context;
     (void)pthread_mutex_lock(&pool->lock);
-    assert(pool->done == NULL);
+    assert(STAILQ_EMPTY(&pool->done));
     pool->async = NULL;
-    pool->closing = true;
     bool last = pool->thread_count == 0;
     (void)pthread_cond_broadcast(&pool->wake);
     (void)pthread_mutex_unlock(&pool->lock);
@@ -592,7 +503,6 @@ void mongo_client_destroy(struct mongo_client *client, void (*on_closed)(void *c
 void mongo_client_stats(const struct mongo_client *client, struct mongo_client_stats *ret_stats) {
     (void)pthread_mutex_lock(&client->pool->lock);
     *ret_stats = (struct mongo_client_stats){.thread_count = client->pool->thread_count,
-                                             .busy_count = client->pool->busy_count,
-                                             .question_count = client->question_count};
+                                             .busy_count = client->pool->busy_count};
     (void)pthread_mutex_unlock(&client->pool->lock);
 }

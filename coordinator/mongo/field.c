@@ -1,16 +1,17 @@
+/* Reads single fields of BSON documents that come from a server (see field.h). */
 #include "field.h"
 
 #include <math.h>
 #include <string.h>
 
-static bool find(const bson_t *document, const char *path, bson_iter_t *ret) {
+bool field_find(const bson_t *document, const char *path, bson_iter_t *ret) {
     bson_iter_t iter;
     return bson_iter_init(&iter, document) && bson_iter_find_descendant(&iter, path, ret);
 }
 
 bool field_real(const bson_t *document, const char *path, double *ret) {
     bson_iter_t iter;
-    if (!find(document, path, &iter) || !BSON_ITER_HOLDS_NUMBER(&iter)) {
+    if (!field_find(document, path, &iter) || !BSON_ITER_HOLDS_NUMBER(&iter)) {
         return false;
     }
     double value = bson_iter_as_double(&iter);
@@ -23,7 +24,7 @@ bool field_real(const bson_t *document, const char *path, double *ret) {
 
 bool field_number(const bson_t *document, const char *path, uint64_t max, uint64_t *ret) {
     bson_iter_t iter;
-    if (!find(document, path, &iter) || !BSON_ITER_HOLDS_NUMBER(&iter)) {
+    if (!field_find(document, path, &iter) || !BSON_ITER_HOLDS_NUMBER(&iter)) {
         return false;
     }
     if (BSON_ITER_HOLDS_DOUBLE(&iter)) {
@@ -42,14 +43,18 @@ bool field_number(const bson_t *document, const char *path, uint64_t max, uint64
     return true;
 }
 
+uint32_t field_u32(const bson_t *document, const char *path, uint32_t max, uint32_t otherwise) {
+    uint64_t number;
+    return field_number(document, path, max, &number) ? (uint32_t)number : otherwise;
+}
+
 bool field_true(const bson_t *document, const char *path) {
     bson_iter_t iter;
-    if (!find(document, path, &iter)) {
+    if (!field_find(document, path, &iter)) {
         return false;
     }
-    return BSON_ITER_HOLDS_BOOL(&iter)     ? bson_iter_bool(&iter)
-           : BSON_ITER_HOLDS_NUMBER(&iter) ? bson_iter_as_double(&iter) != 0
-                                           : false;
+    return (BSON_ITER_HOLDS_BOOL(&iter) || BSON_ITER_HOLDS_NUMBER(&iter)) &&
+           bson_iter_as_double(&iter) != 0;
 }
 
 void field_copy_text(const bson_iter_t *iter, char *to, size_t to_size) {
@@ -70,14 +75,14 @@ void field_copy_text(const bson_iter_t *iter, char *to, size_t to_size) {
 void field_text(const bson_t *document, const char *path, char *to, size_t to_size) {
     bson_iter_t iter;
     memset(to, 0, to_size);
-    if (find(document, path, &iter) && BSON_ITER_HOLDS_UTF8(&iter)) {
+    if (field_find(document, path, &iter) && BSON_ITER_HOLDS_UTF8(&iter)) {
         field_copy_text(&iter, to, to_size);
     }
 }
 
 uint64_t field_date(const bson_t *document, const char *path) {
     bson_iter_t iter;
-    if (!find(document, path, &iter) || !BSON_ITER_HOLDS_DATE_TIME(&iter)) {
+    if (!field_find(document, path, &iter) || !BSON_ITER_HOLDS_DATE_TIME(&iter)) {
         return 0;
     }
     int64_t ms = bson_iter_date_time(&iter);
@@ -88,7 +93,7 @@ bool field_inner(const bson_t *document, const char *path, bson_t *ret) {
     bson_iter_t iter;
     const uint8_t *bytes = NULL;
     uint32_t size = 0;
-    if (!find(document, path, &iter)) {
+    if (!field_find(document, path, &iter)) {
         return false;
     }
     if (BSON_ITER_HOLDS_DOCUMENT(&iter)) {

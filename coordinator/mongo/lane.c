@@ -1,14 +1,15 @@
+/* Asks one member through libmongoc: builds the connection's options from the spec's URI, sends the
+ * command, and turns libmongoc's errors into results (see lane.h). */
 #include "lane.h"
 
-#include <mongoc/mongoc.h>
+#include <errno.h>
+#include <netdb.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include <unistd.h>
 
 #include "base/text.h"
-#include "closed_port.h"
 #include "yaml/mongo_uri.h"
 #include "yaml/secret.h"
 #include "mongo/reply.h"
@@ -20,45 +21,18 @@
 #define CODE_AUTHENTICATION_FAILED 18
 #define CODE_SHUTDOWN_IN_PROGRESS 91
 
-struct mongo_lane {
-    struct mongo_target target;
-    mongoc_client_t *client; /* NULL: connects anew */
-    bool is_anonymous;       /* the server holds no users: connects without a login */
-};
-
 static pthread_once_t library_once = PTHREAD_ONCE_INIT;
 
-/* libmongoc is never cleaned up: a thread may still hang in it when the process ends. Its own log
- * is silent: what failed comes back as an error, and is said once, by us. */
+/* libmongoc is never cleaned up, because a thread may still hang in it when the process ends. Its
+ * log is switched off: each failure also comes back as an error, which the caller logs once. */
 static void begin_library(void) {
     mongoc_init();
     mongoc_log_set_handler(NULL, NULL);
 }
 
-struct mongo_lane *mongo_lane_create(const struct mongo_target *target) {
-    struct mongo_lane *lane = calloc(1, sizeof *lane);
-    if (lane != NULL) {
-        lane->target = *target;
-    }
-    return lane;
-}
-
-static void disconnect(struct mongo_lane *lane) {
-    if (lane->client != NULL) {
-        mongoc_client_destroy(lane->client);
-        lane->client = NULL;
-    }
-}
-
-void mongo_lane_destroy(struct mongo_lane *lane) {
-    if (lane != NULL) {
-        disconnect(lane);
-        free(lane);
-    }
-}
-
-bool mongo_result_is_failure(enum mongo_result result) {
-    return result != MONGO_RESULT_OK && result != MONGO_RESULT_SERVER;
+void mongo_lane_disconnect(struct mongo_lane *lane) {
+    mongoc_client_destroy(lane->client);
+    lane->client = NULL;
 }
 
 static void fail(struct mongo_outcome *ret, enum mongo_result result, const char *detail) {
@@ -91,8 +65,8 @@ static bool set_tls(mongoc_uri_t *uri, const struct mongo_uri *from) {
     if (!from->tls) {
         return true;
     }
-    /* libmongoc asks OCSP responders, which would be one more thing that hangs: stapling is enough.
-     */
+    /* Don't let libmongoc ask OCSP responders, because they could hang too. Stapled responses are
+     * enough. */
     return mongoc_uri_set_option_as_bool(uri, MONGOC_URI_TLS, true) &&
            (!from->tls_any_certificate ||
             mongoc_uri_set_option_as_bool(uri, MONGOC_URI_TLSALLOWINVALIDCERTIFICATES, true)) &&
@@ -110,7 +84,8 @@ static bool set_file(mongoc_uri_t *uri, const struct mongo_target *target, const
     return length > 0 && length < PATH_SIZE && mongoc_uri_set_option_as_utf8(uri, option, path);
 }
 
-/* Of a file that it can't use libmongoc would only say that the connection is broken. */
+/* Sets the CA file, and checks it here. If the file is unusable, libmongoc would only say that the
+ * connection is broken. */
 static bool set_authorities(mongoc_uri_t *uri, const struct mongo_uri *from,
                             const struct mongo_target *target, struct error *error) {
     char path[PATH_SIZE];
@@ -221,7 +196,7 @@ static bool set_login(mongoc_uri_t *uri, const struct mongo_uri *from,
     return mongoc_uri_set_auth_source(uri, source) && set_credentials(uri, target, error);
 }
 
-/* NULL, with the outcome: it can't be made. */
+/* Returns the URI for libmongoc, or NULL with the failure in `ret`. */
 static mongoc_uri_t *make_uri(const struct mongo_lane *lane, uint32_t answer_ms,
                               struct mongo_outcome *ret) {
     const struct mongo_target *target = &lane->target;
@@ -237,7 +212,8 @@ static mongoc_uri_t *make_uri(const struct mongo_lane *lane, uint32_t answer_ms,
         fail(ret, MONGO_RESULT_DNS, "the member's host is no address");
         return NULL;
     }
-    /* No replicaSet: a member that was removed, or not yet added, must be able to say so. */
+    /* The option replicaSet is left out, so that a member that was removed, or not yet added, can
+     * still answer and say so. */
     bool good = mongoc_uri_set_option_as_bool(uri, MONGOC_URI_DIRECTCONNECTION, true) &&
                 mongoc_uri_set_option_as_bool(uri, MONGOC_URI_RETRYREADS, false) &&
                 mongoc_uri_set_option_as_bool(uri, MONGOC_URI_RETRYWRITES, false) &&
@@ -258,7 +234,7 @@ static mongoc_uri_t *make_uri(const struct mongo_lane *lane, uint32_t answer_ms,
 
 static bool connect_lane(struct mongo_lane *lane, uint32_t answer_ms, struct mongo_outcome *ret) {
     bson_error_t error;
-    disconnect(lane);
+    mongo_lane_disconnect(lane);
     mongoc_uri_t *uri = make_uri(lane, answer_ms, ret);
     if (uri == NULL) {
         return false;
@@ -275,15 +251,13 @@ static bool connect_lane(struct mongo_lane *lane, uint32_t answer_ms, struct mon
 
 /* --- from libmongoc's errors to ours --- */
 
-struct mark {
-    const char *text;
-    enum mongo_result result;
-};
-
-/* Most failures to connect come as one code, "no suitable server"; which it was stands in the text
- * (mongoc-topology-scanner.c). What isn't found here is shown as a reset. */
+/* libmongoc reports most failures to connect with one code, "no suitable server". Only the message
+ * tells them apart (mongoc-topology-scanner.c). An unknown message counts as a reset. */
 static enum mongo_result result_of_text(const char *message) {
-    static const struct mark marks[] = {
+    static const struct {
+        const char *text;
+        enum mongo_result result;
+    } marks[] = {
         {"quiesce mode", MONGO_RESULT_SHUTTING_DOWN},
         {"at shutdown", MONGO_RESULT_SHUTTING_DOWN},
         {"connection refused", MONGO_RESULT_REFUSED},
@@ -336,28 +310,12 @@ static enum mongo_result result_of(const bson_error_t *error) {
 
 /* --- a question --- */
 
-static uint64_t now_ms(void) {
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
-/* A login or a server's own text may quote who asked; only a server's reply is repeated. */
+/* libmongoc's message about a failed login may quote the user, so a fixed text replaces that
+ * message. An error that the server has sent as a reply is passed on. */
 static const char *detail_of(enum mongo_result result, const bson_error_t *error) {
     return result == MONGO_RESULT_AUTH && error->domain != MONGOC_ERROR_SERVER
                ? "the server refused the login"
                : error->message;
-}
-
-/* The member is becoming something else, or ending (MongoDB, error_codes.yml). */
-static bool has_changed(int32_t code) {
-    static const int32_t codes[] = {91, 189, 10107, 11600, 11602, 13435, 13436};
-    for (size_t i = 0; i < ARRAY_LENGTH(codes); i++) {
-        if (code == codes[i]) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static void ask_once(struct mongo_lane *lane, const char *database, const bson_t *command,
@@ -374,10 +332,11 @@ static void ask_once(struct mongo_lane *lane, const char *database, const bson_t
     if (!good) {
         fail(ret, result, detail_of(result, &error));
         ret->server_code = error.domain == MONGOC_ERROR_SERVER ? (int32_t)error.code : 0;
-        if (result != MONGO_RESULT_SERVER || has_changed(ret->server_code)) {
-            /* libmongoc would wait some seconds before it tries such a member again, and rests on
-             * what it believed of it: the next question begins anew. */
-            disconnect(lane);
+        if (result != MONGO_RESULT_SERVER ||
+            mongo_code_is_state_change((uint64_t)ret->server_code)) {
+            /* libmongoc would wait some seconds before it tries this member again, and would rely
+             * on its outdated view of the member. So the next question gets a new connection. */
+            mongo_lane_disconnect(lane);
         }
     }
 }
@@ -385,14 +344,16 @@ static void ask_once(struct mongo_lane *lane, const char *database, const bson_t
 static void run_on_lane(struct mongo_lane *lane, const char *database, const bson_t *command,
                         enum mongo_manner manner, uint32_t timeout_ms, struct mongo_outcome *ret) {
     uint32_t answer_ms = manner == MONGO_ONCE ? timeout_ms : lane->target.timeout_ms;
-    uint64_t begin_ms = now_ms();
+    uint64_t begin_ns = uv_hrtime();
     bool kept = lane->client != NULL && manner == MONGO_REPEATABLE;
     if (!kept && !connect_lane(lane, answer_ms, ret)) {
         return;
     }
     ask_once(lane, database, command, ret);
-    /* A server closes its connections when it steps down: that says nothing about now. */
-    bool at_once = now_ms() - begin_ms < lane->target.timeout_ms / 2;
+    /* A server closes its connections when it steps down. So a kept connection that fails at once
+     * says nothing about the server's present state, and the question is repeated on a new
+     * connection. */
+    bool at_once = (uv_hrtime() - begin_ns) / 1000000 < lane->target.timeout_ms / 2;
     if (kept && ret->result == MONGO_RESULT_RESET && at_once) {
         ret->detail[0] = '\0';
         if (connect_lane(lane, answer_ms, ret)) {
@@ -400,14 +361,14 @@ static void run_on_lane(struct mongo_lane *lane, const char *database, const bso
         }
     }
     if (manner == MONGO_ONCE) {
-        disconnect(lane);
+        mongo_lane_disconnect(lane);
     }
 }
 
 static void set_anonymous(struct mongo_lane *lane, bool is_anonymous) {
     if (lane->is_anonymous != is_anonymous) {
         lane->is_anonymous = is_anonymous;
-        disconnect(lane);
+        mongo_lane_disconnect(lane);
     }
 }
 
@@ -422,8 +383,9 @@ static bool holds_users(const bson_t *reply) {
     return hello.set_name[0] != '\0' && (hello.writable || hello.secondary);
 }
 
-/* The lane stays without a login for as long as the server holds no users: an arbiter would log a
- * refused login every second. False, `ret` untouched: the server wants a login, or doesn't tell. */
+/* Asks hello without a login. The lane stays without a login for as long as the server holds no
+ * users, because an arbiter would otherwise log a refused login every second. Returns false, and
+ * leaves `ret` untouched, if the server does hold users or doesn't tell. */
 static bool ask_without_login(struct mongo_lane *lane, const char *database, const bson_t *command,
                               struct mongo_outcome *ret) {
     struct mongo_outcome outcome = {0};
@@ -431,7 +393,8 @@ static bool ask_without_login(struct mongo_lane *lane, const char *database, con
     set_anonymous(lane, true);
     run_on_lane(lane, database, command, MONGO_REPEATABLE, 0, &outcome);
     bool answered = outcome.result == MONGO_RESULT_OK;
-    bool is_too_old = outcome.result == MONGO_RESULT_SERVER; /* for hello: isMaster follows */
+    /* the server lacks hello, and the caller will send isMaster */
+    bool is_too_old = outcome.result == MONGO_RESULT_SERVER;
     if (answered ? holds_users(outcome.document) : !was_anonymous && !is_too_old) {
         clear_outcome(&outcome);
         set_anonymous(lane, false);
@@ -443,7 +406,42 @@ static bool ask_without_login(struct mongo_lane *lane, const char *database, con
     return true;
 }
 
-/* Only for hello: a refusal would say of any other request that it was never sent. */
+static bool refuses(const struct addrinfo *address, uint32_t timeout_ms) {
+    const struct timeval limit = {.tv_sec = timeout_ms / 1000,
+                                  .tv_usec = (suseconds_t)(timeout_ms % 1000) * 1000};
+    int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return errno == EAFNOSUPPORT;
+    }
+    bool is_refused = setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
+                      connect(fd, address->ai_addr, address->ai_addrlen) != 0 &&
+                      (errno == ECONNREFUSED || errno == EHOSTUNREACH || errno == ENETUNREACH);
+    (void)close(fd);
+    return is_refused;
+}
+
+/* Returns whether every address of the host refuses a TCP connection, or can't be reached. Sends no
+ * data. Blocks while the name is resolved, and for at most `timeout_ms` at each address. */
+static bool port_is_closed(const char *host, uint16_t port, uint32_t timeout_ms) {
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
+    struct addrinfo *addresses = NULL;
+    char service[8];
+    (void)snprintf(service, sizeof service, "%u", port);
+    if (getaddrinfo(host, service, &hints, &addresses) != 0) {
+        return false;
+    }
+    const struct addrinfo *address = addresses;
+    while (address != NULL && refuses(address, timeout_ms)) {
+        address = address->ai_next;
+    }
+    freeaddrinfo(addresses);
+    return address == NULL;
+}
+
+/* Under TLS, libmongoc reports a refused connection as a closed one. A server that rejects this
+ * node's certificate gives the same message, so only another connection tells the two apart. Use
+ * this function only for hello: for any other command, REFUSED would claim that the command was
+ * never sent. */
 static void find_refusal(const struct mongo_lane *lane, struct mongo_outcome *ret) {
     struct mongo_outcome unused = {0};
     mongoc_uri_t *uri = make_uri(lane, lane->target.timeout_ms, &unused);
@@ -484,7 +482,7 @@ void mongo_lane_ask(struct mongo_lane *lane, const char *database, const bson_t 
     run_on_lane(lane, database, command, manner, timeout_ms, ret);
 }
 
-/* --- where to begin --- */
+/* --- looking up the seeds --- */
 
 static void append_hosts(const struct mongo_uri *from, const mongoc_uri_t *uri, bson_t *document) {
     bson_t hosts;
@@ -507,7 +505,8 @@ static void append_hosts(const struct mongo_uri *from, const mongoc_uri_t *uri, 
     bson_append_array_end(document, &hosts);
 }
 
-/* By SRV and TXT records; NULL, with the outcome: nothing to begin with. */
+/* Resolves a mongodb+srv URI through its SRV and TXT records. Returns a client whose URI has the
+ * seeds, or NULL with the failure in `ret`. */
 static mongoc_client_t *resolve(const struct mongo_uri *from, struct mongo_outcome *ret) {
     char text[MONGO_HOST_SIZE + NAME_SIZE + 48];
     bson_error_t error = {0};
@@ -525,9 +524,7 @@ static mongoc_client_t *resolve(const struct mongo_uri *from, struct mongo_outco
     } else {
         return client;
     }
-    if (client != NULL) {
-        mongoc_client_destroy(client);
-    }
+    mongoc_client_destroy(client);
     return NULL;
 }
 
@@ -556,7 +553,5 @@ void mongo_lane_look_up(struct mongo_lane *lane, struct mongo_outcome *ret) {
         BSON_ITER_HOLDS_UTF8(&iter)) {
         BSON_APPEND_UTF8(ret->document, "authSource", bson_iter_utf8(&iter, NULL));
     }
-    if (client != NULL) {
-        mongoc_client_destroy(client);
-    }
+    mongoc_client_destroy(client);
 }

@@ -1,3 +1,5 @@
+/* Combines the answers of the members into one view of the replica set, and turns that view into
+ * the facts of a node's report (see mongo/replica_set.h). */
 #include "mongo/replica_set.h"
 
 #include <stdio.h>
@@ -6,7 +8,6 @@
 
 #include "base/text.h"
 #include "core/mongo_count.h"
-#include "newly_added.h"
 
 #define CODE_NO_REPLICATION 76
 #define CODE_REMOVED 93
@@ -49,8 +50,8 @@ struct set_member *replica_set_find(struct replica_set *set, const char *host) {
 
 /* --- configs --- */
 
-/* By (term, version); by version alone where one of them has no term, which is how a forced config
- * wins over all before it (MongoDB 4.4, ConfigVersionAndTerm). */
+/* Compares configs by term and then version. If one of them has no term, only the version counts,
+ * which is how a forced config wins over all earlier ones (MongoDB 4.4, ConfigVersionAndTerm). */
 static bool is_newer(uint64_t version, uint64_t term, uint64_t than_version, uint64_t than_term) {
     if (term != 0 && than_term != 0 && term != than_term) {
         return term > than_term;
@@ -58,6 +59,7 @@ static bool is_newer(uint64_t version, uint64_t term, uint64_t than_version, uin
     return version > than_version;
 }
 
+/* Sorts the members: the voters first, and then by id. */
 static void order_members(struct replica_set *set) {
     for (uint32_t i = 1; i < set->member_count; i++) {
         struct set_member moving = set->members[i];
@@ -71,11 +73,11 @@ static void order_members(struct replica_set *set) {
         set->members[at] = moving;
     }
     for (uint32_t i = 0; i < set->member_count; i++) {
-        set->members[i].unheard = 0; /* places may have changed */
+        set->members[i].unheard = 0; /* its bits are indexes, which may have changed */
     }
 }
 
-/* A member that stays, by id and host, keeps what is known of it. */
+/* Adopts a new config. A member whose id and host are unchanged keeps what is known of it. */
 static void take_config(struct replica_set *set, const struct mongo_config *config) {
     struct replica_set old = *set;
     set->config = *config;
@@ -93,6 +95,81 @@ static void take_config(struct replica_set *set, const struct mongo_config *conf
         set->members[i].region = region_of(set, from->tag);
     }
     order_members(set);
+}
+
+/* --- members that were just added ---
+ *
+ * From 5.0 on, a member that was just added has neither vote nor priority until its first sync ends
+ * (newlyAdded). replSetGetConfig hides that state. But replSetGetStatus tells how many members
+ * vote, and hello lists such a member among the passives, whatever its priority in the config is.
+ * The primary ends the state with a config of a higher version. */
+
+/* How likely it is that a voter of the config is newly added, in rising order. */
+enum evidence { RULED_OUT, HAS_SYNCED, NEVER_SEEN_SYNCED, SYNCS, PROVED };
+
+static bool is_passive(const struct mongo_hello *hello, const struct mongo_config_member *member) {
+    for (uint32_t i = hello->passives_from; i < hello->passives_to; i++) {
+        if (mongo_member_has_name(member, hello->hosts[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member of priority 0 is passive or hidden in any case, so only its state can tell. */
+static enum evidence evidence_of(const struct set_member *member, const struct mongo_hello *hello) {
+    if (!member->config.votes || member->config.arbiter) {
+        return RULED_OUT;
+    }
+    if (member->config.priority_milli > 0) {
+        return is_passive(hello, &member->config) ? PROVED : RULED_OUT;
+    }
+    if (member->heard_state == MONGO_STARTUP2 || member->state == MONGO_STARTUP2) {
+        return SYNCS;
+    }
+    return member->optime.seconds == 0 ? NEVER_SEEN_SYNCED : HAS_SYNCED;
+}
+
+/* Returns the index in the config of the member that is most likely newly added, or NONE_INDEX if
+ * all are ruled out. Among equals the last member wins, because rs.add() appends. */
+static uint32_t find_likeliest(struct replica_set *set, const struct mongo_hello *hello) {
+    uint32_t found = NONE_INDEX;
+    enum evidence best = HAS_SYNCED;
+    for (uint32_t i = 0; i < set->config.member_count; i++) {
+        enum evidence evidence =
+            evidence_of(replica_set_find(set, set->config.members[i].host), hello);
+        if (evidence >= best) {
+            best = evidence;
+            found = i;
+        }
+    }
+    return found;
+}
+
+/* Takes vote and priority from the newly added members, in the set and in its config. Does nothing
+ * if the answer is about another config. Returns whether a member has lost its vote. */
+static bool newly_added_lose_votes(struct replica_set *set, const struct set_answer *answer) {
+    uint32_t voters = 0;
+    bool any = false;
+    if (answer->status.voter_count == 0 || answer->hello.config_version != set->config.version ||
+        !mongo_status_has_config(&answer->status, &set->config)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < set->config.member_count; i++) {
+        voters += set->config.members[i].votes;
+    }
+    for (; voters > answer->status.voter_count; voters--) {
+        uint32_t place = find_likeliest(set, &answer->hello);
+        if (place == NONE_INDEX) {
+            break;
+        }
+        struct mongo_config_member *member = &set->config.members[place];
+        member->votes = false;
+        member->priority_milli = 0;
+        replica_set_find(set, member->host)->config = *member;
+        any = true;
+    }
+    return any;
 }
 
 /* --- answers --- */
@@ -114,7 +191,8 @@ static bool same_place(const struct mongo_optime *a, const struct mongo_optime *
     return a->term == b->term && a->seconds == b->seconds && a->count == b->count;
 }
 
-/* What one member says of all, itself included: the newer word holds. */
+/* Records what one member's status says about all members, itself included. Each value replaces the
+ * known one only if it is not older. */
 static void take_words(struct replica_set *set, const struct mongo_status *status,
                        uint64_t asked_ms) {
     for (uint32_t i = 0; i < status->member_count; i++) {
@@ -217,8 +295,9 @@ static void take_refused_status(struct set_member *member, const struct set_answ
     member->term = answer->hello.election_term;
 }
 
-/* hello doesn't tell the states between STARTUP and SECONDARY apart, nor the term: other members
- * do. Heartbeats give both sides the same term. */
+/* Records a hello that was answered without a login. Such a hello doesn't tell the term, nor which
+ * of the states between STARTUP and SECONDARY the member is in. Both are taken from what other
+ * members report; heartbeats give both sides the same term. */
 static void take_anonymous(struct set_member *member, const struct set_answer *answer) {
     enum mongo_state heard = member->heard_state;
     bool is_between =
@@ -313,7 +392,7 @@ bool replica_set_take(struct replica_set *set, const char *host, const struct se
     return changed;
 }
 
-/* --- what follows --- */
+/* --- conclusions from the answers --- */
 
 bool set_member_is_fresh(const struct set_member *member, uint64_t since_ms) {
     return member->answers && member->answered_ms >= since_ms;
@@ -331,7 +410,7 @@ uint32_t replica_set_primary(const struct replica_set *set, uint64_t since_ms) {
             continue;
         }
         if (found != NONE_INDEX) {
-            return NONE_INDEX; /* two of one term: a set that was forced apart */
+            return NONE_INDEX; /* two primaries in one term: a forced config has split the set */
         }
         found = i;
     }
@@ -410,9 +489,11 @@ static void tell_member(const struct replica_set *set, const struct set_member *
     ret->unheard = from->unheard;
 }
 
-/* From 4.4 on a new primary writes its term into the config that it has, and changes nothing else
- * in it. The others may take that long after writes go on: a 4.4 asks every member that hangs for
- * 30 s before. Whoever is elected meanwhile has the same voters and priorities. */
+/* Returns whether the member has the newest config, or one that differs only in its term. From 4.4
+ * on, a new primary writes its term into the config and changes nothing else. The other members may
+ * fetch that config long after writes have resumed: version 4.4 first waits 30 s for each member
+ * that hangs. The delay is harmless, because an election meanwhile uses the same voters and
+ * priorities. */
 static bool has_newest(const struct replica_set *set, const struct set_member *member) {
     return member->config_version == set->config.version &&
            (member->config_term == set->config.term ||
@@ -430,7 +511,7 @@ static bool is_committed(const struct replica_set *set) {
     return have >= mongo_vote_majority(voters);
 }
 
-/* From its first entry to the newest that anybody has. */
+/* Returns the time from the oplog's first entry to the newest entry that any member has. */
 static uint32_t oplog_window_s(const struct replica_set *set) {
     uint32_t newest = 0;
     for (uint32_t i = 0; i < set->member_count; i++) {

@@ -1,3 +1,4 @@
+/* Reads the replies of MongoDB servers into structures (see mongo/reply.h). */
 #include "mongo/reply.h"
 
 #include <string.h>
@@ -6,6 +7,7 @@
 #include "base/text.h"
 #include "core/execution.h"
 #include "field.h"
+#include "mongo/result.h"
 
 #define INDEX_MAX (UINT64_C(1) << 53) /* what a report can carry */
 
@@ -34,15 +36,16 @@ uint32_t mongo_version_of_wire(uint32_t wire_version) {
     return version;
 }
 
-/* Adds those of an array to the `count` that are there; how many there are then. */
-static uint32_t read_hosts(const bson_t *reply, const char *path,
-                           char hosts[MONGO_SET_MEMBER_MAX][MONGO_HOST_SIZE], uint32_t count) {
+/* Appends the texts in an array or document to the `count` hosts that `hosts` has already, up to
+ * `max` in all. Returns the new count. */
+static uint32_t read_hosts(const bson_t *reply, const char *path, char hosts[][MONGO_HOST_SIZE],
+                           uint32_t count, uint32_t max) {
     bson_t array;
     bson_iter_t iter;
     if (!field_inner(reply, path, &array) || !bson_iter_init(&iter, &array)) {
         return count;
     }
-    while (bson_iter_next(&iter) && count < MONGO_SET_MEMBER_MAX) {
+    while (count < max && bson_iter_next(&iter)) {
         if (BSON_ITER_HOLDS_UTF8(&iter)) {
             field_copy_text(&iter, hosts[count++], MONGO_HOST_SIZE);
         }
@@ -65,7 +68,6 @@ static uint64_t term_of_election(const bson_t *reply) {
 }
 
 void mongo_read_hello(const bson_t *reply, struct mongo_hello *ret) {
-    uint64_t wire = 0;
     uint64_t changes = 0;
     char message[MONGO_TROUBLE_SIZE];
     memset(ret, 0, sizeof *ret);
@@ -74,8 +76,7 @@ void mongo_read_hello(const bson_t *reply, struct mongo_hello *ret) {
     ret->arbiter = field_true(reply, "arbiterOnly");
     field_text(reply, "setName", ret->set_name, sizeof ret->set_name);
     field_text(reply, "me", ret->me, sizeof ret->me);
-    (void)field_number(reply, "maxWireVersion", 10000, &wire);
-    ret->wire_version = (uint32_t)wire;
+    ret->wire_version = field_u32(reply, "maxWireVersion", 10000, 0);
     ret->election_term = term_of_election(reply);
     field_text(reply, "msg", message, sizeof message);
     ret->is_mongos = text_equal(message, "isdbgrid");
@@ -83,9 +84,11 @@ void mongo_read_hello(const bson_t *reply, struct mongo_hello *ret) {
     (void)field_number(reply, "topologyVersion.counter", INDEX_MAX, &changes);
     ret->never_had_config = field_true(reply, "isreplicaset") && changes == 0 &&
                             mongo_version_of_wire(ret->wire_version) >= MONGO_TERM_FIRST_VERSION;
-    ret->passives_from = read_hosts(reply, "hosts", ret->hosts, 0);
-    ret->passives_to = read_hosts(reply, "passives", ret->hosts, ret->passives_from);
-    ret->host_count = read_hosts(reply, "arbiters", ret->hosts, ret->passives_to);
+    ret->passives_from = read_hosts(reply, "hosts", ret->hosts, 0, MONGO_SET_MEMBER_MAX);
+    ret->passives_to =
+        read_hosts(reply, "passives", ret->hosts, ret->passives_from, MONGO_SET_MEMBER_MAX);
+    ret->host_count =
+        read_hosts(reply, "arbiters", ret->hosts, ret->passives_to, MONGO_SET_MEMBER_MAX);
 }
 
 /* {ts, t} of protocol version 1. A member that is down shows ts 0 and t -1. */
@@ -106,10 +109,9 @@ static void read_optime(const bson_t *document, const char *path, struct mongo_o
 
 static void read_status_member(const bson_t *from, uint64_t date_ms,
                                struct mongo_status_member *ret) {
-    uint64_t number = 0;
     double health = 0;
     memset(ret, 0, sizeof *ret);
-    ret->id = field_number(from, "_id", UINT32_MAX - 1, &number) ? (uint32_t)number : NONE_INDEX;
+    ret->id = field_u32(from, "_id", UINT32_MAX - 1, NONE_INDEX);
     field_text(from, "name", ret->host, sizeof ret->host);
     ret->state = state_of(from, "state");
     ret->self = field_true(from, "self");
@@ -124,14 +126,14 @@ static void read_status_member(const bson_t *from, uint64_t date_ms,
     if (ret->sync_source[0] == '\0') {
         field_text(from, "syncingTo", ret->sync_source, sizeof ret->sync_source); /* 3.6 */
     }
-    /* The answer to its heartbeat carries the other's optime. */
+    /* The sender learns another member's optime from the answer to a heartbeat, so the optime is as
+     * old as that heartbeat. */
     uint64_t heard_ms = field_date(from, "lastHeartbeat");
     bool known = heard_ms != 0 && heard_ms <= date_ms && date_ms - heard_ms < MONGO_AGE_NEVER;
     ret->heard_age_ms = ret->self ? 0 : known ? (uint32_t)(date_ms - heard_ms) : MONGO_AGE_NEVER;
 }
 
 void mongo_read_status(const bson_t *reply, struct mongo_status *ret) {
-    uint64_t number = 0;
     bson_t members;
     bson_iter_t iter;
     memset(ret, 0, sizeof *ret);
@@ -140,11 +142,8 @@ void mongo_read_status(const bson_t *reply, struct mongo_status *ret) {
     (void)field_number(reply, "term", INDEX_MAX, &ret->term);
     read_optime(reply, "optimes.lastCommittedOpTime", &ret->committed);
     read_optime(reply, "optimes.durableOpTime", &ret->durable);
-    ret->heartbeat_ms =
-        field_number(reply, "heartbeatIntervalMillis", UINT32_MAX, &number) ? (uint32_t)number : 0;
-    ret->voter_count = field_number(reply, "votingMembersCount", MONGO_SET_MEMBER_MAX, &number)
-                           ? (uint32_t)number
-                           : 0;
+    ret->heartbeat_ms = field_u32(reply, "heartbeatIntervalMillis", UINT32_MAX, 0);
+    ret->voter_count = field_u32(reply, "votingMembersCount", MONGO_SET_MEMBER_MAX, 0);
     uint64_t date_ms = field_date(reply, "date");
     if (!field_inner(reply, "members", &members) || !bson_iter_init(&iter, &members)) {
         return;
@@ -163,19 +162,14 @@ void mongo_read_status(const bson_t *reply, struct mongo_status *ret) {
     }
 }
 
-/* {horizons: {NAME: "host:port"}}, from 4.2 on. The server sorts them by their names. */
-static void read_horizons(const bson_t *from, struct mongo_config_member *ret) {
-    bson_t horizons;
-    bson_iter_t iter;
-    uint32_t count = 0;
-    if (!field_inner(from, "horizons", &horizons) || !bson_iter_init(&iter, &horizons)) {
-        return;
-    }
-    while (count < MONGO_HORIZON_MAX && bson_iter_next(&iter)) {
-        if (BSON_ITER_HOLDS_UTF8(&iter)) {
-            field_copy_text(&iter, ret->horizons[count++], MONGO_HOST_SIZE);
+bool mongo_status_has_config(const struct mongo_status *status, const struct mongo_config *config) {
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        const struct mongo_status_member *self = &status->members[i];
+        if (self->self) {
+            return self->config_version == config->version && self->config_term == config->term;
         }
     }
+    return false;
 }
 
 bool mongo_member_has_name(const struct mongo_config_member *member, const char *name) {
@@ -197,24 +191,21 @@ bool mongo_read_config_member(const bson_t *from, const char *tag,
         return false;
     }
     ret->id = (uint32_t)number;
-    read_horizons(from, ret);
+    /* {horizons: {NAME: "host:port"}} exists from 4.2 on. The server sorts them by NAME. */
+    (void)read_hosts(from, "horizons", ret->horizons, 0, MONGO_HORIZON_MAX);
     (void)field_real(from, "priority", &priority);
     ret->priority_milli = priority <= 0      ? 0
                           : priority >= 1000 ? 1000000
                                              : (uint32_t)(priority * 1000);
     /* 0.0001 is electable, too. */
     ret->priority_milli = priority > 0 && ret->priority_milli == 0 ? 1 : ret->priority_milli;
-    number = 1;
-    (void)field_number(from, "votes", 1, &number);
-    ret->votes = number == 1;
+    ret->votes = field_u32(from, "votes", 1, 1) == 1;
     ret->hidden = field_true(from, "hidden");
     ret->arbiter = field_true(from, "arbiterOnly");
-    number = 0;
-    if (!field_number(from, "secondaryDelaySecs", UINT32_MAX, &number)) { /* 5.0 */
-        (void)field_number(from, "slaveDelay", UINT32_MAX, &number);
-    }
-    ret->delay_s = (uint32_t)number;
-    if (field_inner(from, "tags", &tags)) { /* a tag's name may have dots: no path */
+    uint32_t old_delay_s = field_u32(from, "slaveDelay", UINT32_MAX, 0); /* before 5.0 */
+    ret->delay_s = field_u32(from, "secondaryDelaySecs", UINT32_MAX, old_delay_s);
+    /* a tag's name may have dots, so it can't be part of a path */
+    if (field_inner(from, "tags", &tags)) {
         bson_iter_t iter;
         if (bson_iter_init_find(&iter, &tags, tag) && BSON_ITER_HOLDS_UTF8(&iter)) {
             field_copy_text(&iter, ret->tag, sizeof ret->tag);
@@ -224,7 +215,8 @@ bool mongo_read_config_member(const bson_t *from, const char *tag,
     return true;
 }
 
-/* Of whichever group wrote the fence; 0: the member carries none. */
+/* Returns the epoch in the member's fence tag, whichever Noctua group wrote the tag. Returns 0 if
+ * the member has no such tag. */
 static uint64_t read_fence_epoch(const bson_t *member) {
     char text[FENCE_SIZE];
     struct fence fence;
@@ -251,8 +243,9 @@ static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, uint32_t from, u
     return hash;
 }
 
-/* FNV-1a of all that it says but its term, and its length, which the term changes. Not by a copy
- * without the term: of a malformed document libbson makes none, and ends the process. */
+/* Hashes the config's bytes with FNV-1a, except for the field `term` and the leading length, which
+ * depends on that field. Hashing a copy without the term would be simpler, but libbson ends the
+ * process when it copies a malformed document. */
 static uint64_t read_content(const bson_t *config) {
     const uint8_t *bytes = bson_get_data(config);
     uint32_t term = config->len;
@@ -267,7 +260,6 @@ static uint64_t read_content(const bson_t *config) {
 }
 
 bool mongo_read_config(const bson_t *reply, const char *tag, struct mongo_config *ret) {
-    uint64_t number = 0;
     bson_t config;
     bson_t members;
     bson_iter_t iter;
@@ -282,12 +274,8 @@ bool mongo_read_config(const bson_t *reply, const char *tag, struct mongo_config
     (void)field_number(&config, "term", INDEX_MAX, &ret->term); /* -1: forced */
     ret->content = read_content(&config);
     ret->default_w = read_w(&config, "settings.getLastErrorDefaults.w");
-    if (field_number(&config, "settings.electionTimeoutMillis", UINT32_MAX, &number)) {
-        ret->election_timeout_ms = (uint32_t)number;
-    }
-    if (field_number(&config, "settings.heartbeatIntervalMillis", UINT32_MAX, &number)) {
-        ret->heartbeat_ms = (uint32_t)number;
-    }
+    ret->election_timeout_ms = field_u32(&config, "settings.electionTimeoutMillis", UINT32_MAX, 0);
+    ret->heartbeat_ms = field_u32(&config, "settings.heartbeatIntervalMillis", UINT32_MAX, 0);
     while (bson_iter_next(&iter) && ret->member_count < MONGO_SET_MEMBER_MAX) {
         bson_t member;
         if (field_document(&iter, &member) &&
@@ -304,58 +292,43 @@ bool mongo_read_config(const bson_t *reply, const char *tag, struct mongo_config
     return true;
 }
 
-static const char *trouble_of_code(uint64_t code, const char *standard) {
-    static const uint64_t not_primary[] = {91, 189, 10107, 11600, 11602, 13435, 13436};
-    for (size_t i = 0; i < ARRAY_LENGTH(not_primary); i++) {
-        if (code == not_primary[i]) {
-            return "not_primary";
-        }
+/* Returns the stable word for the server's error code at `path`. */
+static const char *write_trouble(const bson_t *reply, const char *path) {
+    uint32_t code = field_u32(reply, path, UINT32_MAX, 0);
+    if (mongo_code_is_state_change(code)) {
+        return "not_primary";
     }
-    return code == 13 ? "auth" : code == 64 || code == 50 ? "wtimeout" : standard;
+    return code == 13 ? "auth" : code == 64 || code == 50 ? "wtimeout" : "write_error";
 }
 
-/* A primary that wakes up stale answers ok: 1 with n: 0 and writeErrors: ok alone is nothing. */
+/* `ok: 1` alone proves nothing: a stale primary that wakes up sends it with `n: 0` and
+ * writeErrors. */
 bool mongo_read_write(const bson_t *reply, const char **ret_trouble) {
-    uint64_t code = 0;
-    uint64_t count = 0;
     bson_t inner;
     if (!field_true(reply, "ok")) {
-        (void)field_number(reply, "code", UINT32_MAX, &code);
-        *ret_trouble = trouble_of_code(code, "write_error");
-        return false;
+        *ret_trouble = write_trouble(reply, "code");
+    } else if (field_inner(reply, "writeErrors", &inner)) {
+        *ret_trouble = write_trouble(reply, "writeErrors.0.code");
+    } else if (field_inner(reply, "writeConcernError", &inner)) {
+        *ret_trouble = write_trouble(&inner, "code");
+    } else {
+        *ret_trouble = field_u32(reply, "n", UINT32_MAX, 0) == 1 ? "" : "write_error";
     }
-    if (field_inner(reply, "writeErrors", &inner)) {
-        (void)field_number(reply, "writeErrors.0.code", UINT32_MAX, &code);
-        *ret_trouble = trouble_of_code(code, "write_error");
-        return false;
-    }
-    if (field_inner(reply, "writeConcernError", &inner)) {
-        (void)field_number(&inner, "code", UINT32_MAX, &code);
-        *ret_trouble = trouble_of_code(code, "write_error");
-        return false;
-    }
-    if (!field_number(reply, "n", UINT32_MAX, &count) || count != 1) {
-        *ret_trouble = "write_error";
-        return false;
-    }
-    *ret_trouble = "";
-    return true;
+    return text_equal(*ret_trouble, "");
 }
 
 uint32_t mongo_read_oplog_start(const bson_t *reply) {
     bson_iter_t iter;
-    bson_iter_t found;
     uint32_t seconds = 0;
     uint32_t count = 0;
-    if (bson_iter_init(&iter, reply) &&
-        bson_iter_find_descendant(&iter, "cursor.firstBatch.0.ts", &found) &&
-        BSON_ITER_HOLDS_TIMESTAMP(&found)) {
-        bson_iter_timestamp(&found, &seconds, &count);
+    if (field_find(reply, "cursor.firstBatch.0.ts", &iter) && BSON_ITER_HOLDS_TIMESTAMP(&iter)) {
+        bson_iter_timestamp(&iter, &seconds, &count);
     }
     return seconds;
 }
 
-/* What is no term must not pass for "before any election": a member comes back on that word. */
+/* An unreadable term must not be reported as 0 ("before any election"), because that answer allows
+ * a member to be readmitted. */
 bool mongo_read_oplog_term(const bson_t *reply, uint64_t *ret_term) {
     bson_t batch;
     bson_t entry;
@@ -410,5 +383,5 @@ void mongo_read_seeds(const bson_t *reply, struct mongo_seeds *ret) {
     memset(ret, 0, sizeof *ret);
     field_text(reply, "setName", ret->set_name, sizeof ret->set_name);
     field_text(reply, "authSource", ret->auth_source, sizeof ret->auth_source);
-    ret->count = read_hosts(reply, "hosts", ret->hosts, 0);
+    ret->count = read_hosts(reply, "hosts", ret->hosts, 0, MONGO_SET_MEMBER_MAX);
 }

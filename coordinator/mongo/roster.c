@@ -1,3 +1,4 @@
+/* Converts between a replica set and the committed list of its members (see mongo/roster.h). */
 #include "mongo/roster.h"
 
 #include <string.h>

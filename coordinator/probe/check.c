@@ -1,3 +1,5 @@
+/* The life of one check: its timer starts a probe, the name is resolved, http.c or tcp.c talks to
+ * the target, and the result goes to the debounce and the engine (see check.h). */
 #include "check.h"
 
 #include <assert.h>
@@ -6,8 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
+#include "base/log.h"
 #include "core/pace.h"
-#include "http.h"
 #include "prometheus.h"
 
 enum {
@@ -15,13 +18,25 @@ enum {
     LAST_LOOK_MS = 1,
 };
 
+/* Opens what a check needs to send probes. False: libcurl refuses one of the options. */
+static bool open_transport(struct probe_check *check) {
+    if (!check->endpoint.is_literal) {
+        check->host = resolver_acquire(check->engine->resolver, check->endpoint.host);
+        if (check->host == NULL) {
+            abort(); /* no memory: see base/allocate.h */
+        }
+    }
+    return check->target.type == PROBE_TYPE_TCP || probe_http_open(check);
+}
+
+static bool sends_probes(const struct probe_check *check) {
+    return !check->endpoint.is_unusable && check->target.type != PROBE_TYPE_FED;
+}
+
 struct probe_check *probe_check_create(struct probe_engine *engine,
                                        const struct probe_target *target,
-                                       const struct probe_endpoint *endpoint, struct error *error) {
-    struct probe_check *check = calloc(1, sizeof *check);
-    if (check == NULL) {
-        goto failed;
-    }
+                                       const struct probe_endpoint *endpoint) {
+    struct probe_check *check = allocate_zeroed(sizeof *check);
     check->engine = engine;
     check->target = *target;
     check->endpoint = *endpoint;
@@ -36,46 +51,18 @@ struct probe_check *probe_check_create(struct probe_engine *engine,
                               .errors_window_ms = target->errors_window_ms,
                               .is_source = target->is_source};
     probe_debounce_init(&check->debounce, &rule);
-    if (endpoint->is_unusable) {
-        check->debounce.last.code = PROBE_INTERNAL; /* what status shows of it, for ever */
-        return check;
+    if (sends_probes(check) && !open_transport(check)) {
+        check->endpoint.is_unusable = true;
+        LOG_EVENT(PROBE_TARGET_UNUSABLE, LOG_TEXT("check", target->check),
+                  LOG_TEXT("why", "libcurl refuses the options of this check"));
     }
-    if (target->type == PROBE_TYPE_FED) {
-        return check;
-    }
-    if (!endpoint->is_literal) {
-        check->host = resolver_acquire(engine->resolver, endpoint->host);
-        if (check->host == NULL) {
-            goto failed;
-        }
-    }
-    if (target->type != PROBE_TYPE_TCP && !probe_http_open(check)) {
-        goto failed;
+    if (check->endpoint.is_unusable) {
+        check->debounce.last.code = PROBE_INTERNAL; /* `status` shows this code from now on */
     }
     return check;
-
-failed:
-    probe_check_discard(check);
-    (void)error_set(error, ERROR_NO_MEMORY, "check '%s': out of memory", target->check);
-    return NULL;
 }
 
-static void release(struct probe_check *check) {
-    probe_http_close(check);
-    if (check->host != NULL) {
-        resolver_host_release(check->host);
-        check->host = NULL;
-    }
-}
-
-void probe_check_discard(struct probe_check *check) {
-    if (check != NULL) {
-        release(check);
-        free(check);
-    }
-}
-
-/* Ends what is in flight, without a result. */
+/* Ends the probe in flight, if there is one, without a result. */
 static void stop(struct probe_check *check) {
     if (check->phase == PROBE_RUNNING && check->target.type == PROBE_TYPE_TCP) {
         probe_tcp_stop(check);
@@ -104,13 +91,17 @@ void probe_check_close(struct probe_check *check) {
     if (check->phase != PROBE_IDLE) {
         leave_flight(check);
     }
-    release(check);
+    probe_http_close(check);
+    if (check->host != NULL) {
+        resolver_host_release(check->host);
+    }
     uv_close((uv_handle_t *)&check->timer, on_timer_closed);
 }
 
 static void on_timer(uv_timer_t *timer);
 
-/* The loop's idea of now may be as old as its last round: a timeout must not be cut by that. */
+/* Starts the check's timer. libuv's cached time may be old, which would shorten a timeout, so the
+ * time is updated first. */
 static void arm(struct probe_check *check, uint64_t delay_ms) {
     uv_update_time(check->engine->loop);
     int rc = uv_timer_start(&check->timer, on_timer, delay_ms, 0);
@@ -118,9 +109,9 @@ static void arm(struct probe_check *check, uint64_t delay_ms) {
     (void)rc;
 }
 
-/* A random moment of the loop's clock, one interval after the last start, give or take the jitter.
- * The moment lies on a grid, so that probes share the loop's wake-ups: a wake-up costs about as
- * much CPU as a probe. */
+/* Draws the start of the next probe, by the loop's clock: one interval after the last start, give
+ * or take the jitter. The moment lies on a grid, so that probes share the loop's wake-ups. A
+ * wake-up costs about as much CPU as a probe. */
 static uint64_t draw_next_start(const struct probe_check *check) {
     uint64_t due_ms = check->start_loop_ms + check->target.interval_ms;
     uint64_t jitter_ms = check->target.interval_ms / PACE_JITTER_DIVISOR;
@@ -130,7 +121,8 @@ static uint64_t draw_next_start(const struct probe_check *check) {
     return entropy_between(check->engine->entropy, first, last) * grid_ms;
 }
 
-/* Never at once: in a burst of short probes other work of the loop must have its turn. */
+/* The delay is at least 1 ms, so that a burst of short probes leaves time for the other work of the
+ * loop. */
 static void plan_next(struct probe_check *check) {
     uint64_t next_ms = draw_next_start(check);
     uv_update_time(check->engine->loop);
@@ -138,22 +130,21 @@ static void plan_next(struct probe_check *check) {
     (void)uv_timer_start(&check->timer, on_timer, next_ms > now_ms ? next_ms - now_ms : 1, 0);
 }
 
-static enum probe_result_code connect_to_target(struct probe_check *check) {
+/* Sends the probe. The target's name, if it has one, must have been resolved. */
+static void connect_to_target(struct probe_check *check) {
+    if (check->host == NULL) {
+        check->addresses[0] = check->endpoint.literal;
+        check->address_count = 1;
+    } else {
+        memcpy(check->addresses, check->host->addresses, sizeof check->addresses);
+        check->address_count = check->host->address_count;
+    }
     check->phase = PROBE_RUNNING;
-    return check->target.type == PROBE_TYPE_TCP ? probe_tcp_start(check) : probe_http_start(check);
-}
-
-/* The addresses are known: on to the target. */
-static void go_on(struct probe_check *check) {
-    enum probe_result_code code = connect_to_target(check);
+    enum probe_result_code code =
+        check->target.type == PROBE_TYPE_TCP ? probe_tcp_start(check) : probe_http_start(check);
     if (code != PROBE_OK) {
         probe_check_finish(check, code, 0);
     }
-}
-
-static void take_addresses(struct probe_check *check) {
-    memcpy(check->addresses, check->host->addresses, sizeof check->addresses);
-    check->address_count = check->host->address_count;
 }
 
 static void on_resolved(struct resolver_wait *wait) {
@@ -161,18 +152,18 @@ static void on_resolved(struct resolver_wait *wait) {
         (struct probe_check *)((char *)wait - offsetof(struct probe_check, wait));
     assert(check->phase == PROBE_RESOLVING);
     if (check->host->status == 0) {
-        take_addresses(check);
-        go_on(check);
+        connect_to_target(check);
         return;
     }
-    /* Out of memory or descriptors here says nothing about the name. */
+    /* A lack of memory or descriptors on this node says nothing about the name. */
     bool ours = check->host->status == EAI_MEMORY || check->host->status == EAI_SYSTEM;
     probe_check_finish(check, ours ? PROBE_INTERNAL : PROBE_DNS, 0);
 }
 
 static void begin(struct probe_check *check, uint64_t now_ms) {
     struct probe_engine *engine = check->engine;
-    /* Asked before anything leaves: all that the probe sees is younger than this index. */
+    /* The index is read before anything is sent, so all that the probe finds has happened after
+     * that log entry was applied. */
     check->start_index = engine->options.applied_index(engine->options.context);
     check->start_ms = now_ms;
     check->is_void = false;
@@ -183,16 +174,12 @@ static void begin(struct probe_check *check, uint64_t now_ms) {
     arm(check, check->target.timeout_ms);
     check->start_loop_ms = uv_now(engine->loop);
     enum probe_result_code files =
-        check->target.type != PROBE_TYPE_TCP ? probe_http_look(check) : PROBE_OK;
+        check->target.type != PROBE_TYPE_TCP ? probe_http_prepare(check) : PROBE_OK;
     if (files != PROBE_OK) {
         probe_check_finish(check, files, 0);
-    } else if (check->host == NULL) {
-        check->addresses[0] = check->endpoint.literal;
-        check->address_count = 1;
-        go_on(check);
-    } else if (resolver_host_is_fresh(check->host, now_ms, check->target.interval_ms)) {
-        take_addresses(check);
-        go_on(check);
+    } else if (check->host == NULL ||
+               resolver_host_is_fresh(check->host, now_ms, check->target.interval_ms)) {
+        connect_to_target(check);
     } else {
         check->wait.on_done = on_resolved;
         if (!resolver_wait(check->host, &check->wait)) {
@@ -215,8 +202,8 @@ static void on_timer(uv_timer_t *timer) {
     if (check->phase == PROBE_IDLE) {
         begin(check, now_ms);
     } else if (!check->last_look) {
-        /* A busy loop runs its timers before it looks at its sockets: what came in time must be
-         * seen first, so one more round. */
+        /* A busy loop runs its timers before it reads its sockets. Let the loop run once more, so
+         * that an answer that came in time is not taken for a timeout. */
         check->last_look = true;
         arm(check, LAST_LOOK_MS);
     } else {
@@ -238,10 +225,9 @@ void probe_check_start(struct probe_check *check) {
 
 void probe_check_spread(struct probe_check *check) {
     assert(check->phase == PROBE_IDLE);
-    if (check->endpoint.is_unusable || check->target.type == PROBE_TYPE_FED) {
-        return;
+    if (sends_probes(check)) {
+        arm(check, entropy_between(check->engine->entropy, 0, check->target.interval_ms - 1));
     }
-    arm(check, entropy_between(check->engine->entropy, 0, check->target.interval_ms - 1));
 }
 
 void probe_check_finish(struct probe_check *check, enum probe_result_code code,

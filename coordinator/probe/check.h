@@ -1,19 +1,16 @@
-/* One target being probed: its timer, the probe in flight, and its debounced state. The private
- * middle of the engine: engine.c keeps the opinions, set.c replaces the set of checks, check.c is
- * the life of one check, http.c and tcp.c the way to its target. */
+/* What the files of the probe engine share. A check is one target with its timer, its probe in
+ * flight and its debounced state. engine.c keeps the opinions, set.c replaces the set of checks,
+ * check.c runs one check, and http.c and tcp.c talk to the target. */
 #ifndef PROBE_CHECK_H
 #define PROBE_CHECK_H
 
 #include <curl/curl.h>
+#include <sys/queue.h>
 
 #include "base/buffer.h"
-#include "net/resolver.h"
-#include "probe/engine.h"
 #include "target.h"
 
-struct probe_shard;
-struct probe_connect;
-
+/* The checks of one service in one region, from which one opinion is formed. */
 struct probe_group {
     uint32_t service, region;
     size_t first, count; /* its checks in engine->checks */
@@ -30,11 +27,12 @@ struct probe_engine {
     size_t check_count;
     struct probe_group *groups; /* sorted by service, region */
     size_t group_count;
-    struct probe_shard *shards;
+    SLIST_HEAD(, probe_shard) shards;
+    uint32_t shard_count;
     struct resolver *resolver;
     uv_timer_t watch;
     uint64_t last_seen_ms; /* CLOCK_BOOTTIME when we last knew the loop to run */
-    uint32_t open_handles; /* what closing waits for */
+    uint32_t open_handles; /* the engine is freed when all of them are closed */
     uint32_t in_flight_count;
     uint64_t probe_count, stall_count, last_stall_ms;
     uint64_t stalled_at_ms; /* CLOCK_BOOTTIME when the last stall was over; 0: none yet */
@@ -43,32 +41,32 @@ struct probe_engine {
     void *closed_context;
 };
 
-/* Each open handle holds the engine; the last one dropped after destroy frees it. */
+/* Count the open libuv handles. After probe_engine_destroy, the last drop frees the engine. */
 void probe_engine_hold(struct probe_engine *engine);
 void probe_engine_drop(struct probe_engine *engine);
-/* The time now (CLOCK_BOOTTIME). Finds out whether the loop stood still since the last call, and if
- * so makes every probe in flight void. Call it before the clock is used for anything. */
+/* Returns the current time (CLOCK_BOOTTIME). If the loop has stood still since the last call, all
+ * probes in flight become void. The engine must read the clock only through this function. */
 uint64_t probe_engine_watch(struct probe_engine *engine);
-/* A check has a new result: forms the opinion, tells the owner. */
+/* Tells the owner of the check's new result, and forms the opinion of its group again. */
 void probe_engine_report(struct probe_engine *engine, struct probe_check *check);
 
 /* Forms the opinion of a group anew, and tells the owner when its value has changed. */
 void probe_engine_refresh(struct probe_engine *engine, struct probe_group *group);
-/* NULL: none. */
+/* Returns NULL if the service has no checks in the region. */
 struct probe_group *probe_engine_find_group(const struct probe_engine *engine, uint32_t service,
                                             uint32_t region);
 
 enum probe_phase { PROBE_IDLE, PROBE_RESOLVING, PROBE_RUNNING };
 
 struct probe_http {
-    CURL *easy; /* NULL: not an HTTP check */
-    struct probe_shard *shard;
+    CURL *easy;                /* NULL: not an HTTP check */
+    struct probe_shard *shard; /* see http.c */
     struct curl_slist *resolve, *connect_to, *headers;
     struct buffer body; /* only where there is a text to match, or a query */
     size_t body_bytes, header_bytes;
     bool body_full, header_full;
-    bool connected;                     /* in this probe: the handshake or the request has begun */
-    enum probe_result_code looked_code; /* as it was last logged */
+    bool connected;                     /* this probe has begun its handshake or request */
+    enum probe_result_code looked_code; /* the last result of probe_http_prepare */
     struct probe_certificate certificate;
     char message[CURL_ERROR_SIZE];
 };
@@ -78,45 +76,64 @@ struct probe_check {
     struct probe_target target;
     struct probe_endpoint endpoint;
     uint64_t hash;
-    bool kept;    /* while configuring */
-    bool started; /* has a timer: must be closed, not discarded */
+    bool kept;    /* while set.c replaces the checks: the new set has this one */
+    bool started; /* probe_check_start was called */
     struct probe_debounce debounce;
     size_t group;
-    uv_timer_t timer; /* idle: next start; else: the timeout */
+    uv_timer_t timer; /* fires at the next start, or at the timeout of the probe in flight */
     enum probe_phase phase;
-    bool is_void; /* the probe in flight */
-    bool last_look;
+    bool is_void; /* the loop has stood still during the probe in flight */
+    bool last_look; /* the probe has timed out, and the sockets are read once more */
     uint64_t start_ms, start_index; /* of the probe in flight */
-    uint64_t start_loop_ms;         /* the same by the loop's clock */
-    struct resolver_host *host;     /* NULL: an IP address */
+    uint64_t start_loop_ms;         /* start_ms by the loop's clock */
+    struct resolver_host *host;     /* NULL if the URL has an IP address */
     struct resolver_wait wait;
     struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX]; /* of the probe in flight */
     size_t address_count;
     struct probe_http http;
-    struct probe_connect *connects; /* tcp: attempts in flight */
+    SLIST_HEAD(, probe_connect) connects; /* tcp: attempts in flight */
     enum probe_result_code connect_code;
 };
 
-/* NULL, with error: ERROR_NO_MEMORY. The target has been checked. Has no handle yet. */
+/* `endpoint` is what probe_target_check has made of the target. The check sends no probe before
+ * probe_check_start. */
 struct probe_check *probe_check_create(struct probe_engine *engine,
                                        const struct probe_target *target,
-                                       const struct probe_endpoint *endpoint, struct error *error);
+                                       const struct probe_endpoint *endpoint);
 /* Opens its timer and plans the first probe. */
 void probe_check_start(struct probe_check *check);
 /* Plans the next probe at a random moment of one interval from now. */
 void probe_check_spread(struct probe_check *check);
-/* Frees one that has never been started. */
-void probe_check_discard(struct probe_check *check);
 /* Drops the probe in flight without a result, and frees the check when its handles are closed. */
 void probe_check_close(struct probe_check *check);
-/* The probe in flight has ended; whatever ran it is over already. */
+/* Records the result of the probe in flight, and plans the next probe. The transfer or the
+ * connection attempts must have been stopped already. */
 void probe_check_finish(struct probe_check *check, enum probe_result_code code,
                         uint32_t http_status);
 
-/* tcp.c: a TCP check connects to all addresses of the target at once, and passes as soon as one
- * of them answers. */
-/* PROBE_OK: under way, probe_check_finish follows. Else it ended at once with that code. */
+/* --- tcp.c --- */
+
+/* Returns PROBE_OK if the probe is under way; probe_check_finish is then called later. Any other
+ * code is the result of a probe that has ended at once. */
 enum probe_result_code probe_tcp_start(struct probe_check *check);
 void probe_tcp_stop(struct probe_check *check);
+/* Returns the result of a probe whose connect(2) has failed with this errno. */
+enum probe_result_code probe_connect_result(int error_number);
+
+/* --- http.c --- */
+
+/* Makes the check's libcurl handle, with the options that are the same in every probe, and assigns
+ * the check to a shard. False: libcurl refuses an option. */
+bool probe_http_open(struct probe_check *check);
+/* If a probe is in flight, call probe_http_stop first. */
+void probe_http_close(struct probe_check *check);
+/* Reads the files and secrets that the check names; call this function before each probe. Returns
+ * PROBE_OK, or the void code that tells what this node can't use. Logs each change of that code. */
+enum probe_result_code probe_http_prepare(struct probe_check *check);
+/* Returns as probe_tcp_start does. */
+enum probe_result_code probe_http_start(struct probe_check *check);
+void probe_http_stop(struct probe_check *check);
+/* Returns the result of the probe in flight if it timed out now. */
+enum probe_result_code probe_http_timeout_code(const struct probe_check *check);
 
 #endif

@@ -1,20 +1,21 @@
+/* Probes the control targets with an engine of its own (see probe/control.h). Each target is a TCP
+ * check whose `fall` is the number of tries. */
 #include "probe/control.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "yaml/control.h"
 #include "target.h"
 
-/* An engine of its own: the targets are TCP checks whose `fall` is the number of tries. */
 struct probe_control {
     struct probe_engine *engine;
     struct probe_control_options options;
     uint32_t total_count, reached_count;
     bool reaches;
-    void (*on_closed)(void *context);
-    void *closed_context;
 };
 
 bool probe_control_suffices(uint32_t reached_count, uint32_t total_count) {
@@ -46,51 +47,26 @@ static void on_result(void *context, const struct probe_check_view *check) {
     }
 }
 
-static enum error_code configure(struct probe_control *control, const char *const *addresses,
-                                 size_t count, struct error *error) {
-    struct probe_target *targets = calloc(count + 1, sizeof *targets);
-    if (targets == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "control targets: out of memory");
+static enum error_code fill_target(const struct probe_control_options *options, size_t index,
+                                   const char *address, struct probe_target *ret,
+                                   struct error *error) {
+    if (strlen(address) >= PROBE_CONTROL_ADDRESS_SIZE) {
+        return error_set(error, ERROR_LIMIT, "control target '%.60s...' is too long", address);
     }
-    enum error_code code = ERROR_OK;
-    for (size_t i = 0; i < count; i++) {
-        if (strlen(addresses[i]) >= PROBE_CONTROL_ADDRESS_SIZE) {
-            code = error_set(error, ERROR_LIMIT, "control target '%.60s...' is too long",
-                             addresses[i]);
-            goto cleanup;
-        }
-        struct probe_target *target = &targets[i];
-        target->type = PROBE_TYPE_TCP;
-        target->timeout_ms = control->options.timeout_ms;
-        target->interval_ms = control->options.interval_ms;
-        target->fall = PROBE_CONTROL_TRIES;
-        target->rise = 1;
-        target->critical = true;
-        (void)snprintf(target->check, sizeof target->check, "control-%zu", i);
-        (void)snprintf(target->url, sizeof target->url, "tcp://%s", addresses[i]);
-        struct probe_endpoint endpoint;
-        struct error why = {0};
-        code = probe_target_check(target, &endpoint, &why);
-        if (code != ERROR_OK) {
-            (void)error_set(error, code, "control target '%s': %s", addresses[i], why.message);
-            goto cleanup;
-        }
+    ret->type = PROBE_TYPE_TCP;
+    ret->timeout_ms = options->timeout_ms != 0 ? options->timeout_ms : PROBE_CONTROL_TIMEOUT_MS;
+    ret->interval_ms = options->interval_ms != 0 ? options->interval_ms : PROBE_CONTROL_INTERVAL_MS;
+    ret->fall = PROBE_CONTROL_TRIES;
+    ret->rise = 1;
+    ret->critical = true;
+    (void)snprintf(ret->check, sizeof ret->check, "control-%zu", index);
+    (void)snprintf(ret->url, sizeof ret->url, "tcp://%s", address);
+    struct probe_endpoint endpoint;
+    struct error why = {0};
+    if (probe_target_check(ret, &endpoint, &why) != ERROR_OK) {
+        return error_set(error, why.code, "control target '%s': %s", address, why.message);
     }
-    code = probe_engine_configure(control->engine, targets, count, error);
-
-cleanup:
-    free(targets);
-    return code;
-}
-
-static void on_engine_closed(void *context) {
-    struct probe_control *control = context;
-    void (*on_closed)(void *) = control->on_closed;
-    void *closed_context = control->closed_context;
-    free(control);
-    if (on_closed != NULL) {
-        on_closed(closed_context);
-    }
+    return ERROR_OK;
 }
 
 enum error_code probe_control_create(uv_loop_t *loop, const struct clock *clock,
@@ -101,17 +77,15 @@ enum error_code probe_control_create(uv_loop_t *loop, const struct clock *clock,
         return error_set(error, ERROR_LIMIT, "%zu control targets; at most %u", count,
                          PROBE_CONTROL_MAX);
     }
-    struct probe_control *control = calloc(1, sizeof *control);
-    if (control == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "control targets: out of memory");
+    struct probe_target targets[PROBE_CONTROL_MAX] = {0};
+    for (size_t i = 0; i < count; i++) {
+        enum error_code code = fill_target(options, i, addresses[i], &targets[i], error);
+        if (code != ERROR_OK) {
+            return code;
+        }
     }
+    struct probe_control *control = allocate_zeroed(sizeof *control);
     control->options = *options;
-    if (control->options.interval_ms == 0) {
-        control->options.interval_ms = PROBE_CONTROL_INTERVAL_MS;
-    }
-    if (control->options.timeout_ms == 0) {
-        control->options.timeout_ms = PROBE_CONTROL_TIMEOUT_MS;
-    }
     control->total_count = (uint32_t)count;
     control->reaches = probe_control_suffices(0, control->total_count);
     struct probe_engine_options engine_options = {.applied_index = no_index,
@@ -125,13 +99,10 @@ enum error_code probe_control_create(uv_loop_t *loop, const struct clock *clock,
         free(control);
         return code;
     }
-    code = configure(control, addresses, count, error);
-    if (code != ERROR_OK) {
-        probe_engine_destroy(control->engine, on_engine_closed, control);
-        return code;
-    }
+    code = probe_engine_configure(control->engine, targets, count, error);
+    assert(code == ERROR_OK); /* the targets are few, checked, and have different names */
     *ret_control = control;
-    return ERROR_OK;
+    return code;
 }
 
 bool probe_control_reaches(const struct probe_control *control) {
@@ -148,11 +119,7 @@ uint32_t probe_control_total_count(const struct probe_control *control) {
 
 void probe_control_destroy(struct probe_control *control, void (*on_closed)(void *context),
                            void *context) {
-    if (control == NULL) {
-        on_closed(context);
-        return;
-    }
-    control->on_closed = on_closed;
-    control->closed_context = context;
-    probe_engine_destroy(control->engine, on_engine_closed, control);
+    /* A closing engine reports no results, so nothing uses `control` after this call. */
+    probe_engine_destroy(control == NULL ? NULL : control->engine, on_closed, context);
+    free(control);
 }

@@ -1,3 +1,5 @@
+/* Counts the results of a check, and forms a node's opinion from the checks of a region.
+ * probe/debounce.h has the rules. */
 #include "probe/debounce.h"
 
 #include <assert.h>
@@ -114,7 +116,7 @@ bool probe_debounce_excuse(struct probe_debounce *debounce, enum probe_result_co
     return true;
 }
 
-/* The starts of the last `fall` failures. */
+/* Gives the log indexes at which the first and the last of the latest `fall` failures started. */
 static void cite_failures(const struct probe_debounce *debounce, uint64_t *ret_first_index,
                           uint64_t *ret_last_index) {
     uint64_t count = debounce->fail_count;
@@ -156,7 +158,8 @@ static bool votes_against(const struct probe_opinion_check *check) {
     return check->critical && !check->is_common;
 }
 
-/* The down critical check to cite; check is NULL where there is none. */
+/* Chooses the critical check that is down and has the freshest evidence. The result's `check` is
+ * NULL if no check votes against the region. */
 static struct evidence find_evidence(const struct probe_opinion_check *checks, size_t count) {
     struct evidence best = {0};
     for (size_t i = 0; i < count; i++) {
@@ -208,7 +211,7 @@ static void add_errors(const struct probe_opinion_check *checks, size_t count,
     for (size_t i = 0; i < count; i++) {
         const struct probe_share *share = &checks[i].debounce->share;
         uint32_t day_percent = probe_share_day_percent(share);
-        /* A source's failures are no failed requests. */
+        /* The failures of a source (Prometheus or CloudWatch) are not failed requests. */
         if (day_percent == 0 || !votes_against(&checks[i]) || checks[i].debounce->rule.is_source) {
             continue;
         }
@@ -248,7 +251,8 @@ void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
     struct evidence evidence = find_evidence(checks, count);
     const struct probe_opinion_check *unknown = find_state(checks, count, true, PROBE_UNKNOWN);
     const struct probe_opinion_check *other = find_state(checks, count, false, PROBE_DOWN);
-    /* Where no check votes against the region, a critical one that is down is a common one. */
+    /* `common` is used only if no check votes against the region. A critical check that is down
+     * must then be a common check (is_common). */
     const struct probe_opinion_check *common = find_state(checks, count, true, PROBE_DOWN);
     if (evidence.check != NULL) {
         opinion.value = OPINION_DOWN;

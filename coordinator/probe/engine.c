@@ -1,12 +1,14 @@
+/* Creates and closes the probe engine, notices when the loop has stood still, and keeps one opinion
+ * for each service and region (see probe/engine.h). */
 #include "check.h"
 
 #include <assert.h>
 #include <signal.h>
 #include <stdlib.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "http.h"
 
 enum { WATCH_INTERVAL_MS = 100, LOOKUPS_AT_ONCE = 4 };
 
@@ -26,7 +28,8 @@ void probe_engine_drop(struct probe_engine *engine) {
     on_closed(context);
 }
 
-/* The loop stood still: what was in flight is void, and what is due at once is spread again. */
+/* Handles a standstill of the loop. Probes in flight become void. All other probes would be due at
+ * once, so their starts are spread over an interval again. */
 static void note_stall(struct probe_engine *engine, uint64_t gap_ms) {
     engine->stall_count++;
     engine->last_stall_ms = gap_ms;
@@ -66,14 +69,10 @@ enum error_code probe_engine_create(uv_loop_t *loop, const struct clock *clock,
                                     const struct probe_engine_options *options,
                                     struct probe_engine **ret_engine, struct error *error) {
     assert(options->applied_index != NULL);
-    struct probe_engine *engine = calloc(1, sizeof *engine);
-    if (engine == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "probe: out of memory");
-    }
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        free(engine);
         return error_set(error, ERROR_INTERNAL, "probe: libcurl can't start");
     }
+    struct probe_engine *engine = allocate_zeroed(sizeof *engine);
     engine->loop = loop;
     engine->clock = clock;
     engine->entropy = entropy;
@@ -214,7 +213,7 @@ void probe_engine_stats(const struct probe_engine *engine, struct probe_engine_s
         .last_stall_ms = engine->last_stall_ms,
         .check_count = (uint32_t)engine->check_count,
         .in_flight_count = engine->in_flight_count,
-        .shard_count = probe_http_shard_count(engine),
+        .shard_count = engine->shard_count,
     };
     for (size_t i = 0; i < engine->check_count; i++) {
         ret_stats->unusable_count += engine->checks[i]->endpoint.is_unusable;

@@ -1,3 +1,4 @@
+/* Reads the TLS files of an https check, and notices when they change (see files.h). */
 #include "files.h"
 
 #include <sys/stat.h>
@@ -21,7 +22,7 @@ static uint64_t mix_file(uint64_t hash, const char *path) {
     return mix(mix(hash, (uint64_t)status.st_ctim.tv_sec), (uint64_t)status.st_ctim.tv_nsec);
 }
 
-/* Never 0. */
+/* Returns a number that changes whenever one of the target's files changes. It is never 0. */
 static uint64_t stamp_of(const struct probe_target *target) {
     uint64_t hash = UINT64_C(0xcbf29ce484222325);
     hash = mix_file(mix_file(mix_file(hash, target->ca_file), target->cert_file), target->key_file);
@@ -39,7 +40,7 @@ static enum probe_result_code read_authorities(struct probe_files *files, const 
     for (int i = 0; good && i < sk_X509_num(certificates); i++) {
         good = X509_STORE_add_cert(files->authorities, sk_X509_value(certificates, i)) == 1;
     }
-    /* As libcurl has it: any certificate of the file may end the chain, not only a root. */
+    /* As in libcurl, any certificate of the file may end the chain, and not only a root. */
     good = good && X509_STORE_set_flags(files->authorities,
                                         X509_V_FLAG_TRUSTED_FIRST | X509_V_FLAG_PARTIAL_CHAIN) == 1;
     sk_X509_pop_free(certificates, X509_free);
@@ -49,7 +50,8 @@ static enum probe_result_code read_authorities(struct probe_files *files, const 
     return good ? PROBE_OK : PROBE_CA_FILE;
 }
 
-/* OpenSSL has a say, too: in how short a key may be, for one. */
+/* Tries the files in a TLS context, because OpenSSL has rules of its own, such as a minimum key
+ * length. */
 static bool can_be_used(struct probe_files *files, const char *path) {
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     bool good = context != NULL && probe_files_use(files, context);

@@ -1,27 +1,46 @@
-#include "http.h"
+/* HTTP and HTTPS checks, through libcurl's multi-socket interface on the engine's loop. This file
+ * sets up the requests, turns libcurl's outcomes into results, and spreads the checks over
+ * shards. */
+#include "check.h"
 
 #include <time.h>
 #include <openssl/ssl.h>
 #include <arpa/inet.h>
 #include <assert.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "files.h"
+#include "http/multi.h"
 #include "yaml/secret.h"
 #include "prometheus.h"
 
 enum {
     CA_CACHE_S = 300,
-    CONNECT_EVERY_S = 30, /* a kept connection outlives its certificate, and a full backlog */
-    BUFFER_BYTES = 4096,  /* libcurl's, one a probe: answers are short */
+    /* a kept connection would hide an expired certificate or a full backlog */
+    CONNECT_EVERY_S = 30,
+    BUFFER_BYTES = 4096,  /* libcurl's buffer for each probe; answers are short */
     PIN_SIZE = 64,
     SECRET_MAX = 4096,
     RESOLVE_SIZE = PIN_SIZE + 16 + RESOLVER_ADDRESSES_MAX * (INET6_ADDRSTRLEN + 3),
+};
+
+/* A shard is one libcurl multi handle with its cache of connections, for at most targets_per_shard
+ * checks. All checks of a shard name the same TLS files: libcurl reuses a connection that another
+ * check has left, without knowing which authorities and client certificate that check used. */
+struct probe_shard {
+    struct probe_engine *engine;
+    SLIST_ENTRY(probe_shard) next;
+    struct http_multi multi;
+    uint32_t check_count;
+    char ca_file[PROBE_FILE_SIZE], cert_file[PROBE_FILE_SIZE], key_file[PROBE_FILE_SIZE];
+    struct probe_files files;
 };
 
 /* CURLOPT_WRITEFUNCTION. Without a text to match, or a query, the body is only counted. */
@@ -35,7 +54,7 @@ static size_t on_body(char *data, size_t size, size_t count, void *context) {
         (void)buffer_append(&check->http.body, data, taken_bytes);
     }
     if (taken_bytes < size_bytes) {
-        check->http.body_full = true; /* enough: ends the transfer */
+        check->http.body_full = true; /* returning 0 ends the transfer */
         return 0;
     }
     return size_bytes;
@@ -67,8 +86,8 @@ static void keep_earliest_end(const X509 *certificate, bool is_own,
     }
 }
 
-/* Finds the certificate of a connected transfer that ends first. It considers the client's own and,
- * if the server was verified, the server's with its chain. */
+/* Finds the certificate of a connected transfer that expires first. It considers the client
+ * certificate and, if the server was verified, the server's certificate with its chain. */
 static struct probe_certificate find_certificate(CURL *easy, bool was_verified) {
     struct probe_certificate first = {0};
     struct curl_tlssessioninfo *session = NULL;
@@ -124,12 +143,12 @@ static bool set_tls(struct probe_check *check, CURL *easy) {
     SET(CURLOPT_SSL_CTX_FUNCTION, on_handshake);
     SET(CURLOPT_SSL_CTX_DATA, check);
     if (target->ca_file[0] != '\0') {
-        SET(CURLOPT_CAINFO, NULL); /* ours come in on_handshake */
+        SET(CURLOPT_CAINFO, NULL); /* on_handshake supplies the authorities */
     }
     return !failed;
 }
 
-/* As a form, which needs no room in the URL. */
+/* Sends the query as a POST form, so that it needs no room in the URL. */
 static bool set_query(CURL *easy, const struct probe_query *query) {
     char form[sizeof "query=" + 3 * sizeof query->text];
     char *escaped = curl_easy_escape(easy, query->text, 0);
@@ -142,7 +161,8 @@ static bool set_query(CURL *easy, const struct probe_query *query) {
 
 static bool set_options(struct probe_check *check, CURL *easy) {
     const struct probe_target *target = &check->target;
-    /* Ours is the timeout that counts, exact and covering the resolving; this one is a net. */
+    /* The check's own timer enforces the timeout, which includes resolving the name. libcurl's
+     * longer timeout is only a safety net. */
     long net_ms = (long)target->timeout_ms + 2L * PROBE_SLACK_MS;
     bool failed = false;
     SET(CURLOPT_PRIVATE, check);
@@ -181,31 +201,6 @@ static bool choose_connection(const struct probe_check *check) {
     return !failed;
 }
 
-bool probe_http_open(struct probe_check *check) {
-    check->http.easy = curl_easy_init();
-    if (check->http.easy == NULL || !set_options(check, check->http.easy)) {
-        return false;
-    }
-    if (check->target.query.text[0] != '\0' && !set_query(check->http.easy, &check->target.query)) {
-        return false;
-    }
-    check->http.shard = probe_shard_acquire(check->engine, &check->target);
-    return check->http.shard != NULL;
-}
-
-void probe_http_close(struct probe_check *check) {
-    struct probe_http *http = &check->http;
-    curl_easy_cleanup(http->easy);
-    curl_slist_free_all(http->headers);
-    curl_slist_free_all(http->resolve);
-    curl_slist_free_all(http->connect_to);
-    buffer_finish(&http->body);
-    if (http->shard != NULL) {
-        probe_shard_release(http->shard);
-    }
-    *http = (struct probe_http){0};
-}
-
 static bool append_address(struct buffer *text, const struct sockaddr_storage *address) {
     char digits[INET6_ADDRSTRLEN];
     if (address->ss_family == AF_INET6) {
@@ -217,7 +212,7 @@ static bool append_address(struct buffer *text, const struct sockaddr_storage *a
     return uv_ip4_name(v4, digits, sizeof digits) == 0 && buffer_append_text(text, digits);
 }
 
-/* Names a set of addresses, whatever their order: equal sets, equal names. */
+/* Hashes a set of addresses. Their order doesn't change the result. */
 static uint64_t hash_addresses(const struct sockaddr_storage *addresses, size_t count) {
     uint64_t sum = 0;
     for (size_t i = 0; i < count; i++) {
@@ -226,18 +221,15 @@ static uint64_t hash_addresses(const struct sockaddr_storage *addresses, size_t 
         const void *bytes = v6 ? (const void *)&((const struct sockaddr_in6 *)it)->sin6_addr
                                : (const void *)&((const struct sockaddr_in *)it)->sin_addr;
         size_t size_bytes = v6 ? sizeof(struct in6_addr) : sizeof(struct in_addr);
-        uint64_t hash = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
-        for (size_t b = 0; b < size_bytes; b++) {
-            hash = (hash ^ ((const unsigned char *)bytes)[b]) * UINT64_C(0x100000001b3);
-        }
-        sum += hash;
+        sum += probe_hash(PROBE_HASH_START, bytes, size_bytes);
     }
     return sum;
 }
 
-/* Tells libcurl where to connect to. It looks for a connection to take up again by the name that it
- * connects to; so this is a name made from the addresses, not the host: a connection kept from
- * before the host moved, or one to another region under the same server name, is never taken. */
+/* Tells libcurl which addresses to connect to. libcurl reuses a kept connection if the name that it
+ * connects to is the same. So that name is made from the addresses, and not from the host. libcurl
+ * then never reuses a connection from before the host moved, or a connection to another region with
+ * the same server name. */
 static bool pin_addresses(struct probe_check *check) {
     struct probe_http *http = &check->http;
     curl_slist_free_all(http->resolve);
@@ -251,7 +243,7 @@ static bool pin_addresses(struct probe_check *check) {
     (void)snprintf(connect_to, sizeof connect_to, "::%s:", pin);
     struct buffer resolve;
     buffer_init(&resolve, RESOLVE_SIZE);
-    /* "+": forgotten again by and by, so that old names don't pile up. */
+    /* With "+", libcurl lets the entry expire, so that old names don't pile up. */
     (void)buffer_append_format(&resolve, "+%s:%u:", pin, check->endpoint.port);
     bool ok = true;
     for (size_t i = 0; i < check->address_count; i++) {
@@ -291,7 +283,8 @@ static bool add_header(struct curl_slist **headers, const char *line) {
     return longer != NULL;
 }
 
-/* One line of the target's: "NAME: VALUE", or a secret by its reference. */
+/* Adds one line of the target's `headers`, "NAME: VALUE". A value that refers to a secret is
+ * replaced by that secret. */
 static enum probe_result_code add_own_header(const struct probe_check *check,
                                              struct curl_slist **headers, const char *line,
                                              size_t length, struct error *error) {
@@ -314,7 +307,7 @@ static enum probe_result_code add_own_header(const struct probe_check *check,
     return added ? PROBE_OK : PROBE_INTERNAL;
 }
 
-/* Anew for each probe, since a secret may have changed. */
+/* The headers are built again for each probe, since a secret may have changed. */
 static enum probe_result_code set_headers(struct probe_check *check, struct error *error) {
     struct curl_slist *headers = NULL;
     enum probe_result_code code = PROBE_OK;
@@ -323,7 +316,8 @@ static enum probe_result_code set_headers(struct probe_check *check, struct erro
         code = add_own_header(check, &headers, line, length, error);
         line += length + (line[length] == '\n');
     }
-    /* Behind theirs: of two Host headers libcurl sends the first. */
+    /* Our headers follow those of the spec, because libcurl sends only the first of two Host
+     * headers. */
     bool whole = add_header(&headers, "Accept-Encoding: identity") &&
                  (check->endpoint.host_header[0] == '\0' ||
                   add_header(&headers, check->endpoint.host_header));
@@ -333,7 +327,7 @@ static enum probe_result_code set_headers(struct probe_check *check, struct erro
     return code == PROBE_OK && !whole ? PROBE_INTERNAL : code;
 }
 
-enum probe_result_code probe_http_look(struct probe_check *check) {
+enum probe_result_code probe_http_prepare(struct probe_check *check) {
     struct probe_files *files = &check->http.shard->files;
     enum probe_result_code code = probe_files_read(files, &check->target);
     struct error why = files->why;
@@ -357,14 +351,6 @@ enum probe_result_code probe_http_timeout_code(const struct probe_check *check) 
     return check->http.connected ? PROBE_TIMEOUT : PROBE_TIMEOUT_CONNECT;
 }
 
-uint32_t probe_http_shard_count(const struct probe_engine *engine) {
-    uint32_t count = 0;
-    for (const struct probe_shard *it = engine->shards; it != NULL; it = it->next) {
-        count++;
-    }
-    return count;
-}
-
 static bool is_expected(const struct probe_target *target, long status) {
     if (target->expect_count == 0) {
         return status >= 200 && status <= 399;
@@ -377,7 +363,7 @@ static bool is_expected(const struct probe_target *target, long status) {
     return false;
 }
 
-/* We ask for `identity`, which not every server minds. */
+/* The request asks for the encoding `identity`, but some servers compress anyway. */
 static bool is_compressed(CURL *easy) {
     struct curl_header *header = NULL;
     return curl_easy_header(easy, "Content-Encoding", 0, CURLH_HEADER, -1, &header) == CURLHE_OK &&
@@ -415,28 +401,11 @@ static enum probe_result_code judge_answer(const struct probe_check *check, long
 static enum probe_result_code judge_connect(CURL *easy) {
     long number = 0;
     (void)curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &number);
-    switch (number) {
-    case ECONNREFUSED:
-        return PROBE_REFUSED;
-    case ECONNRESET:
-    case ECONNABORTED:
-        return PROBE_RESET;
-    case ETIMEDOUT:
-        return PROBE_TIMEOUT_CONNECT;
-    case ENETUNREACH:
-    case EHOSTUNREACH:
-    case ENETDOWN:
-    case EHOSTDOWN:
-    case EACCES:
-    case EPERM:
-        return PROBE_UNREACHABLE;
-    default:
-        return PROBE_INTERNAL; /* descriptors, ports, memory: ours */
-    }
+    return probe_connect_result((int)number);
 }
 
-/* In TLS 1.3 a server says only after the handshake that it wants another client certificate: an
- * alert where the answer should be. libcurl tells it from a plain reset by its words alone. */
+/* In TLS 1.3 a server rejects a client certificate only after the handshake, with an alert in place
+ * of the answer. Only the text of libcurl's error tells that alert from a plain reset. */
 static bool is_tls_alert(const struct probe_check *check) {
     return text_starts_with(check->http.message, "OpenSSL ") &&
            strstr(check->http.message, "error:") != NULL;
@@ -472,21 +441,104 @@ static enum probe_result_code judge_transfer(const struct probe_check *check, CU
     case CURLE_FILESIZE_EXCEEDED:
         return PROBE_PROTOCOL;
     case 100:                 /* CURLE_TOO_LARGE: a header line of over 100 KB */
-    case CURLE_OUT_OF_MEMORY: /* the same before libcurl 8.6, whose headers lack the other */
+    case CURLE_OUT_OF_MEMORY: /* what libcurl before 8.6 reports for such a line */
         return check->http.connected ? PROBE_PROTOCOL : PROBE_INTERNAL;
     default:
-        /* Out of memory, unreadable files, a libcurl without TLS: what we don't know is no
-         * evidence.
-         */
+        /* The cause is probably on this node: memory, unreadable files, or a libcurl without TLS.
+         * An unknown error is no evidence against the target. */
         return PROBE_INTERNAL;
     }
 }
 
-void probe_http_done(struct probe_check *check, CURLcode rc) {
+static void on_transfer_done(void *context, CURLcode rc) {
+    struct probe_check *check = context;
     assert(check->phase == PROBE_RUNNING);
     long status = 0;
     (void)curl_easy_getinfo(check->http.easy, CURLINFO_RESPONSE_CODE, &status);
     enum probe_result_code code = judge_transfer(check, rc, status);
     buffer_finish(&check->http.body);
     probe_check_finish(check, code, status > 0 ? (uint32_t)status : 0);
+}
+
+/* --- shards, and opening a check --- */
+
+/* Returns a shard that has room and the target's TLS files, or NULL. */
+static struct probe_shard *find_shard(const struct probe_engine *engine,
+                                      const struct probe_target *target) {
+    struct probe_shard *shard;
+    SLIST_FOREACH(shard, &engine->shards, next) {
+        if (shard->check_count < engine->options.targets_per_shard &&
+            text_equal(shard->ca_file, target->ca_file) &&
+            text_equal(shard->cert_file, target->cert_file) &&
+            text_equal(shard->key_file, target->key_file)) {
+            return shard;
+        }
+    }
+    return NULL;
+}
+
+static struct probe_shard *create_shard(struct probe_engine *engine,
+                                        const struct probe_target *target) {
+    struct probe_shard *shard = allocate_zeroed(sizeof *shard);
+    if (!http_multi_init(&shard->multi, engine->loop, on_transfer_done)) {
+        abort(); /* no memory: see base/allocate.h */
+    }
+    shard->engine = engine;
+    (void)TEXT_COPY(shard->ca_file, target->ca_file);
+    (void)TEXT_COPY(shard->cert_file, target->cert_file);
+    (void)TEXT_COPY(shard->key_file, target->key_file);
+    (void)curl_multi_setopt(shard->multi.curl, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
+    (void)curl_multi_setopt(shard->multi.curl, CURLMOPT_MAXCONNECTS,
+                            2L * (long)engine->options.targets_per_shard);
+    SLIST_INSERT_HEAD(&engine->shards, shard, next);
+    engine->shard_count++;
+    probe_engine_hold(engine);
+    return shard;
+}
+
+static void on_shard_closed(void *context) {
+    struct probe_shard *shard = context;
+    struct probe_engine *engine = shard->engine;
+    free(shard);
+    probe_engine_drop(engine);
+}
+
+/* Takes one check out of the shard, and closes the shard if that check was the last. */
+static void release_shard(struct probe_shard *shard) {
+    assert(shard->check_count > 0);
+    if (--shard->check_count == 0) {
+        SLIST_REMOVE(&shard->engine->shards, shard, probe_shard, next);
+        shard->engine->shard_count--;
+        http_multi_close(&shard->multi, on_shard_closed, shard);
+        probe_files_finish(&shard->files);
+    }
+}
+
+bool probe_http_open(struct probe_check *check) {
+    const struct probe_target *target = &check->target;
+    struct probe_http *http = &check->http;
+    http->easy = curl_easy_init();
+    if (http->easy == NULL) {
+        abort(); /* no memory: see base/allocate.h */
+    }
+    http->shard = find_shard(check->engine, target);
+    if (http->shard == NULL) {
+        http->shard = create_shard(check->engine, target);
+    }
+    http->shard->check_count++;
+    return set_options(check, http->easy) &&
+           (target->query.text[0] == '\0' || set_query(http->easy, &target->query));
+}
+
+void probe_http_close(struct probe_check *check) {
+    struct probe_http *http = &check->http;
+    curl_easy_cleanup(http->easy);
+    curl_slist_free_all(http->headers);
+    curl_slist_free_all(http->resolve);
+    curl_slist_free_all(http->connect_to);
+    buffer_finish(&http->body);
+    if (http->shard != NULL) {
+        release_shard(http->shard);
+    }
+    *http = (struct probe_http){0};
 }

@@ -1,14 +1,17 @@
+/* Keeps one watched replica set for each service, and answers questions about those sets (see
+ * probe/mongo.h). mongo_round.c asks their members. */
 #include "probe/mongo.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "mongo/roster.h"
 #include "mongo_private.h"
 
-#define PUBLISH_MS 1000 /* so often what is known is handed on */
+#define PUBLISH_MS 1000 /* how often the node passes on what it knows */
 
 uint64_t mongo_watch_now(const struct watched_set *set) {
     return clock_boottime_ms(set->watch->clock);
@@ -39,24 +42,21 @@ static void on_set_closed(uv_handle_t *handle) {
 
 static void close_set(struct watched_set *set) {
     mongo_round_close(set);
-    mongo_canary_close(set);
-    mongo_rate_close(set);
+    mongo_link_destroy(set->writer.link);
+    mongo_link_destroy(set->counter.link);
     uv_close((uv_handle_t *)&set->timer, on_set_closed);
 }
 
-/* Asked in the same way, so that what is known of it stays true. */
+/* Returns whether both specs reach and read the set in the same way, so that what is known of the
+ * set stays true. */
 static bool is_same(const struct spec_mongo *a, const struct spec_mongo *b) {
     return text_equal(a->uri, b->uri) && text_equal(a->credentials, b->credentials) &&
            text_equal(a->region_tag, b->region_tag) && a->timeout_ms == b->timeout_ms;
 }
 
 static struct watched_set *create_set(struct probe_mongo *watch, const struct spec_mongo *spec) {
-    struct watched_set *set = calloc(1, sizeof *set);
-    if (set == NULL) {
-        return NULL;
-    }
+    struct watched_set *set = allocate_zeroed(sizeof *set);
     set->watch = watch;
-    set->spec = *spec;
     set->primary_region = NONE_INDEX;
     (void)TEXT_COPY(set->target.uri, spec->uri);
     (void)TEXT_COPY(set->target.credentials, spec->credentials);
@@ -71,9 +71,10 @@ static struct watched_set *create_set(struct probe_mongo *watch, const struct sp
     return set;
 }
 
-/* One that is known already, for the new place; each is given once. */
-static struct watched_set *find_same(struct watched_set *old[SERVICE_MAX],
-                                     const struct spec_service *service) {
+/* Takes the service's set out of `old`, or creates the set if `old` has none with the same
+ * settings. Of several such sets, the one that had the same service is preferred. */
+static struct watched_set *take_set(struct probe_mongo *watch, struct watched_set *old[SERVICE_MAX],
+                                    const struct spec_service *service) {
     struct watched_set **found = NULL;
     for (uint32_t i = 0; i < SERVICE_MAX; i++) {
         if (old[i] != NULL && is_same(&old[i]->spec, &service->mongo) &&
@@ -81,18 +82,18 @@ static struct watched_set *find_same(struct watched_set *old[SERVICE_MAX],
             found = &old[i];
         }
     }
-    struct watched_set *set = found == NULL ? NULL : *found;
-    if (found != NULL) {
-        *found = NULL;
+    if (found == NULL) {
+        return create_set(watch, &service->mongo);
     }
+    struct watched_set *set = *found;
+    *found = NULL;
     return set;
 }
 
-enum error_code probe_mongo_configure(struct probe_mongo *watch, const struct spec *spec,
-                                      const uint32_t active[SERVICE_MAX], struct error *error) {
+void probe_mongo_configure(struct probe_mongo *watch, const struct spec *spec,
+                           const uint32_t active[SERVICE_MAX]) {
     struct watched_set *old[SERVICE_MAX];
     const char *regions[REGION_MAX];
-    enum error_code code = ERROR_OK;
     assert(!watch->in_callback && !watch->closing);
     memcpy(old, watch->sets, sizeof old);
     memset(watch->sets, 0, sizeof watch->sets);
@@ -104,12 +105,7 @@ enum error_code probe_mongo_configure(struct probe_mongo *watch, const struct sp
         if (!service->mongo.used) {
             continue;
         }
-        struct watched_set *set = find_same(old, service);
-        set = set != NULL ? set : create_set(watch, &service->mongo);
-        if (set == NULL) {
-            code = error_set(error, ERROR_NO_MEMORY, "mongo: out of memory");
-            continue;
-        }
+        struct watched_set *set = take_set(watch, old, service);
         set->spec = service->mongo;
         set->service = s;
         set->active = active[s];
@@ -122,27 +118,21 @@ enum error_code probe_mongo_configure(struct probe_mongo *watch, const struct sp
             close_set(old[i]);
         }
     }
-    return code;
 }
 
-enum error_code probe_mongo_create(uv_loop_t *loop, const struct clock *clock,
-                                   const struct entropy *entropy,
-                                   const struct probe_mongo_options *options,
-                                   struct probe_mongo **ret_watch, struct error *error) {
+struct probe_mongo *probe_mongo_create(uv_loop_t *loop, const struct clock *clock,
+                                       const struct entropy *entropy,
+                                       const struct probe_mongo_options *options) {
     assert(options->applied_index != NULL && options->client != NULL);
-    struct probe_mongo *watch = calloc(1, sizeof *watch);
-    if (watch == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "mongo: out of memory");
-    }
+    struct probe_mongo *watch = allocate_zeroed(sizeof *watch);
     watch->loop = loop;
     watch->clock = clock;
     watch->entropy = entropy;
     watch->options = *options;
     (void)TEXT_COPY(watch->node, options->node);
     (void)TEXT_COPY(watch->secrets, options->secrets);
-    watch->open_handles = 1; /* its own, until it is destroyed */
-    *ret_watch = watch;
-    return ERROR_OK;
+    watch->open_handles = 1; /* probe_mongo_destroy drops this count */
+    return watch;
 }
 
 void probe_mongo_lead(struct probe_mongo *watch, bool leads) {
@@ -172,7 +162,8 @@ static bool tells_of(const struct mongo_facts *facts, const char *host) {
     return false;
 }
 
-/* Before a config is known, those that are asked are shown as members without anything. */
+/* While no config is known, shows the hosts that are being asked as members that have only a host
+ * and a trouble. */
 static void tell_seeds(const struct watched_set *set, struct mongo_facts *ret) {
     for (const struct watched_link *link = set->links;
          link != NULL && ret->member_count < MONGO_MEMBER_MAX; link = link->next) {

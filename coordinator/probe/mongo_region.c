@@ -1,4 +1,5 @@
-/* From what is known of a set to the result of one of its regions. */
+/* Turns what is known of a replica set into the probe result of one region. probe/mongo.h has the
+ * rules. */
 #include "mongo_private.h"
 
 enum probe_result_code mongo_region_code(enum mongo_result result) {
@@ -23,8 +24,9 @@ enum probe_result_code mongo_region_code(enum mongo_result result) {
     return codes[result];
 }
 
-/* A void reason goes before any other: somebody may be well, and this node can't tell. Else the
- * one that all share. */
+/* Combines the failures of two members; `a` is PROBE_OK before the first. A void code wins, because
+ * that member may be well and this node can't tell. Two equal codes give that code, and two
+ * different failures give NO_MEMBER. */
 static enum probe_result_code merge(enum probe_result_code a, enum probe_result_code b) {
     if (a == PROBE_OK || a == b) {
         return b;
@@ -71,23 +73,16 @@ bool mongo_region_is_judged(const struct watched_set *set, uint32_t region) {
            replica_set_has_members(&set->state, region);
 }
 
-enum probe_result_code mongo_region_judge_unsteered(const struct replica_set *set, bool active,
-                                                    uint64_t since_ms) {
-    return active ? judge_primary(set, since_ms) : PROBE_OK;
-}
-
 enum probe_result_code mongo_region_judge(const struct replica_set *set, uint32_t region,
                                           bool active, uint64_t since_ms) {
-    if (!set->is_known) {
-        return PROBE_NOT_READ;
-    }
     enum probe_result_code code = judge_members(set, region, since_ms);
     return code == PROBE_OK && active ? judge_primary(set, since_ms) : code;
 }
 
 /* --- before a config is read --- */
 
-/* Why this node has read no config, if the fault may be its own; else PROBE_OK. */
+/* Returns why this node has read no config, if the fault may be its own. Otherwise returns
+ * PROBE_OK. */
 static enum probe_result_code find_own_fault(const struct watched_set *set) {
     enum probe_result_code code = PROBE_OK;
     for (const struct watched_link *link = set->links; link != NULL; link = link->next) {
@@ -104,10 +99,10 @@ static enum probe_result_code find_own_fault(const struct watched_set *set) {
     return code;
 }
 
-/* A node that has never read the config hasn't proved its own settings. So only silence counts
- * against the roster's members: a name without an address, a failed handshake or a closed
- * connection may be this node's fault. */
-enum probe_result_code mongo_region_judge_unread(const struct watched_set *set, uint32_t region) {
+/* Judges a region by the committed members (the roster). A node that has never read the config
+ * hasn't proved that its own settings work. So only silence counts against a member: a name without
+ * an address, a failed handshake or a closed connection may be this node's fault. */
+static enum probe_result_code judge_by_roster(const struct watched_set *set, uint32_t region) {
     bool steers = spec_promotes(&set->spec);
     enum probe_result_code why = find_own_fault(set);
     if (why != PROBE_OK) {
@@ -126,7 +121,19 @@ enum probe_result_code mongo_region_judge_unread(const struct watched_set *set, 
         why = merge(why, mongo_region_code(link->answer.result));
     }
     if (why == PROBE_OK) {
-        return PROBE_NOT_READ; /* the roster has nobody to judge by */
+        return PROBE_NOT_READ; /* the roster has no electable member to judge by */
     }
     return steers ? why : region == set->active ? PROBE_NO_PRIMARY : PROBE_OK;
+}
+
+enum probe_result_code mongo_region_result(const struct watched_set *set, uint32_t region) {
+    bool active = region == set->active;
+    if (!set->state.is_known) {
+        return judge_by_roster(set, region);
+    }
+    if (spec_promotes(&set->spec)) {
+        return mongo_region_judge(&set->state, region, active, set->start_ms);
+    }
+    /* With `steer: none`, a region needs no member of its own. */
+    return active ? judge_primary(&set->state, set->start_ms) : PROBE_OK;
 }

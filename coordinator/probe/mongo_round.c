@@ -1,11 +1,12 @@
-/* One round: every member is asked, each on its own; what they said is put together as it comes;
- * and the round ends with the last of them. */
+/* One round of the watcher. Each member of a replica set is asked on a link of its own, the answers
+ * are recorded as they arrive, and the round ends with the last answer. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "mongo/roster.h"
@@ -31,15 +32,8 @@ static struct watched_link *find_link(const struct watched_set *set, const char 
 static void want(struct watched_set *set, const char *address) {
     struct watched_link *link = find_link(set, address);
     if (link == NULL) {
-        link = calloc(1, sizeof *link);
-        if (link == NULL) {
-            return; /* tried again in the next round */
-        }
+        link = allocate_zeroed(sizeof *link);
         link->link = mongo_watch_open(set, address);
-        if (link->link == NULL) {
-            free(link);
-            return;
-        }
         link->set = set;
         (void)TEXT_COPY(link->address, address);
         link->next = set->links;
@@ -67,10 +61,23 @@ static bool any_answered(const struct watched_set *set) {
     return false;
 }
 
-static void line_up(struct watched_set *set) {
-    for (struct watched_link *link = set->links; link != NULL; link = link->next) {
-        link->is_wanted = false;
+/* Closes the links that `want` hasn't marked, and clears the marks of the others. */
+static void drop_unwanted_links(struct watched_set *set) {
+    for (struct watched_link **at = &set->links; *at != NULL;) {
+        struct watched_link *link = *at;
+        if (link->is_wanted) {
+            link->is_wanted = false;
+            at = &link->next;
+        } else {
+            *at = link->next;
+            mongo_link_destroy(link->link);
+            free(link);
+        }
     }
+}
+
+/* Opens a link for each name that this round must ask, and closes all other links. */
+static void update_links(struct watched_set *set) {
     for (uint32_t i = 0; i < set->state.member_count; i++) {
         const struct set_member *member = &set->state.members[i];
         if (member->answers) {
@@ -79,21 +86,12 @@ static void line_up(struct watched_set *set) {
             want_all_names(set, member->config.host);
         }
     }
-    /* Also when every member is silent: the set may have moved to other hosts meanwhile. */
+    /* The seeds are also asked while all known members are silent, because the set may have moved
+     * to other hosts. */
     for (uint32_t i = 0; i < set->seeds.count && !any_answered(set); i++) {
         want_all_names(set, set->seeds.hosts[i]);
     }
-    struct watched_link **at = &set->links;
-    while (*at != NULL) {
-        struct watched_link *link = *at;
-        if (link->is_wanted) {
-            at = &link->next;
-            continue;
-        }
-        *at = link->next;
-        mongo_link_destroy(link->link);
-        free(link);
-    }
+    drop_unwanted_links(set);
 }
 
 /* --- the end of a round --- */
@@ -110,16 +108,6 @@ static void plan_next(struct watched_set *set, bool at_once) {
     (void)uv_timer_start(&set->timer, mongo_round_on_timer, wait_ms, 0);
 }
 
-static enum probe_result_code judge_region(const struct watched_set *set, uint32_t region) {
-    bool active = region == set->active;
-    if (!set->state.is_known) {
-        return mongo_region_judge_unread(set, region);
-    }
-    return spec_promotes(&set->spec)
-               ? mongo_region_judge(&set->state, region, active, set->start_ms)
-               : mongo_region_judge_unsteered(&set->state, active, set->start_ms);
-}
-
 static void tell_results(struct watched_set *set) {
     struct probe_mongo *watch = set->watch;
     struct probe_result result = {.start_index = set->start_index,
@@ -129,14 +117,15 @@ static void tell_results(struct watched_set *set) {
         if (!mongo_region_is_judged(set, r)) {
             continue;
         }
-        result.code = judge_region(set, r);
+        result.code = mongo_region_result(set, r);
         if (watch->options.on_result != NULL) {
             watch->options.on_result(watch->options.context, set->service, r, &result);
         }
     }
 }
 
-/* The one that takes writes has changed, or there is none any more. */
+/* Records the writable primary. Returns whether its host or region has changed, which includes that
+ * there is no primary any more. */
 static bool note_primary(struct watched_set *set, uint32_t primary) {
     const struct set_member *member = primary == NONE_INDEX ? NULL : &set->state.members[primary];
     const char *host = member == NULL ? "" : member->config.host;
@@ -162,13 +151,14 @@ static void end_round(struct watched_set *set) {
     bool changed = note_primary(set, primary) || set->is_changed;
     set->is_open = false;
     plan_next(set, members_changed);
-    mongo_canary_look(set, primary);
-    mongo_rate_look(set, primary);
+    mongo_write_canary(set, primary);
+    mongo_count_writes(set, primary);
     watch->in_callback = true;
     if (changed && watch->options.on_change != NULL) {
         watch->options.on_change(watch->options.context, set->service);
     }
-    /* Members that were found in this round have not been asked in it: the next one begins now. */
+    /* If this round has found a new config, its members may not all have been asked. So the round
+     * gives no results, and the next round begins at once. */
     if (!members_changed) {
         tell_results(set);
     }
@@ -207,8 +197,8 @@ static enum contact contact_of(const struct watched_link *link) {
     }
 }
 
-/* A name in a horizon may lead to another member: `localhost`, or a port that all members share.
- * The name then has no address of its member. */
+/* A member's name in a split horizon may lead to another member: `localhost`, or a port that all
+ * members share. Such a name is treated as a name without an address. */
 static void check_identity(struct watched_link *link) {
     const struct address_book *book = &link->set->book;
     const struct address_entry *entry = address_book_find(book, link->address);
@@ -221,8 +211,8 @@ static void check_identity(struct watched_link *link) {
     }
 }
 
-/* An answer goes first, then a failure under the name that answered last: this node's settings may
- * never have fitted the other names. */
+/* Ranks the links of one member. An answer ranks highest. Next comes a failure under the name that
+ * answered last, because the other names may never have worked with this node's settings. */
 static uint32_t rank_of(const struct watched_link *link) {
     const struct address_entry *entry = address_book_find(&link->set->book, link->address);
     bool has_worked = entry != NULL && entry->choice.is_made &&
@@ -233,7 +223,8 @@ static uint32_t rank_of(const struct watched_link *link) {
     return has_worked ? CONTACT_ANSWER : link->contact;
 }
 
-/* Among equals the member's own host wins: that way needs no load balancer. */
+/* Among links of equal rank, the member's own host wins, because it is reached without a load
+ * balancer. */
 const struct watched_link *mongo_round_best_link(const struct watched_set *set, const char *host) {
     const struct watched_link *best = NULL;
     for (const struct watched_link *link = set->links; link != NULL; link = link->next) {
@@ -287,8 +278,8 @@ static void take_link(const struct watched_link *link, const char *host) {
     note_trouble(link, host);
 }
 
-/* A link has said all that it says in this round. An answer counts at once; a failure counts only
- * when the member has failed under all its names. */
+/* Called when a link has no more questions in this round. An answer counts at once. A failure
+ * counts only when the member has failed under all its names. */
 static void finish_member(struct watched_link *link) {
     struct watched_set *set = link->set;
     char host[MONGO_HOST_SIZE];
@@ -320,10 +311,6 @@ static void send_admin_command(struct watched_link *link, const char *command,
     bson_destroy(&question);
 }
 
-static bool is_refusal(enum mongo_result result) {
-    return result == MONGO_RESULT_SERVER || result == MONGO_RESULT_AUTH;
-}
-
 static void on_oplog(void *context, const struct mongo_reply *reply) {
     struct watched_link *link = context;
     if (reply->result == MONGO_RESULT_CANCELLED) {
@@ -334,23 +321,15 @@ static void on_oplog(void *context, const struct mongo_reply *reply) {
     finish_member(link);
 }
 
-/* {find: "oplog.rs", sort: {$natural: 1}, limit: 1, projection: {ts: 1}}: its first entry. */
+/* Asks for the time of the oldest entry in the oplog. */
 static void ask_oplog(struct watched_link *link) {
-    bson_t question = BSON_INITIALIZER;
-    bson_t inner;
-    BSON_APPEND_UTF8(&question, "find", "oplog.rs");
-    BSON_APPEND_DOCUMENT_BEGIN(&question, "sort", &inner);
-    BSON_APPEND_INT32(&inner, "$natural", 1);
-    bson_append_document_end(&question, &inner);
-    BSON_APPEND_DOCUMENT_BEGIN(&question, "projection", &inner);
-    BSON_APPEND_INT32(&inner, "ts", 1);
-    bson_append_document_end(&question, &inner);
-    BSON_APPEND_INT32(&question, "limit", 1);
-    BSON_APPEND_BOOL(&question, "singleBatch", true);
+    bson_t *question = BCON_NEW("find", "oplog.rs", "sort", "{", "$natural", BCON_INT32(1), "}");
+    BCON_APPEND(question, "projection", "{", "ts", BCON_INT32(1), "}");
+    BCON_APPEND(question, "limit", BCON_INT32(1), "singleBatch", BCON_BOOL(true));
     link->set->oplog_ms = link->set->start_ms;
-    mongo_link_ask(link->link, "local", &question, MONGO_REPEATABLE, time_left(link->set), on_oplog,
+    mongo_link_ask(link->link, "local", question, MONGO_REPEATABLE, time_left(link->set), on_oplog,
                    link);
-    bson_destroy(&question);
+    bson_destroy(question);
 }
 
 static void after_config(struct watched_link *link) {
@@ -385,12 +364,13 @@ static void on_config(void *context, const struct mongo_reply *reply) {
         return;
     }
     if (reply->result == MONGO_RESULT_OK) {
-        /* A config that is ahead of the other replies is read again in the next round. */
+        /* If the config has changed since the replies to hello and replSetGetStatus, it is ignored,
+         * and read again in the next round. */
         link->answer.has_config =
             mongo_read_config(reply->document, link->set->spec.region_tag, &link->answer.config) &&
             !set_answer_config_is_ahead(&link->answer);
     } else if (reply->result == MONGO_RESULT_AUTH) {
-        link->answer.status_result = MONGO_RESULT_AUTH; /* it may see less than it must */
+        link->answer.status_result = MONGO_RESULT_AUTH; /* this node's user lacks a privilege */
     }
     if (link->answer.has_config && knows_default_concern(&link->answer.hello)) {
         send_admin_command(link, "getDefaultRWConcern", on_default_concern);
@@ -399,21 +379,11 @@ static void on_config(void *context, const struct mongo_reply *reply) {
     }
 }
 
-/* By what the member says of itself, the known config may be another than its own. */
+/* Returns whether the config must be read: it is unknown or old, or the member may have another. */
 static bool wants_config(const struct watched_link *link) {
     const struct replica_set *state = &link->set->state;
-    const struct mongo_status *status = &link->answer.status;
-    if (!state->is_known || link->set->start_ms - state->config_ms >= PROBE_MONGO_CONFIG_MS) {
-        return true;
-    }
-    for (uint32_t i = 0; i < status->member_count; i++) {
-        const struct mongo_status_member *self = &status->members[i];
-        if (self->self) {
-            return self->config_version != state->config.version ||
-                   self->config_term != state->config.term;
-        }
-    }
-    return true;
+    return !state->is_known || link->set->start_ms - state->config_ms >= PROBE_MONGO_CONFIG_MS ||
+           !mongo_status_has_config(&link->answer.status, &state->config);
 }
 
 static void on_status(void *context, const struct mongo_reply *reply) {
@@ -425,19 +395,19 @@ static void on_status(void *context, const struct mongo_reply *reply) {
     (void)TEXT_COPY(link->why, reply->detail);
     answer->status_result = reply->result;
     answer->status_code = reply->server_code;
-    if (reply->result == MONGO_RESULT_OK) {
-        mongo_read_status(reply->document, &answer->status);
-        if (wants_config(link)) {
-            send_admin_command(link, "replSetGetConfig", on_config);
-        } else {
-            after_config(link);
+    if (reply->result != MONGO_RESULT_OK) {
+        if (reply->result != MONGO_RESULT_SERVER && reply->result != MONGO_RESULT_AUTH) {
+            answer->result = reply->result; /* the member hung, or went away, after its hello */
         }
+        finish_member(link);
         return;
     }
-    if (!is_refusal(reply->result)) {
-        answer->result = reply->result; /* it hung, or went away, in the middle */
+    mongo_read_status(reply->document, &answer->status);
+    if (wants_config(link)) {
+        send_admin_command(link, "replSetGetConfig", on_config);
+    } else {
+        after_config(link);
     }
-    finish_member(link);
 }
 
 static void on_hello(void *context, const struct mongo_reply *reply) {
@@ -455,7 +425,7 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
     answer->result = reply->result;
     (void)TEXT_COPY(link->why, reply->detail);
     if (reply->result != MONGO_RESULT_OK) {
-        link->is_legacy = false; /* it may come back as a newer version */
+        link->is_legacy = false; /* the server may come back as a newer version */
         finish_member(link);
         return;
     }
@@ -475,15 +445,15 @@ static void ask_members(struct watched_set *set) {
         (void)TEXT_COPY(set->state.name, set->seeds.set_name);
         (void)TEXT_COPY(set->target.auth_source, set->seeds.auth_source);
     }
-    line_up(set);
+    update_links(set);
     for (struct watched_link *link = set->links; link != NULL; link = link->next) {
         memset(&link->answer, 0, sizeof link->answer);
         link->answer.asked_ms = set->start_ms;
         link->is_pending = true;
         set->pending_count++;
     }
-    /* An answer may come from inside the question (no memory): count first, then ask; and the round
-     * holds one part itself until all are asked. */
+    /* In tests, a callback may run before mongo_link_ask returns. So all links are counted before
+     * the first is asked, and the round itself counts as pending until all are asked. */
     for (struct watched_link *link = set->links; link != NULL; link = link->next) {
         send_admin_command(link, link->is_legacy ? "isMaster" : "hello", on_hello);
     }
@@ -508,7 +478,8 @@ void mongo_round_on_timer(uv_timer_t *timer) {
     struct watched_set *set = timer->data;
     struct probe_mongo *watch = set->watch;
     assert(!set->is_open);
-    /* Asked before anything leaves: all that the round finds is younger than this index. */
+    /* The index is read before anything is sent, so all that the round finds has happened after
+     * that log entry was applied. */
     set->start_index = watch->options.applied_index(watch->options.context);
     set->start_ms = mongo_watch_now(set);
     uv_update_time(watch->loop);
@@ -525,20 +496,11 @@ void mongo_round_on_timer(uv_timer_t *timer) {
     if (set->seed_link == NULL) {
         set->seed_link = mongo_watch_open(set, "");
     }
-    if (set->seed_link == NULL) {
-        ask_members(set);
-        return;
-    }
     mongo_link_look_up(set->seed_link, set->spec.timeout_ms, on_seeds, set);
 }
 
 void mongo_round_close(struct watched_set *set) {
-    while (set->links != NULL) {
-        struct watched_link *link = set->links;
-        set->links = link->next;
-        mongo_link_destroy(link->link);
-        free(link);
-    }
+    drop_unwanted_links(set); /* no link is marked outside update_links */
     mongo_link_destroy(set->seed_link);
     set->seed_link = NULL;
     set->is_open = false;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 
 /* --- replica sets --- */
@@ -116,12 +117,9 @@ void observer_fill_facts(struct observer *observer, struct facts *facts) {
     struct probe_engine_stats stats;
     probe_engine_stats(observer->engine, &stats);
     if (stats.check_count > observer->probe_facts_room) {
-        struct probe_facts *grown =
-            realloc(observer->probe_facts, stats.check_count * sizeof *grown);
-        if (grown != NULL) {
-            observer->probe_facts = grown;
-            observer->probe_facts_room = stats.check_count;
-        }
+        free(observer->probe_facts);
+        observer->probe_facts = allocate_zeroed(stats.check_count * sizeof(struct probe_facts));
+        observer->probe_facts_room = stats.check_count;
     }
     facts->probes = observer->probe_facts;
     facts->probe_count = 0;

@@ -166,27 +166,18 @@ static void fill_opinion(struct observer *observer, uint32_t service, uint32_t r
 
 /* Returns why a source (Prometheus or CloudWatch) gives no result, or SILENCE_NONE. */
 static enum source_silence silence_of(const struct probe_debounce *source) {
-    if (source->state != PROBE_UNKNOWN || probe_result_kind(source->last.code) != PROBE_KIND_VOID) {
+    static const enum source_silence silences[PROBE_RESULT_COUNT] = {
+        [PROBE_NO_DATA] = SILENCE_NO_DATA,        [PROBE_NO_ANSWER] = SILENCE_NO_ANSWER,
+        [PROBE_STALLED] = SILENCE_NO_ANSWER,      [PROBE_BAD_ANSWER] = SILENCE_BAD_ANSWER,
+        [PROBE_BAD_QUERY] = SILENCE_BAD_QUESTION, [PROBE_NO_ALARM] = SILENCE_BAD_QUESTION,
+        [PROBE_SOURCE_TLS] = SILENCE_TLS,         [PROBE_AUTH] = SILENCE_DENIED,
+    };
+    enum probe_result_code code = source->last.code;
+    if (source->state != PROBE_UNKNOWN || probe_result_kind(code) != PROBE_KIND_VOID) {
         return SILENCE_NONE;
     }
-    switch (source->last.code) {
-    case PROBE_NO_DATA:
-        return SILENCE_NO_DATA;
-    case PROBE_NO_ANSWER:
-    case PROBE_STALLED:
-        return SILENCE_NO_ANSWER;
-    case PROBE_BAD_ANSWER:
-        return SILENCE_BAD_ANSWER;
-    case PROBE_BAD_QUERY:
-    case PROBE_NO_ALARM:
-        return SILENCE_BAD_QUESTION;
-    case PROBE_SOURCE_TLS:
-        return SILENCE_TLS;
-    case PROBE_AUTH:
-        return SILENCE_DENIED;
-    default:
-        return SILENCE_OWN;
-    }
+    /* The void codes that the table lacks are this node's own problems. */
+    return silences[code] != SILENCE_NONE ? silences[code] : SILENCE_OWN;
 }
 
 struct check_notes {

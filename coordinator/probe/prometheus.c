@@ -1,3 +1,4 @@
+/* Reads Prometheus' answer to an instant query (see prometheus.h). */
 #include "prometheus.h"
 
 #include <jansson.h>
@@ -68,8 +69,8 @@ enum probe_result_code prometheus_judge(const struct probe_query *query, const c
 
 static enum probe_result_code code_of_status(uint32_t http_status) {
     switch (http_status) {
-    case 400: /* it can't be parsed */
-    case 422: /* it can't be executed */
+    case 400: /* the query can't be parsed */
+    case 422: /* the query can't be executed */
         return PROBE_BAD_QUERY;
     case 401:
     case 403:

@@ -5,14 +5,15 @@
 
 #include "probe/engine.h"
 
-/* The body of a good status. THRESHOLD: a value is beyond the query's bounds; else OK: there is a
- * value; else NO_DATA: there is no series, or only NaN, which is what 0 errors of 0 requests give.
- * BAD_QUERY: the result is a range, a text or a histogram. BAD_ANSWER. */
+/* Judges the body of an answer with status 200. Returns THRESHOLD if a value is beyond the query's
+ * bounds, and otherwise OK if there is a value. Returns NO_DATA if there is no series or only NaN,
+ * which is what 0 errors of 0 requests give. Returns BAD_QUERY if the result is a range, a text or
+ * a histogram, and BAD_ANSWER if the body can't be read. */
 enum probe_result_code prometheus_judge(const struct probe_query *query, const char *body,
                                         size_t size_bytes);
 
-/* How a probe of Prometheus counts that ended with `code`. Only THRESHOLD stays a failure: the
- * others are those of Prometheus, not of the region. */
+/* Translates the result of an HTTP probe of Prometheus. Only THRESHOLD stays a failure. All other
+ * failures become void, because they tell about Prometheus and not about the region. */
 enum probe_result_code prometheus_code(enum probe_result_code code, uint32_t http_status);
 
 #endif

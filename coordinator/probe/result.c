@@ -1,3 +1,4 @@
+/* Looks up the columns of the table in probe/result.h. */
 #include "probe/result.h"
 
 #include <assert.h>

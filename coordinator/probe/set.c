@@ -1,20 +1,20 @@
+/* Replaces the engine's set of checks. A check whose target hasn't changed is carried over with its
+ * state and its schedule. A target's "keys" are its indexes of service and region. */
 #include "check.h"
 
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 
-/* The new set, complete before the old one is touched. */
+/* The new set of checks. It is built completely before it replaces the old set. */
 struct build {
     struct probe_check **checks;
     size_t check_count;
     struct probe_group *groups;
     size_t group_count;
-    struct probe_endpoint *endpoints;   /* by place in the targets */
-    const struct probe_target **sorted; /* the targets */
-    struct probe_check **by_hash;       /* the old checks */
+    const struct probe_target **sorted; /* the targets, in the order of `checks` */
 };
 
 static int compare_targets(const void *a, const void *b) {
@@ -28,38 +28,29 @@ static int compare_hashes(const void *a, const void *b) {
     return (x->hash > y->hash) - (x->hash < y->hash);
 }
 
-/* One bad URL must not blind us to all the rest, nor keep us at the set of an older spec. */
-static enum error_code check_target(const struct probe_target *target,
-                                    struct probe_endpoint *ret_endpoint, struct error *error) {
-    enum error_code code = probe_target_check_texts(target, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
+/* Checks the target and parses its URL. A bad target is logged and marked as unusable, but it is no
+ * error: one bad URL must not stop the other checks, nor keep the checks of an older spec. */
+static struct probe_endpoint endpoint_of(const struct probe_target *target) {
+    struct probe_endpoint endpoint = {.is_unusable = true};
     struct error why = {0};
-    code = probe_target_check(target, ret_endpoint, &why);
-    if (code == ERROR_NO_MEMORY) {
-        return error_set(error, code, "%s", why.message);
-    }
-    if (code != ERROR_OK) {
-        *ret_endpoint = (struct probe_endpoint){.is_unusable = true};
+    if (probe_target_check(target, &endpoint, &why) != ERROR_OK) {
         LOG_EVENT(PROBE_TARGET_UNUSABLE, LOG_TEXT("check", target->check),
                   LOG_TEXT("why", why.message));
     }
-    return ERROR_OK;
+    return endpoint;
 }
 
-static enum error_code check_targets(const struct probe_target *targets, size_t count,
-                                     struct build *build, struct error *error) {
+/* Fills in build->sorted, and finds the mistakes for which the whole set is refused. */
+static enum error_code sort_targets(const struct probe_target *targets, size_t count,
+                                    struct build *build, struct error *error) {
     for (size_t i = 0; i < count; i++) {
-        enum error_code code = check_target(&targets[i], &build->endpoints[i], error);
+        enum error_code code = probe_target_check_texts(&targets[i], error);
         if (code != ERROR_OK) {
             return code;
         }
         build->sorted[i] = &targets[i];
     }
-    if (count > 0) {
-        qsort(build->sorted, count, sizeof build->sorted[0], compare_targets);
-    }
+    qsort(build->sorted, count, sizeof build->sorted[0], compare_targets);
     for (size_t i = 0, in_group = 1; i + 1 < count; i++) {
         const struct probe_target *a = build->sorted[i];
         const struct probe_target *b = build->sorted[i + 1];
@@ -75,7 +66,7 @@ static enum error_code check_targets(const struct probe_target *targets, size_t 
     return ERROR_OK;
 }
 
-/* The old check under the same keys, if it probes just this. */
+/* Returns the old check that has the target's keys and name, if its settings are the same too. */
 static struct probe_check *find_same(const struct probe_engine *engine,
                                      const struct probe_target *target) {
     size_t low = 0;
@@ -92,21 +83,23 @@ static struct probe_check *find_same(const struct probe_engine *engine,
     return NULL;
 }
 
-/* Any old check that probes just this and that nobody has taken: a new revision of the spec may
- * number services and regions anew without a change for most of them. */
-static struct probe_check *find_moved(const struct probe_engine *engine, const struct build *build,
+/* Returns an old check with the same settings under other keys, unless another target has taken
+ * that check. A new revision of the spec may renumber services and regions without changing their
+ * checks. `by_hash` has the old checks, sorted by hash. */
+static struct probe_check *find_moved(const struct probe_engine *engine,
+                                      struct probe_check *const *by_hash,
                                       const struct probe_target *target) {
     uint64_t hash = probe_target_hash(target);
     size_t low = 0;
     size_t high = engine->check_count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        assert(build->by_hash[middle] != NULL);
-        bool before = build->by_hash[middle]->hash < hash;
+        assert(by_hash[middle] != NULL);
+        bool before = by_hash[middle]->hash < hash;
         *(before ? &low : &high) = before ? middle + 1 : middle;
     }
     for (; low < engine->check_count; low++) {
-        struct probe_check *check = build->by_hash[low];
+        struct probe_check *check = by_hash[low];
         assert(check != NULL);
         if (check->hash != hash) {
             break;
@@ -118,9 +111,14 @@ static struct probe_check *find_moved(const struct probe_engine *engine, const s
     return NULL;
 }
 
-/* First those whose keys fit, so that nobody else takes their check; then the rest. */
-static enum error_code fill_checks(struct probe_engine *engine, struct build *build,
-                                   const struct probe_target *targets, struct error *error) {
+/* Gives each target its check: an old one if possible, which keeps its state, or else a new one.
+ * Targets with unchanged keys are served first, so that no other target takes their checks. */
+static void fill_checks(struct probe_engine *engine, struct build *build) {
+    struct probe_check **by_hash = allocate_zeroed((engine->check_count + 1) * sizeof by_hash[0]);
+    for (size_t i = 0; i < engine->check_count; i++) {
+        by_hash[i] = engine->checks[i];
+    }
+    qsort(by_hash, engine->check_count, sizeof by_hash[0], compare_hashes);
     for (size_t i = 0; i < build->check_count; i++) {
         build->checks[i] = find_same(engine, build->sorted[i]);
         if (build->checks[i] != NULL) {
@@ -128,21 +126,17 @@ static enum error_code fill_checks(struct probe_engine *engine, struct build *bu
         }
     }
     for (size_t i = 0; i < build->check_count; i++) {
-        if (build->checks[i] != NULL) {
-            continue;
-        }
         const struct probe_target *target = build->sorted[i];
-        struct probe_check *check = find_moved(engine, build, target);
-        if (check == NULL) {
-            check = probe_check_create(engine, target, &build->endpoints[target - targets], error);
+        struct probe_endpoint endpoint = endpoint_of(target);
+        if (build->checks[i] == NULL) {
+            build->checks[i] = find_moved(engine, by_hash, target);
         }
-        if (check == NULL) {
-            return ERROR_NO_MEMORY;
+        if (build->checks[i] == NULL) {
+            build->checks[i] = probe_check_create(engine, target, &endpoint);
         }
-        check->kept = true;
-        build->checks[i] = check;
+        build->checks[i]->kept = true;
     }
-    return ERROR_OK;
+    free(by_hash);
 }
 
 static struct probe_group make_group(const struct probe_engine *engine,
@@ -168,8 +162,8 @@ static void fill_groups(const struct probe_engine *engine, struct build *build) 
     }
 }
 
-/* Nothing can fail any more. */
-static void take_over(struct probe_engine *engine, struct build *build) {
+/* Closes the old checks that weren't kept, starts the new checks, and forms all opinions again. */
+static void take_over(struct probe_engine *engine, const struct build *build) {
     for (size_t i = 0; i < engine->check_count; i++) {
         if (!engine->checks[i]->kept) {
             probe_check_close(engine->checks[i]);
@@ -181,8 +175,6 @@ static void take_over(struct probe_engine *engine, struct build *build) {
     engine->check_count = build->check_count;
     engine->groups = build->groups;
     engine->group_count = build->group_count;
-    build->checks = NULL;
-    build->groups = NULL;
     for (size_t g = 0; g < engine->group_count; g++) {
         struct probe_group *group = &engine->groups[g];
         for (size_t i = group->first; i < group->first + group->count; i++) {
@@ -201,36 +193,11 @@ static void take_over(struct probe_engine *engine, struct build *build) {
             }
         }
     }
-}
-
-static void undo(struct probe_engine *engine, struct build *build) {
-    for (size_t i = 0; build->checks != NULL && i < build->check_count; i++) {
-        if (build->checks[i] != NULL && !build->checks[i]->started) {
-            probe_check_discard(build->checks[i]);
-        }
+    engine->in_callback = true;
+    for (size_t g = 0; g < engine->group_count; g++) {
+        probe_engine_refresh(engine, &engine->groups[g]);
     }
-    for (size_t i = 0; i < engine->check_count; i++) {
-        engine->checks[i]->kept = false;
-    }
-}
-
-static bool build_init(struct build *build, const struct probe_engine *engine, size_t count) {
-    size_t room = count + 1; /* never zero */
-    *build = (struct build){.check_count = count};
-    build->checks = calloc(room, sizeof build->checks[0]);
-    build->groups = calloc(room, sizeof build->groups[0]);
-    build->endpoints = calloc(room, sizeof build->endpoints[0]);
-    build->sorted = calloc(room, sizeof build->sorted[0]);
-    build->by_hash = calloc(engine->check_count + 1, sizeof build->by_hash[0]);
-    if (build->checks == NULL || build->groups == NULL || build->endpoints == NULL ||
-        build->sorted == NULL || build->by_hash == NULL) {
-        return false;
-    }
-    if (engine->check_count > 0) {
-        memcpy(build->by_hash, engine->checks, engine->check_count * sizeof build->by_hash[0]);
-        qsort(build->by_hash, engine->check_count, sizeof build->by_hash[0], compare_hashes);
-    }
-    return true;
+    engine->in_callback = false;
 }
 
 enum error_code probe_engine_configure(struct probe_engine *engine,
@@ -242,34 +209,17 @@ enum error_code probe_engine_configure(struct probe_engine *engine,
                          PROBE_TARGET_MAX);
     }
     (void)probe_engine_watch(engine);
-    struct build build;
-    enum error_code code = ERROR_OK;
-    if (!build_init(&build, engine, count)) {
-        code = error_set(error, ERROR_NO_MEMORY, "probe: out of memory");
-        goto cleanup;
+    size_t room = count + 1; /* never zero */
+    struct build build = {.check_count = count};
+    build.sorted = allocate_zeroed(room * sizeof build.sorted[0]);
+    enum error_code code = sort_targets(targets, count, &build, error);
+    if (code == ERROR_OK) {
+        build.checks = allocate_zeroed(room * sizeof build.checks[0]);
+        build.groups = allocate_zeroed(room * sizeof build.groups[0]);
+        fill_checks(engine, &build);
+        fill_groups(engine, &build);
+        take_over(engine, &build);
     }
-    code = check_targets(targets, count, &build, error);
-    if (code != ERROR_OK) {
-        goto cleanup;
-    }
-    code = fill_checks(engine, &build, targets, error);
-    if (code != ERROR_OK) {
-        undo(engine, &build);
-        goto cleanup;
-    }
-    fill_groups(engine, &build);
-    take_over(engine, &build);
-    engine->in_callback = true;
-    for (size_t i = 0; i < engine->group_count; i++) {
-        probe_engine_refresh(engine, &engine->groups[i]);
-    }
-    engine->in_callback = false;
-
-cleanup:
-    free(build.checks);
-    free(build.groups);
-    free(build.endpoints);
     free((void *)build.sorted);
-    free(build.by_hash);
     return code;
 }

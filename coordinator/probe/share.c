@@ -1,9 +1,11 @@
+/* Decides from a window of recent probes whether a check fails too often without being down (see
+ * probe/share.h). A long run of failures is an "outage", and other failures are "scattered". */
 #include "probe/share.h"
 
 #include <string.h>
 
 #define HOUR_MS 3600000
-#define OUTAGE_FAILURES (ERRORS_FAILURES_MIN - 1) /* what the longest run counts for */
+#define OUTAGE_FAILURES (ERRORS_FAILURES_MIN - 1) /* the longest run counts as so many failures */
 
 static uint32_t larger(uint32_t a, uint32_t b) {
     return a > b ? a : b;
@@ -25,8 +27,8 @@ static bool has_failed(const struct probe_share *share, uint32_t place) {
     return (share->failed[place / 8] >> place % 8 & 1) != 0;
 }
 
-/* So many failures in a row are an outage. Chance hardly makes such a run before it has reached the
- * limit with scattered failures. */
+/* Returns how many failures in a row are an outage. Random failures almost always reach the limit
+ * as scattered failures before they form a run of this length. */
 static uint32_t outage_length(const struct probe_share *share) {
     return larger((share->limit + 1) / 2, OUTAGE_FAILURES);
 }
@@ -50,8 +52,9 @@ static struct runs find_longest_runs(const struct probe_share *share) {
     return runs;
 }
 
-/* The first failures of the second outage looked scattered, so the errors that they began are taken
- * back. If the region had errors before, it keeps failing, as after a third outage. */
+/* Counts the outages. The first failures of a second outage looked scattered and may have raised
+ * `errors`, so `errors` is reset when that outage is recognized. But if the check had errors before
+ * that outage, the outage counts as a third one: the region keeps failing. */
 static void count_outages(struct probe_share *share, struct runs runs) {
     if (share->fail_run == 1) {
         share->had_errors = share->errors != ERRORS_FEW;
@@ -67,9 +70,9 @@ static void count_outages(struct probe_share *share, struct runs runs) {
     }
 }
 
-/* The failures, but for outages: one outage of 25 s would be 20 % of two minutes, and would look
- * like errors long after it has ended. Two outages count as one. From the third on, the region
- * keeps failing, and only the longest is left out. */
+/* Counts the failures without the outages. Otherwise one outage of 25 s would be 20 % of two
+ * minutes, and would look like errors long after its end. Two outages count as one. From the third
+ * outage on, the region is taken to keep failing, and only the longest outage is left out. */
 static uint32_t count_scattered(const struct probe_share *share, struct runs runs) {
     return share->failures - (larger(runs.longest, OUTAGE_FAILURES) - OUTAGE_FAILURES) -
            (share->outages == 2 ? runs.second : 0);
@@ -87,8 +90,9 @@ void probe_share_forget(struct probe_share *share) {
     forget_failures(share);
 }
 
-/* Errors end at half of the limit, or a share near the limit would come and go by chance. They also
- * end when no probe has failed for half of the window, however many failed before. */
+/* Sets `errors`. Errors end only at half of the limit, so that they don't come and go by chance
+ * while the share is near the limit. They also end when no probe has failed for half of the window,
+ * however many failed before. */
 static void judge_error_share(struct probe_share *share) {
     if (share->errors != ERRORS_FEW && share->ok_run * 2 >= share->window) {
         forget_failures(share);
@@ -111,7 +115,7 @@ static void note_worst(struct probe_share *share, uint64_t hour) {
         share->worst_percent[h % SHARE_HOURS] = 0;
     }
     share->hour = hour;
-    /* Of the whole window: a first probe that fails is not 100 %. */
+    /* Divide by the whole window, so that a first probe that fails is not 100 %. */
     uint8_t *worst = &share->worst_percent[hour % SHARE_HOURS];
     *worst = (uint8_t)larger(*worst, share->failures * 100 / share->window);
 }

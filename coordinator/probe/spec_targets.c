@@ -14,15 +14,16 @@
 
 /* Returns whether the region is the service's home or one of its standbys. */
 static bool is_probed(const struct spec_service *service, uint32_t region) {
-    if (service->home == region) {
-        return true;
-    }
+    bool found = service->home == region;
     for (uint32_t i = 0; i < service->target_count; i++) {
-        if (service->targets[i] == region) {
-            return true;
-        }
+        found = found || service->targets[i] == region;
     }
-    return false;
+    return found;
+}
+
+/* A service that isn't adopted yet counts as active in its home region. */
+static uint32_t active_region(const struct state *state, uint32_t s) {
+    return state->services[s].adopted ? state->services[s].active : state->spec.services[s].home;
 }
 
 /* Gives the path of a file that the spec names. A relative name refers to the node's secrets
@@ -67,15 +68,13 @@ static void fill_target(const struct observer *observer, const struct spec *spec
                         struct probe_target *ret) {
     static const enum probe_type types[CHECK_TYPE_COUNT] = {PROBE_TYPE_HTTP, PROBE_TYPE_HTTPS,
                                                             PROBE_TYPE_TCP, PROBE_TYPE_FED};
-    memset(ret, 0, sizeof *ret);
     ret->service = service;
     ret->region = region;
     ret->type = types[check->type];
     (void)TEXT_COPY(ret->check, check->name);
     (void)TEXT_COPY(ret->url, check->url[region]);
     for (uint32_t i = 0; i < check->expect_count; i++) {
-        ret->expect[i].low = check->expect[i].low;
-        ret->expect[i].high = check->expect[i].high;
+        ret->expect[i] = (struct probe_status_range){check->expect[i].low, check->expect[i].high};
     }
     ret->expect_count = check->expect_count;
     (void)TEXT_COPY(ret->match, check->match);
@@ -103,7 +102,6 @@ static void fill_target(const struct observer *observer, const struct spec *spec
 static void fill_set_target(const struct state *state, uint32_t service, uint32_t region,
                             uint32_t active, struct probe_target *ret) {
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
-    memset(ret, 0, sizeof *ret);
     ret->service = service;
     ret->region = region;
     ret->type = PROBE_TYPE_FED;
@@ -122,8 +120,8 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
     ret->excused = region == active ? PROBE_OK : PROBE_NO_PRIMARY;
 }
 
-/* Lists the checks that must be probed, and returns their number. If `targets` is NULL, only counts
- * the checks.
+/* Lists the checks that must be probed, and returns their number. `targets` must be zeroed; if it
+ * is NULL, the checks are only counted.
  *
  * A check that says nothing about a standby is probed where the service is active, and in a cold
  * standby while a move leads to that standby or away from it. */
@@ -132,7 +130,7 @@ static uint32_t fill_targets(const struct observer *observer, const struct state
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct spec_service *service = &state->spec.services[s];
-        uint32_t active = state->services[s].adopted ? state->services[s].active : service->home;
+        uint32_t active = active_region(state, s);
         uint32_t cold = capacity_probed_regions(state, s);
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             for (uint32_t c = 0; is_probed(service, r) && c < service->check_count; c++) {
@@ -184,14 +182,10 @@ static void warn_of_control(const struct observer *observer, const struct state 
 
 static void configure_sets(struct observer *observer, const struct state *state) {
     uint32_t active[SERVICE_MAX] = {0};
-    struct error error = {ERROR_OK, ""};
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        const struct service *service = &state->services[s];
-        active[s] = service->adopted ? service->active : state->spec.services[s].home;
+        active[s] = active_region(state, s);
     }
-    if (probe_mongo_configure(observer->sets, &state->spec, active, &error) != ERROR_OK) {
-        LOG_EVENT(MONGO_NOT_WATCHED, LOG_TEXT("why", error.message));
-    }
+    probe_mongo_configure(observer->sets, &state->spec, active);
 }
 
 static void configure_checks(struct observer *observer) {
@@ -200,11 +194,9 @@ static void configure_checks(struct observer *observer) {
     free(observer->disk_report);
     observer->disk_report = NULL;
     uint32_t count = fill_targets(observer, state, NULL);
-    struct probe_target *targets = calloc(count == 0 ? 1 : count, sizeof *targets);
+    struct probe_target *targets = calloc(count + 1, sizeof *targets);
     struct error error = {ERROR_NO_MEMORY, "out of memory"};
-    if (targets != NULL) {
-        (void)fill_targets(observer, state, targets);
-    }
+    (void)fill_targets(observer, state, targets);
     if (targets == NULL ||
         probe_engine_configure(observer->engine, targets, count, &error) != ERROR_OK) {
         /* This node's opinions stay unknown then, and unknown opinions move nothing. */

@@ -1,7 +1,9 @@
+/* Checks a target, takes its URL apart, and compares targets (see target.h). */
 #include "target.h"
 
 #include <curl/curl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -108,7 +110,7 @@ static bool is_host(const char *host) {
     return host[0] != '\0';
 }
 
-/* host as the URL has it, "[v6]" or a name, into the endpoint. */
+/* Stores the host in the endpoint. `host` is as in the URL: a name, an IPv4 address or "[IPv6]". */
 static bool set_host(struct probe_endpoint *endpoint, const char *host) {
     size_t length = strlen(host);
     if (host[0] == '[' && length > 2) {
@@ -122,8 +124,9 @@ static bool set_host(struct probe_endpoint *endpoint, const char *host) {
     return true;
 }
 
-/* The URL that libcurl gets: certificate and SNI follow its host, so that is the server name; where
- * to connect to, and the Host header, are told separately. */
+/* Makes the URL that libcurl gets. libcurl takes SNI and the name to verify from the URL's host, so
+ * `server_name` replaces that host. The addresses to connect to and the Host header are then set
+ * separately. */
 static bool set_url(CURLU *url, const struct probe_target *t, const char *host,
                     struct probe_endpoint *endpoint) {
     char name[PROBE_HOST_SIZE];
@@ -206,7 +209,7 @@ enum error_code probe_target_check(const struct probe_target *target,
     }
     CURLU *url = curl_url();
     if (url == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "check '%s': out of memory", target->check);
+        abort(); /* no memory: see base/allocate.h */
     }
     code = parse_url(url, target, &endpoint, error);
     curl_url_cleanup(url);
@@ -246,20 +249,18 @@ bool probe_target_same(const struct probe_target *a, const struct probe_target *
            text_equal(a->server_name, b->server_name);
 }
 
-/* FNV-1a, 64 bits. */
-static uint64_t hash_text(uint64_t hash, const char *text) {
-    for (const char *p = text;; p++) {
-        hash = (hash ^ (unsigned char)*p) * UINT64_C(0x100000001b3);
-        if (*p == '\0') {
-            return hash;
-        }
+uint64_t probe_hash(uint64_t hash, const void *bytes, size_t size_bytes) {
+    for (size_t i = 0; i < size_bytes; i++) {
+        hash = (hash ^ ((const unsigned char *)bytes)[i]) * UINT64_C(0x100000001b3);
     }
+    return hash;
 }
 
 uint64_t probe_target_hash(const struct probe_target *target) {
-    uint64_t hash = hash_text(UINT64_C(0xcbf29ce484222325), target->check);
-    hash = hash_text(hash, target->query.text);
-    return hash_text(hash_text(hash, target->url), target->match);
+    uint64_t hash = probe_hash(PROBE_HASH_START, target->check, strlen(target->check) + 1);
+    hash = probe_hash(hash, target->query.text, strlen(target->query.text) + 1);
+    hash = probe_hash(hash, target->url, strlen(target->url) + 1);
+    return probe_hash(hash, target->match, strlen(target->match) + 1);
 }
 
 int probe_target_compare(const struct probe_target *a, const struct probe_target *b) {

@@ -7,7 +7,7 @@
 #define PROBE_HOST_SIZE RESOLVER_NAME_SIZE
 
 struct probe_endpoint {
-    bool is_unusable;           /* nothing else is set: the target is kept, never probed, unknown */
+    bool is_unusable;           /* the target is kept, but never probed, and stays unknown */
     char host[PROBE_HOST_SIZE]; /* to be resolved; a trailing dot is kept */
     uint16_t port;
     bool is_literal; /* host is an IP address: `literal` */
@@ -16,17 +16,21 @@ struct probe_endpoint {
     char host_header[PROBE_HOST_SIZE + 16];     /* HTTP: "Host: ..." where it differs; or "" */
 };
 
-/* A text without its end, which nothing else may be done with: ERROR_LIMIT. */
+/* Returns ERROR_LIMIT if a text of the target lacks its NUL. Such a target must not be passed to
+ * any other function. */
 enum error_code probe_target_check_texts(const struct probe_target *target, struct error *error);
 
-/* The rest. ERROR_INVALID, ERROR_LIMIT, ERROR_NO_MEMORY; the message names the check and what is
- * wrong. */
+/* Checks the target's other members, and parses its URL. Returns ERROR_INVALID or ERROR_LIMIT, with
+ * a message that names the check and the mistake. `ret_endpoint` is then untouched. */
 enum error_code probe_target_check(const struct probe_target *target,
                                    struct probe_endpoint *ret_endpoint, struct error *error);
 
-/* The same in all but service and region. */
+/* Returns whether the targets are equal, apart from service, region, `excused` and `is_common`. */
 bool probe_target_same(const struct probe_target *a, const struct probe_target *b);
-/* Equal for targets that are the same. */
+/* Adds bytes to a 64-bit FNV-1a hash, whose first value is PROBE_HASH_START. */
+#define PROBE_HASH_START UINT64_C(0xcbf29ce484222325)
+uint64_t probe_hash(uint64_t hash, const void *bytes, size_t size_bytes);
+/* Two targets have the same hash if probe_target_same holds for them. */
 uint64_t probe_target_hash(const struct probe_target *target);
 /* Order by service, region, check: <0, 0, >0. */
 int probe_target_compare(const struct probe_target *a, const struct probe_target *b);

@@ -1,52 +1,56 @@
+/* TCP checks. A probe connects to all addresses of the target at once, and passes as soon as one of
+ * the connections is made. */
 #include "check.h"
 
 #include <assert.h>
-#include <netinet/in.h>
+#include <errno.h>
 #include <stdlib.h>
 
-/* One attempt. It outlives the probe until its handle is closed. */
+#include "base/allocate.h"
+
+/* The attempt to connect to one address. It outlives the probe until its handle is closed. */
 struct probe_connect {
     uv_tcp_t tcp;
     uv_connect_t request;
     struct probe_engine *engine;
     struct probe_check *check; /* NULL: given up */
-    struct probe_connect *next, *previous;
+    SLIST_ENTRY(probe_connect) next;
 };
 
-static enum probe_result_code code_of(int status) {
-    switch (status) {
-    case UV_ECONNREFUSED:
+enum probe_result_code probe_connect_result(int error_number) {
+    switch (error_number) {
+    case ECONNREFUSED:
         return PROBE_REFUSED;
-    case UV_ECONNRESET:
-    case UV_ECONNABORTED:
-    case UV_EPIPE:
+    case ECONNRESET:
+    case ECONNABORTED:
         return PROBE_RESET;
-    case UV_ETIMEDOUT:
+    case ETIMEDOUT:
         return PROBE_TIMEOUT_CONNECT;
-    case UV_ENETUNREACH:
-    case UV_EHOSTUNREACH:
-    case UV_ENETDOWN:
-    case UV_EHOSTDOWN:
-    case UV_EACCES:
-    case UV_EPERM:
+    case ENETUNREACH:
+    case EHOSTUNREACH:
+    case ENETDOWN:
+    case EHOSTDOWN:
+    case EACCES:
+    case EPERM:
         return PROBE_UNREACHABLE;
     default:
-        return PROBE_INTERNAL; /* descriptors, ports, memory: ours */
+        return PROBE_INTERNAL; /* this node lacks descriptors, ports or memory */
     }
 }
 
-/* Of several addresses the one that told most speaks for all: an IPv6 address is "unreachable" or
- * even "not available" on any machine without IPv6. */
-static enum probe_result_code more_telling(enum probe_result_code a, enum probe_result_code b) {
-    static const enum probe_result_code order[] = {
-        PROBE_REFUSED, PROBE_RESET, PROBE_TIMEOUT_CONNECT, PROBE_UNREACHABLE, PROBE_INTERNAL,
-    };
+/* Notes the libuv status of an attempt that has failed. Of several addresses, the most telling
+ * failure becomes the result: on a machine without IPv6, every IPv6 address is "unreachable" or
+ * even "not available". */
+static void note_failure(struct probe_check *check, int status) {
+    static const enum probe_result_code order[] = {PROBE_REFUSED, PROBE_RESET,
+                                                   PROBE_TIMEOUT_CONNECT, PROBE_UNREACHABLE};
+    enum probe_result_code code = status == UV_EPIPE ? PROBE_RESET : probe_connect_result(-status);
     for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
-        if (order[i] == a || order[i] == b) {
-            return order[i];
+        if (order[i] == code || order[i] == check->connect_code) {
+            check->connect_code = order[i];
+            return;
         }
     }
-    return PROBE_INTERNAL;
 }
 
 static void on_closed(uv_handle_t *handle) {
@@ -57,11 +61,7 @@ static void on_closed(uv_handle_t *handle) {
 }
 
 static void give_up(struct probe_connect *connect) {
-    struct probe_check *check = connect->check;
-    *(connect->previous == NULL ? &check->connects : &connect->previous->next) = connect->next;
-    if (connect->next != NULL) {
-        connect->next->previous = connect->previous;
-    }
+    SLIST_REMOVE(&connect->check->connects, connect, probe_connect, next);
     connect->check = NULL;
     uv_close((uv_handle_t *)&connect->tcp, on_closed);
 }
@@ -78,17 +78,14 @@ static void on_connected(uv_connect_t *request, int status) {
         probe_check_finish(check, PROBE_OK, 0);
         return;
     }
-    check->connect_code = more_telling(check->connect_code, code_of(status));
-    if (check->connects == NULL) {
+    note_failure(check, status);
+    if (SLIST_EMPTY(&check->connects)) {
         probe_check_finish(check, check->connect_code, 0);
     }
 }
 
 static void attempt(struct probe_check *check, const struct sockaddr_storage *address) {
-    struct probe_connect *connect = calloc(1, sizeof *connect);
-    if (connect == NULL) {
-        return;
-    }
+    struct probe_connect *connect = allocate_zeroed(sizeof *connect);
     if (uv_tcp_init(check->engine->loop, &connect->tcp) != 0) {
         free(connect);
         return;
@@ -97,33 +94,29 @@ static void attempt(struct probe_check *check, const struct sockaddr_storage *ad
     connect->check = check;
     connect->tcp.data = connect;
     connect->request.data = connect;
-    connect->next = check->connects;
-    if (connect->next != NULL) {
-        connect->next->previous = connect;
-    }
-    check->connects = connect;
+    SLIST_INSERT_HEAD(&check->connects, connect, next);
     probe_engine_hold(check->engine);
     struct sockaddr_storage to = *address;
     resolver_set_port(&to, check->endpoint.port);
     int rc = uv_tcp_connect(&connect->request, &connect->tcp, (const struct sockaddr *)&to,
                             on_connected);
     if (rc != 0) {
-        check->connect_code = more_telling(check->connect_code, code_of(rc));
+        note_failure(check, rc);
         give_up(connect);
     }
 }
 
 enum probe_result_code probe_tcp_start(struct probe_check *check) {
-    assert(check->connects == NULL);
+    assert(SLIST_EMPTY(&check->connects));
     check->connect_code = PROBE_INTERNAL;
     for (size_t i = 0; i < check->address_count; i++) {
         attempt(check, &check->addresses[i]);
     }
-    return check->connects == NULL ? check->connect_code : PROBE_OK;
+    return SLIST_EMPTY(&check->connects) ? check->connect_code : PROBE_OK;
 }
 
 void probe_tcp_stop(struct probe_check *check) {
-    while (check->connects != NULL) {
-        give_up(check->connects);
+    while (!SLIST_EMPTY(&check->connects)) {
+        give_up(SLIST_FIRST(&check->connects));
     }
 }

@@ -1,5 +1,6 @@
-/* Who may write a program decides what the node does. So nobody but root and the node's user may:
- * neither the file, nor a directory in which it could be replaced. */
+/* Splits a command into words, and checks the program that it names. Whoever can write a program
+ * controls what the node does. So only root and the node's user may be able to write the file, or
+ * any directory in which it could be replaced. */
 #include "program_private.h"
 
 #include <errno.h>
@@ -26,8 +27,8 @@ static enum error_code refuse_writers(const char *path, const struct stat *statu
     return ERROR_OK;
 }
 
-/* In a directory above it, such as /tmp, others may write if they can't rename what isn't theirs.
- */
+/* Checks the directory of programs and all its parents. Others may write in a parent with the
+ * sticky bit, such as /tmp, because they can't rename other users' files there. */
 static enum error_code check_directories(const char *programs, struct error *error) {
     char path[PATH_MAX];
     struct stat status;

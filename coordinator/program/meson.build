@@ -2,7 +2,6 @@ program_dep = declare_dependency(
   link_with: static_library(
     'program',
     'command.c',
-    'interrupt.c',
     'output.c',
     'record.c',
     'report.c',

@@ -12,6 +12,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "program_private.h"
 
@@ -19,9 +20,11 @@
 
 enum {
     GAP_LINE_BYTES = 64,
-    FILE_MIN_BYTES = 64 * 1024, /* what a file counts for at least: bounds their number */
-    FILE_MAX = 2 * PROGRAM_ALL_OUTPUT_BYTES / FILE_MIN_BYTES, /* that one look considers */
-    SPARE_BYTES = 128 * 1024 * 1024, /* of the disk stay for the node's log */
+    /* a file counts as at least this size, which limits the number of files */
+    FILE_MIN_BYTES = 64 * 1024,
+    /* the most files that make_room considers */
+    FILE_MAX = 2 * PROGRAM_ALL_OUTPUT_BYTES / FILE_MIN_BYTES,
+    SPARE_BYTES = 128 * 1024 * 1024, /* disk space that is left free for the node's log */
 };
 
 /* --- room --- */
@@ -68,15 +71,13 @@ static uint64_t list_files(DIR *folder, struct kept_file files[FILE_MAX], size_t
     return total;
 }
 
-/* Whether one more file fits. */
+/* Removes the oldest files until one more file of full size fits. Returns whether it fits, both
+ * within the limit and on the disk. */
 static bool make_room(DIR *folder) {
     const uint64_t most = PROGRAM_ALL_OUTPUT_BYTES - PROGRAM_WHOLE_OUTPUT_BYTES;
-    struct kept_file *files = calloc(FILE_MAX, sizeof files[0]);
+    struct kept_file *files = allocate_zeroed(FILE_MAX * sizeof files[0]);
     struct statvfs disk;
     size_t count = 0;
-    if (files == NULL) {
-        return false;
-    }
     uint64_t total = list_files(folder, files, &count);
     qsort(files, count, sizeof files[0], compare_oldest_first);
     for (size_t i = 0; i < count && total > most; i++) {
@@ -101,7 +102,7 @@ void output_open(struct output *output, const char *data, const char *id) {
     if (folder == NULL) {
         return;
     }
-    /* One runner at a time: two would count on the same room. */
+    /* Lock the folder, so that two runners don't both count on the same free room. */
     if (flock(dirfd(folder), LOCK_EX) == 0 && make_room(folder)) {
         output->fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     }
@@ -149,7 +150,8 @@ void output_save(struct output *output) {
     }
 }
 
-/* In place; text has room for a NUL behind its bytes. */
+/* Turns raw output into clean text, in place. `text` must have room for a NUL after `count`
+ * bytes. */
 static void make_text(char *text, size_t count) {
     for (size_t i = 0; i < count; i++) {
         text[i] = (char)(text[i] == '\0' ? '?' : text[i] == '\r' ? '\n' : text[i]);
@@ -209,7 +211,8 @@ enum error_code program_read_output(const char *data, const char *id, struct buf
     if (out->failed) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the output");
     }
-    /* A cut may take three bytes at each end. */
+    /* The tail is full if it has nearly the maximum size: cutting UTF-8 may drop three bytes at
+     * each end. */
     *ret_is_tail = !has_file && strlen(report.output) + 6 >= PROGRAM_OUTPUT_SIZE - 1;
     return ERROR_OK;
 }

@@ -24,9 +24,10 @@ enum error_code command_read(const char *programs, const char *text, struct comm
  * below. The runner's environment is the one that the program gets. */
 #define RUNNER_NAME "noctua-program" /* its argv[0], by which the executable knows what to be */
 #define RUNNER_RECORD_FD 3
-#define RUNNER_INTERRUPT_SIGNAL SIGUSR1 /* as SIGTERM, but the container ends */
+#define RUNNER_INTERRUPT_SIGNAL SIGUSR1 /* like SIGTERM, but recorded as INTERRUPTED */
 
-/* The program's path, then its arguments. */
+/* The indexes of the runner's arguments. RUNNER_PROGRAM is the program's path, and the program's
+ * own arguments follow. */
 enum { RUNNER_ID = 1, RUNNER_DATA, RUNNER_TIMEOUT_MS, RUNNER_PROGRAM };
 
 /* record.c: what is kept of one program, as a JSON object in DATA/programs/ID, with '~' for '/'.
@@ -40,20 +41,21 @@ struct record {
 enum error_code record_path_in(char path[PATH_MAX], const char *data, const char *folder,
                                const char *id, struct error *error);
 
-/* Makes it, already locked, with room on the disk for every later content. ERROR_EXISTS. */
+/* Creates the record, already locked, and with enough room on the disk for any later content.
+ * Returns ERROR_EXISTS if the id has a record. */
 enum error_code record_create(const char *data, const char *id, int *ret_fd, struct error *error);
-/* For a start that failed: nothing was begun. */
+/* Removes the record after a start that failed before the program began. */
 void record_remove(const char *data, const char *id);
 
-/* ret_fd is -1 when there is none. */
+/* Opens the record for reading. *ret_fd is -1 if the id has no record. */
 enum error_code record_open(const char *data, const char *id, int *ret_fd, struct error *error);
-/* By a runner, or by whoever starts one. */
+/* Returns whether the file is locked, by a runner or by the process that is starting one. */
 bool record_is_held(int fd);
 
-/* False: there is nothing to be read, or half of it. */
+/* Returns false if the file is empty or only partly written. */
 bool record_read(int fd, struct record *ret);
 bool record_write(int fd, const struct record *record);
-/* To the disk, with the folders that it is in. */
+/* Syncs the record and the folders that contain it. */
 bool record_sync(int fd, const char *data);
 
 /* Removes records that are over 7 days old, if 1,000 newer ones exist. */
@@ -66,7 +68,7 @@ enum { OUTPUT_HALF_BYTES = PROGRAM_WHOLE_OUTPUT_BYTES / 2 };
 
 struct output {
     uint64_t total_bytes; /* ever printed */
-    size_t saved_bytes;   /* at the beginning of `bytes`: the file has these for good */
+    size_t saved_bytes;   /* so many leading bytes are in the file, and won't change */
     size_t size_bytes;
     int fd;                            /* -1: there is no room for a file */
     char bytes[3 * OUTPUT_HALF_BYTES]; /* the first half, and behind it the latest output */
@@ -76,7 +78,7 @@ struct output {
 void output_open(struct output *output, const char *data, const char *id);
 /* count: at most OUTPUT_HALF_BYTES. */
 void output_add(struct output *output, const char *bytes, size_t count);
-/* Writes the file. A failure costs the output, never the program. */
+/* Writes the file. If that fails, output is lost, but the program goes on. */
 void output_save(struct output *output);
 /* The end of the output, as program_report has it. */
 void output_tail(const struct output *output, char text[PROGRAM_OUTPUT_SIZE]);

@@ -20,8 +20,8 @@
 #include "base/text.h"
 #include "core/limits.h"
 
-/* Always written in full: what was there before needs no more room, and never shows behind what is
- * new. Each of the output's bytes can become two. */
+/* A record is always written with RECORD_BYTES, padded with blanks. So a rewrite needs no new disk
+ * space, and leaves no old content behind. JSON's escapes may double the size of the output. */
 enum { RECORD_BYTES = 12288, KEPT_MIN = 1000 };
 #define SINCE_NAME ".since" /* no id begins with a dot */
 #define KEPT_SECONDS ((time_t)7 * 24 * 60 * 60)
@@ -71,7 +71,8 @@ static void release(int fd) {
     errno = why;
 }
 
-/* Locked before it has its name: nobody sees it without its holder. */
+/* Creates a record under a temporary name. The file is locked before it gets its real name, so that
+ * nobody finds it unlocked and takes its runner for dead. */
 static int make_beside(char *beside) {
     int fd = mkostemp(beside, O_CLOEXEC);
     if (fd < 0) {
@@ -127,7 +128,8 @@ enum error_code record_open(const char *data, const char *id, int *ret_fd, struc
     }
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     int why = errno;
-    /* A disk that isn't mounted has no records either, and says nothing about them. */
+    /* A missing file means "never started" only if the data directory exists. Otherwise the disk
+     * may just not be mounted. */
     if (fd < 0 && (why != ENOENT || access(data, X_OK) != 0)) {
         return error_set(error, ERROR_IO, "can't read %.150s: %s", path, strerror(why));
     }
@@ -172,7 +174,8 @@ bool record_read(int fd, struct record *ret) {
 bool record_write(int fd, const struct record *record) {
     const struct program_report *report = &record->report;
     char text[RECORD_BYTES];
-    /* The output last: if a power cut leaves a part of the file old, the result isn't in it. */
+    /* The output comes last. If a power cut leaves the later part of the file unwritten, only the
+     * output is affected, and not the result. */
     json_t *object = json_pack("{s:i, s:I, s:s, s:i, s:I, s:s}", "runner", (int)record->runner,
                                "begin_ms", (json_int_t)report->begin_ms, "end",
                                report->state == PROGRAM_ENDED ? end_words[report->end] : "",
@@ -208,7 +211,8 @@ bool record_sync(int fd, const char *data) {
     return fsync(fd) == 0 && path_of(folder, data, "") && sync_folder(folder) && sync_folder(data);
 }
 
-/* The file isn't synced: if a power cut loses the number, the next boot proves less. */
+/* The file isn't synced. If a power cut loses it, the next boot stores its own higher number, which
+ * is safe because it claims less. */
 uint64_t program_records_since(const char *data, uint64_t boot) {
     char folder[PATH_MAX], path[PATH_MAX], number[24];
     char *stored = NULL;
@@ -257,7 +261,8 @@ static int is_entry(const struct dirent *entry) {
            !text_equal(entry->d_name, SINCE_NAME);
 }
 
-/* By number and age: a clock that is set forward for a moment alone makes nothing old. */
+/* A record must be both old and outside the newest KEPT_MIN. So a clock that jumps forward for a
+ * moment can't remove the recent records. */
 void record_clean(const char *data) {
     char path[PATH_MAX];
     struct dirent **entries = NULL;

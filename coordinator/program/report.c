@@ -1,4 +1,4 @@
-/* A report in words. */
+/* Describes a program's result for people. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,32 +24,24 @@ char *program_describe(const struct program_report *report, char text[PROGRAM_WO
         [PROGRAM_RUNNING] = "running",
         [PROGRAM_UNKNOWN] = "nobody knows how it ended: its node or its runner went down meanwhile",
     };
+    static const char *const ends[PROGRAM_END_COUNT] = {
+        [PROGRAM_TIMED_OUT] = "took too long and was ended",
+        [PROGRAM_STOPPED] = "was stopped",
+        [PROGRAM_INTERRUPTED] =
+            "was ended with its node's container, and nobody knows how far it came",
+    };
     if (report->state != PROGRAM_ENDED) {
         (void)snprintf(text, PROGRAM_WORDS_SIZE, "%s", states[report->state]);
-        return text;
-    }
-    switch (report->end) {
-    case PROGRAM_EXITED:
+    } else if (ends[report->end] != NULL) {
+        (void)snprintf(text, PROGRAM_WORDS_SIZE, "%s", ends[report->end]);
+    } else if (report->end == PROGRAM_EXITED) {
         (void)snprintf(text, PROGRAM_WORDS_SIZE, "ended with status %" PRId32, report->number);
-        break;
-    case PROGRAM_KILLED:
+    } else if (report->end == PROGRAM_KILLED) {
         (void)snprintf(text, PROGRAM_WORDS_SIZE, "ended by signal %" PRId32 " (%s)", report->number,
                        strsignal(report->number));
-        break;
-    case PROGRAM_TIMED_OUT:
-        (void)snprintf(text, PROGRAM_WORDS_SIZE, "took too long and was ended");
-        break;
-    case PROGRAM_STOPPED:
-        (void)snprintf(text, PROGRAM_WORDS_SIZE, "was stopped");
-        break;
-    case PROGRAM_INTERRUPTED:
-        (void)snprintf(text, PROGRAM_WORDS_SIZE,
-                       "was ended with its node's container, and nobody knows how far it came");
-        break;
-    default:
+    } else {
         (void)snprintf(text, PROGRAM_WORDS_SIZE, "could not be started: %s",
                        describe_no_start(report->number));
-        break;
     }
     return text;
 }

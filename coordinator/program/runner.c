@@ -1,5 +1,6 @@
-/* The process beside noctuad that a program is a child of. It begins with descriptors 0 to 2 on
- * /dev/null, its record as 3 and no others, and with the program's environment. */
+/* The runner: a process beside noctuad that starts one program as its child, enforces the timeout
+ * and records the result. The runner starts with descriptors 0 to 2 on /dev/null, its record as
+ * descriptor 3, no other descriptors, and the program's environment. */
 #include "program_private.h"
 
 #include <dirent.h>
@@ -7,6 +8,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -20,8 +22,9 @@
 enum {
     CHUNK_BYTES = 65536,  /* what a pipe holds */
     GRACE_MAX_MS = 10000, /* between SIGTERM and SIGKILL; no longer than the timeout was */
-    GIVE_UP_MS = 10000,   /* after SIGKILL, of a process that hangs in the kernel */
-    SAVE_EVERY_MS = 500,  /* what it has printed so far */
+    /* how long to wait after SIGKILL for a process that hangs in the kernel */
+    GIVE_UP_MS = 10000,
+    SAVE_EVERY_MS = 500,  /* how often the output is saved */
     LOOK_EVERY_MS = 50,
     LONGEST_WAIT_MS = 60000,
 };
@@ -32,9 +35,9 @@ struct runner {
     pid_t program;       /* leads a process group of its own */
     struct record record;
     struct output *printed;
-    bool has_left;  /* the program itself, maybe not what it started */
-    bool is_judged; /* record.report.end stands */
-    bool is_ending; /* all had their SIGTERM */
+    bool has_left;  /* the program has exited; processes that it started may remain */
+    bool is_judged; /* record.report.end is set, and won't change */
+    bool is_ending; /* SIGTERM was sent to all processes of the session */
     bool is_unsaved;
     uint64_t timeout_ms, deadline_ms, kill_ms, saved_ms;
 };
@@ -78,10 +81,10 @@ static _Noreturn void become_program(char **arguments, int output, int failure) 
     (void)sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     (void)setpgid(0, 0);
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* without a runner, nobody would end it */
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* if the runner died, nobody would end the program */
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     if (fd >= 0) {
-        (void)!write(fd, "500", 3); /* where memory runs out, it goes before the node does */
+        (void)!write(fd, "500", 3); /* the OOM killer must choose the program before the node */
     }
     if (chdir("/") == 0 && dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0) {
         (void)execv(arguments[0], arguments);
@@ -114,32 +117,36 @@ static int start_program(struct runner *r, char **arguments) {
     return failure;
 }
 
-/* By session and not by process group: timeout(1), for one, makes a group of its own. Nobody else
- * can be in this session, since its leader's pid is taken as long as this process lives. Returns
- * whether there was anybody. */
-static bool signal_all(int signal_number) {
+/* Sends a signal to each process that `is_meant` selects. Returns whether there was one. */
+static bool signal_processes(bool (*is_meant)(pid_t pid), int signal_number) {
     DIR *processes = opendir("/proc");
     bool is_anybody = false;
-    for (struct dirent *entry = processes == NULL ? NULL : readdir(processes); entry != NULL;
-         entry = readdir(processes)) {
+    if (processes == NULL) {
+        return false;
+    }
+    for (struct dirent *entry = readdir(processes); entry != NULL; entry = readdir(processes)) {
         uint64_t pid = 0;
-        if (text_to_u64(entry->d_name, 1, INT32_MAX, &pid) && (pid_t)pid != getpid() &&
-            getsid((pid_t)pid) == getpid()) {
+        if (text_to_u64(entry->d_name, 1, INT32_MAX, &pid) && is_meant((pid_t)pid)) {
             (void)kill((pid_t)pid, signal_number);
             is_anybody = true;
         }
     }
-    if (processes != NULL) {
-        (void)closedir(processes);
-    }
+    (void)closedir(processes);
     return is_anybody;
+}
+
+/* Selects the program and all that it has started. They are found by session and not by process
+ * group, because programs such as timeout(1) make a group of their own. No stranger can be in this
+ * session: its id is the runner's pid, which isn't reused while the runner lives. */
+static bool is_in_session(pid_t pid) {
+    return pid != getpid() && getsid(pid) == getpid();
 }
 
 static void end_all(struct runner *r, uint64_t now_ms) {
     if (!r->is_ending) {
         r->is_ending = true;
         r->kill_ms = now_ms + (r->timeout_ms < GRACE_MAX_MS ? r->timeout_ms : GRACE_MAX_MS);
-        (void)signal_all(SIGTERM);
+        (void)signal_processes(is_in_session, SIGTERM);
     }
 }
 
@@ -168,7 +175,8 @@ static void read_signals(struct runner *r, uint64_t now_ms) {
 }
 
 static bool is_over(const struct runner *r, uint64_t now_ms) {
-    return (r->has_left && !signal_all(0)) || (r->is_ending && now_ms >= r->kill_ms + GIVE_UP_MS);
+    return (r->has_left && !signal_processes(is_in_session, 0)) ||
+           (r->is_ending && now_ms >= r->kill_ms + GIVE_UP_MS);
 }
 
 static int time_to_wait_ms(const struct runner *r, uint64_t now_ms) {
@@ -196,16 +204,17 @@ static void watch(struct runner *r) {
             end_all(r, now_ms);
         }
         if (r->has_left) {
-            end_all(r, now_ms); /* what it left behind */
+            end_all(r, now_ms); /* ends the processes that the program has left behind */
         }
         if (r->is_ending && now_ms >= r->kill_ms) {
-            (void)signal_all(SIGKILL);
+            (void)signal_processes(is_in_session, SIGKILL);
         }
         if (r->is_unsaved && now_ms >= r->saved_ms + SAVE_EVERY_MS) {
             save(r);
         }
     }
-    /* The rest, and no more: what left the session may still write. */
+    /* Read what is left in the pipe, but only twice: a process that has left the session may go on
+     * writing for ever. */
     for (int i = 0; i < 2 && read_output(r); i++) {
     }
 }
@@ -235,10 +244,11 @@ static int run(struct runner *r, char **arguments) {
     if (r->signals < 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 ||
         fcntl(RUNNER_RECORD_FD, F_SETFD, FD_CLOEXEC) != 0 ||
         !record_write(RUNNER_RECORD_FD, &r->record) || !record_sync(RUNNER_RECORD_FD, r->data)) {
-        return errno; /* it isn't certain that the start is remembered */
+        return errno; /* without a synced record, the program must not start */
     }
     output_open(r->printed, r->data, r->id);
-    /* A disk can keep it waiting until nobody wants the program any more. */
+    /* A slow disk may have delayed the runner until the program was stopped or has timed out. The
+     * program doesn't start then. */
     uint64_t now_ms = clock_boottime_ms(&clock_system);
     read_signals(r, now_ms);
     if (now_ms >= r->deadline_ms) {
@@ -258,7 +268,7 @@ int program_run(int argc, char **argv) {
         !text_to_u64(argv[RUNNER_TIMEOUT_MS], 1, PROGRAM_TIMEOUT_MAX_MS, &r.timeout_ms)) {
         return EXIT_FAILURE;
     }
-    (void)prctl(PR_SET_NAME, RUNNER_NAME); /* or a `killall noctuad` would be meant for it, too */
+    (void)prctl(PR_SET_NAME, RUNNER_NAME); /* so that `killall noctuad` spares the runner */
     r.data = argv[RUNNER_DATA];
     r.id = argv[RUNNER_ID];
     printed.fd = -1;
@@ -274,7 +284,28 @@ int program_run(int argc, char **argv) {
     r.record.report.end_ms = clock_wall_ms(&clock_system);
     save(&r);
     (void)record_sync(RUNNER_RECORD_FD, r.data);
-    (void)close(RUNNER_RECORD_FD); /* only now others see the result */
+    (void)close(RUNNER_RECORD_FD); /* releases the lock, so that others see the result */
     record_clean(r.data);
     return EXIT_SUCCESS;
+}
+
+/* --- ending all runners, from a container's init --- */
+
+/* /proc/PID/stat begins "PID (NAME) STATE PARENT". */
+static bool is_own_runner(pid_t pid) {
+    char path[32], expected[48], stat[96] = "";
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", pid);
+    size_t length = (size_t)snprintf(expected, sizeof expected, "%d (" RUNNER_NAME ") ", pid);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd >= 0) {
+        (void)!read(fd, stat, sizeof stat - 1);
+        (void)close(fd);
+    }
+    return strncmp(stat, expected, length) == 0 && strtol(stat + length + 1, NULL, 10) == getpid();
+}
+
+/* Finds the runners in /proc and not by their records, because a failed disk may be the reason why
+ * the daemon has ended. */
+void program_interrupt_children(void) {
+    (void)signal_processes(is_own_runner, RUNNER_INTERRUPT_SIGNAL);
 }

@@ -1,3 +1,5 @@
+/* The daemon's side of a program: starts a runner for it, reads its record, and asks the runner to
+ * stop (see program/program.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -17,17 +19,27 @@
 
 /* --- what the program gets --- */
 
-/* All that it takes over from this process: in the rest there may be secrets (`env:NAME`). */
+/* The only variables that a program inherits from this process. The others may hold secrets
+ * (`env:NAME`). */
 static const char *const inherited[] = {"PATH",   "HOME", "USER", "LOGNAME", "SHELL",
                                         "TMPDIR", "LANG", "TZ",   "LC_ALL"};
 enum { OWN_COUNT = 5, VARIABLE_SIZE = 32 + EID_SIZE };
 
 struct environment {
     char own[OWN_COUNT][VARIABLE_SIZE];
-    char *taken[ARRAY_LENGTH(inherited)];
     char *all[OWN_COUNT + ARRAY_LENGTH(inherited) + 1];
 };
 
+/* Returns the entry "NAME=VALUE" of this process's environment, or NULL. */
+static char *find_variable(const char *name) {
+    char **entry = environ;
+    while (*entry != NULL && !(text_starts_with(*entry, name) && (*entry)[strlen(name)] == '=')) {
+        entry++;
+    }
+    return *entry;
+}
+
+/* Returns false if one of the request's values is too long. */
 static bool make_environment(const struct program_request *request, struct environment *ret) {
     char epoch[32];
     (void)snprintf(epoch, sizeof epoch, "%" PRIu64, request->epoch);
@@ -46,24 +58,13 @@ static bool make_environment(const struct program_request *request, struct envir
         ret->all[count++] = ret->own[i];
     }
     for (size_t i = 0; i < ARRAY_LENGTH(inherited); i++) {
-        const char *value = getenv(inherited[i]);
-        ret->taken[i] = NULL;
-        if (value != NULL && asprintf(&ret->taken[i], "%s=%s", inherited[i], value) < 0) {
-            ret->taken[i] = NULL;
-            fits = false;
-        }
-        if (ret->taken[i] != NULL) {
-            ret->all[count++] = ret->taken[i];
+        char *entry = find_variable(inherited[i]);
+        if (entry != NULL) {
+            ret->all[count++] = entry;
         }
     }
     ret->all[count] = NULL;
     return fits;
-}
-
-static void forget_environment(struct environment *environment) {
-    for (size_t i = 0; i < ARRAY_LENGTH(inherited); i++) {
-        free(environment->taken[i]);
-    }
 }
 
 /* --- the runner's process --- */
@@ -71,8 +72,8 @@ static void forget_environment(struct environment *environment) {
 /* Runners that this process started and hasn't waited for: 0 is a free place. */
 static pid_t runners[PROGRAM_RUNNING_MAX];
 
-/* Those that have ended would stay as zombies; until then no other process has their pids. Returns
- * a free place, or NULL. */
+/* Waits for the runners that have ended, which would otherwise stay zombies. Their pids can't be
+ * reused before this wait. Returns a free element of `runners`, or NULL. */
 static pid_t *reap_runners(void) {
     pid_t *place = NULL;
     for (size_t i = 0; i < PROGRAM_RUNNING_MAX; i++) {
@@ -93,7 +94,7 @@ static int launch_runner(char *const *arguments, char *const *environment, int r
     posix_spawnattr_t attributes;
     sigset_t none, all;
     (void)sigemptyset(&none);
-    (void)sigfillset(&all); /* signals that are ignored here would stay so in the program */
+    (void)sigfillset(&all); /* or the program would inherit the signals that are ignored here */
     int failure = posix_spawn_file_actions_init(&files);
     if (failure != 0) {
         return failure;
@@ -131,7 +132,6 @@ static enum error_code start(const struct program_request *request, struct comma
     int failure = make_environment(request, &environment)
                       ? launch_runner(arguments, environment.all, record, ret_runner)
                       : E2BIG;
-    forget_environment(&environment);
     return failure == 0 ? ERROR_OK
                         : error_set(error, ERROR_UNAVAILABLE, "%s can't be started: %s",
                                     command->words[0], strerror(failure));
@@ -140,7 +140,8 @@ static enum error_code start(const struct program_request *request, struct comma
 enum error_code program_start(const struct program_request *request, struct error *error) {
     struct command command;
     int record = -1;
-    /* First of all: no other error may pass for "it was never started". */
+    /* Look for an earlier start first, because the caller takes any error but ERROR_EXISTS to mean
+     * that the program was never started. */
     enum error_code code = record_open(request->data, request->id, &record, error);
     if (code == ERROR_OK && record >= 0) {
         (void)close(record);
@@ -168,7 +169,7 @@ enum error_code program_start(const struct program_request *request, struct erro
     if (code != ERROR_OK) {
         record_remove(request->data, request->id);
     }
-    (void)close(record); /* the runner holds the lock on */
+    (void)close(record); /* the runner's copy of the descriptor keeps the lock */
     return code;
 }
 
@@ -184,7 +185,8 @@ enum error_code program_look(const char *data, const char *id, struct program_re
         return code;
     }
     if (fd >= 0) {
-        /* In this order: a runner writes the result, and then lets go. */
+        /* Test the lock before reading, because a runner writes the result before it releases the
+         * lock. */
         bool is_held = record_is_held(fd);
         bool is_whole = record_read(fd, &record);
         bool has_ended = is_whole && record.report.state == PROGRAM_ENDED;
@@ -206,7 +208,8 @@ enum error_code program_stop(const char *data, const char *id, struct error *err
     }
     bool is_known = fd >= 0 && record_is_held(fd) && record_read(fd, &record) && record.runner > 0;
     int runner = is_known ? pidfd_open(record.runner, 0) : -1;
-    /* Held still: then the descriptor is that of the runner, and of no later process. */
+    /* If the record is still locked, the runner was alive at pidfd_open. So the descriptor refers
+     * to the runner, and not to a later process with the same pid. */
     bool is_told =
         runner >= 0 && record_is_held(fd) && pidfd_send_signal(runner, SIGTERM, NULL, 0) == 0;
     if (runner >= 0) {

@@ -110,11 +110,8 @@ static inline int setup(void **state) {
                                           .client = fake_client(),
                                           .node = "n1",
                                           .secrets = "/nowhere"};
-    struct error error;
-    return probe_mongo_create(&scene.loop, &scene.clock, &entropy_system, &options, &scene.watch,
-                              &error) == ERROR_OK
-               ? 0
-               : -1;
+    scene.watch = probe_mongo_create(&scene.loop, &scene.clock, &entropy_system, &options);
+    return 0;
 }
 
 static inline int teardown(void **state) {
@@ -131,9 +128,7 @@ static inline int teardown(void **state) {
 }
 
 static inline void configure(void) {
-    struct error error;
-    assert_int_equal(probe_mongo_configure(scene.watch, scene.spec, scene.active, &error),
-                     ERROR_OK);
+    probe_mongo_configure(scene.watch, scene.spec, scene.active);
 }
 
 /* Until so many rounds more have given results. */

@@ -29,11 +29,10 @@ enum error_code probe_engine_configure(struct probe_engine *engine,
     return ERROR_OK;
 }
 
-enum error_code probe_mongo_configure(struct probe_mongo *watch, const struct spec *spec,
-                                      const uint32_t active[SERVICE_MAX], struct error *error) {
-    (void)watch, (void)spec, (void)error;
+void probe_mongo_configure(struct probe_mongo *watch, const struct spec *spec,
+                           const uint32_t active[SERVICE_MAX]) {
+    (void)watch, (void)spec;
     scene.set_active = active[0];
-    return ERROR_OK;
 }
 
 bool probe_mongo_has_members(const struct probe_mongo *watch, uint32_t service, uint32_t region) {

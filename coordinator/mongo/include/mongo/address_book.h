@@ -17,7 +17,7 @@
 
 struct address_choice {
     bool is_made;
-    uint32_t side; /* a place in `names` */
+    uint32_t side; /* an index in `names` */
 };
 
 struct address_entry {
@@ -27,7 +27,8 @@ struct address_entry {
 };
 
 struct address_book {
-    struct address_choice choice; /* the last of any member: for members that never answered */
+    /* the latest choice for any member; used for members that never answered */
+    struct address_choice choice;
     uint32_t count;
     struct address_entry entries[ADDRESS_BOOK_MAX]; /* newest first; no name stands in two */
 };
@@ -36,7 +37,7 @@ struct address_book {
 void address_book_learn(struct address_book *book, const struct mongo_config *config);
 /* Adds a member from an older source, unless the book has one of the member's names. */
 void address_book_add(struct address_book *book, const struct mongo_config_member *member);
-/* A member of the set has answered under this name. */
+/* Notes that a member has answered under this name, so that the name is dialed from now on. */
 void address_book_choose(struct address_book *book, const char *name);
 
 /* The member that has this name; NULL: none. */

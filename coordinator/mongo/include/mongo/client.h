@@ -42,8 +42,8 @@ struct mongo_target {
     char credentials[URL_SIZE];       /* "file:NAME" or "env:NAME" of user:password; "": none */
     char secrets[MONGO_SECRETS_SIZE]; /* the directory of file:NAME, and of the URI's files */
     char auth_source[NAME_SIZE];      /* as a look-up found it; "": the URI's, or the default */
-    /* Of each blocking step: connect, log in, ask. What is sent ONCE has its question's own time
-     * for the answer. */
+    /* The limit for each blocking step: connecting, logging in and asking. With MONGO_ONCE, the
+     * wait for the answer is limited by the timeout of the question instead. */
     uint32_t timeout_ms;
 };
 
@@ -51,9 +51,11 @@ struct mongo_reply {
     enum mongo_result result;
     int32_t server_code; /* SERVER, AUTH: the server's `code`; else 0 */
     uint32_t took_ms;
-    const bson_t *document; /* OK, SERVER: what it said; ends with the callback. Else NULL */
-    const char *detail;     /* why not, for people: printable, no secret. "" with OK */
-    bool is_anonymous;      /* OK of a hello without a login: the server answers nothing else */
+    /* with OK or SERVER: the server's reply, valid during the callback; else NULL */
+    const bson_t *document;
+    const char *detail;     /* the reason of a failure, printable and without secrets; "" with OK */
+    /* hello was answered without a login; the server answers no other command */
+    bool is_anonymous;
 };
 
 /* Called exactly once for each question, from the loop; with CANCELLED from inside
@@ -61,7 +63,7 @@ struct mongo_reply {
 typedef void (*mongo_reply_cb)(void *context, const struct mongo_reply *reply);
 
 enum mongo_manner {
-    MONGO_REPEATABLE, /* on the kept connection, and once more on a new one where that was closed */
+    MONGO_REPEATABLE, /* sent on the kept connection, and again on a new one if that was closed */
     MONGO_ONCE,       /* on a connection of its own, sent at most once */
 };
 
@@ -69,13 +71,12 @@ enum mongo_manner {
 enum error_code mongo_client_create(uv_loop_t *loop, uint32_t thread_max,
                                     struct mongo_client **ret_client, struct error *error);
 
-/* All links must have been destroyed. Calls on_closed once, from the loop, without waiting for
- * threads that hang: they free what is theirs when they return. NULL: on_closed is called at once.
- */
+/* All links must have been destroyed. Calls on_closed once, from the loop, or at once if `client`
+ * is NULL. Doesn't wait for threads that hang: they free their own memory when they return. */
 void mongo_client_destroy(struct mongo_client *client, void (*on_closed)(void *context),
                           void *context);
 
-/* NULL: no memory. The first question connects. */
+/* Never fails. The connection is made for the first question. */
 struct mongo_link *mongo_link_create(struct mongo_client *client,
                                      const struct mongo_target *target);
 /* NULL is fine. */
@@ -86,14 +87,15 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
                     enum mongo_manner manner, uint32_t timeout_ms, mongo_reply_cb callback,
                     void *context);
 
-/* Where to begin: {hosts: ["name:port", ..], setName: text, authSource: text, if DNS names one}.
- * Asks DNS for a mongodb+srv URI, else answers what the URI says. */
+/* Looks up the seeds. The reply is {hosts: ["name:port", ..], setName: text, authSource: text},
+ * with authSource only if DNS names one. A mongodb+srv URI is resolved through DNS; for any other
+ * URI the reply repeats what the URI says. */
 void mongo_link_look_up(struct mongo_link *link, uint32_t timeout_ms, mongo_reply_cb callback,
                         void *context);
 
 struct mongo_client_stats {
-    uint32_t thread_count, busy_count; /* busy: in a question, also one that was given up */
-    uint64_t question_count;           /* ever */
+    /* busy threads run a question, even one that has timed out */
+    uint32_t thread_count, busy_count;
 };
 
 void mongo_client_stats(const struct mongo_client *client, struct mongo_client_stats *ret_stats);

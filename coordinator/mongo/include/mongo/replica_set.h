@@ -10,7 +10,7 @@
 struct set_member {
     struct mongo_config_member config;
     uint32_t region; /* NONE_INDEX: no tag, or one that is no region */
-    /* Of its last answer; what it doesn't know then is zero. */
+    /* The following come from the member's last answer. Values that the answer lacked are zero. */
     uint64_t answered_ms; /* when that was asked; 0: never */
     bool answers;         /* to the last question */
     bool writable;
@@ -21,18 +21,20 @@ struct set_member {
     char sync_source[MONGO_HOST_SIZE];
     char trouble[MONGO_TROUBLE_SIZE];
     enum mongo_result result; /* of the last question */
-    /* By itself or by hearsay, whichever is newer. */
+    /* The following come from the member itself or from what other members say of it, whichever is
+     * newer. */
     struct mongo_optime optime;
     uint64_t optime_ms; /* 0: never */
     uint64_t config_version, config_term, config_ms;
-    /* What another member last said of it, and that member's own term: for a member that answers
-     * nothing but hello. */
+    /* The state that another member last reported for this member, and the reporting member's own
+     * term. Used if this member answers nothing but hello. */
     enum mongo_state heard_state;
     uint64_t heard_term;
-    /* Its config, read when it had this term, says the same as the newest, but for the term. */
+    /* The member's config was read when it had the term `alike_term`, and it differed from the
+     * newest config at most in that term. */
     bool is_alike;
     uint64_t alike_term;
-    uint64_t rollback_ms; /* it was last in ROLLBACK; 0: never */
+    uint64_t rollback_ms; /* when the member was last in ROLLBACK; 0: never */
 };
 
 struct replica_set {
@@ -41,15 +43,15 @@ struct replica_set {
     struct mongo_region regions[REGION_MAX];
     bool is_known; /* a config was read */
     struct mongo_config config;
-    uint64_t config_ms; /* when the newest read of it was asked */
+    uint64_t config_ms; /* when the newest config was last asked for */
     uint32_t member_count;
     struct set_member members[MONGO_SET_MEMBER_MAX];
-    /* The last that was seen to be the writable primary, also when it is gone. */
+    /* The member that was last seen as the writable primary, even if it is gone now. */
     uint32_t last_primary; /* `_id`; NONE_INDEX: none was seen */
     uint64_t last_primary_ms, last_primary_term;
     uint32_t default_w;     /* by getDefaultRWConcern, as in struct mongo_facts */
     uint32_t oplog_start_s; /* 0: not known */
-    uint64_t write_ms;      /* the last canary that went well was sent; 0: never */
+    uint64_t write_ms;      /* when the last successful canary write was sent; 0: never */
     uint32_t write_took_ms;
     uint32_t write_rate_milli; /* of the last primary; MONGO_RATE_UNKNOWN */
     char write_trouble[MONGO_TROUBLE_SIZE];
@@ -59,7 +61,7 @@ struct replica_set {
 struct set_answer {
     uint64_t asked_ms;
     enum mongo_result result; /* of hello: nothing else was asked unless OK */
-    int32_t status_code;      /* the server's, where it refused replSetGetStatus; else 0 */
+    int32_t status_code;      /* the server's error code if it refused replSetGetStatus; else 0 */
     enum mongo_result status_result;
     bool is_anonymous; /* the server holds no users, and answered hello alone */
     bool has_config;
@@ -68,10 +70,10 @@ struct set_answer {
     struct mongo_config config;
 };
 
-/* MONGO_TROUBLE_STANDALONE and its like for a server that answered, and is no member of the set of
- * that name; else NULL. */
+/* Returns a word such as MONGO_TROUBLE_STANDALONE if the server has answered but is no member of
+ * the set with that name. Otherwise returns NULL. */
 const char *set_answer_stranger(const struct set_answer *answer, const char *set_name);
-/* Why a seed tells no config, as a stable word; "": nothing is wrong with the seed. */
+/* Returns a stable word for why a seed gave no config, or "" if nothing is wrong with the seed. */
 const char *set_answer_trouble(const struct set_answer *answer, const char *set_name);
 /* Takes the reply to hello. False: the server would answer no other question. */
 bool set_answer_take_hello(struct set_answer *answer, const bson_t *reply, bool is_anonymous);
@@ -82,27 +84,30 @@ bool set_answer_is_uninitiated(const struct set_answer *answer);
 bool set_answer_config_is_ahead(const struct set_answer *answer);
 
 void replica_set_init(struct replica_set *set, const char *name);
-/* The spec's regions; members are placed anew. */
+/* Sets the names of the spec's regions, and assigns each member to its region again. */
 void replica_set_place(struct replica_set *set, const char *const *regions, uint32_t count);
 
-/* Takes what `host` answered. True: the members or their regions are other ones now. */
+/* Records what `host` has answered. Returns whether the answer brought a newer config. */
 bool replica_set_take(struct replica_set *set, const char *host, const struct set_answer *answer);
 
 struct set_member *replica_set_find(struct replica_set *set, const char *host);
 
-/* The place of the writable primary; NONE_INDEX: none, or one seen before `since_ms`. */
+/* Returns the index of the writable primary in `members`. Returns NONE_INDEX if there is none, or
+ * if its last answer is from before `since_ms`. */
 uint32_t replica_set_primary(const struct replica_set *set, uint64_t since_ms);
 
-/* Keeps it as the last one. `primary`: its place, of this round. Of another one than before, or in
- * another term, the rate of writes isn't known. */
+/* Remembers the member with the index `primary` as the last primary. If the member or its term has
+ * changed, the rate of writes becomes unknown. */
 void replica_set_note_primary(struct replica_set *set, uint32_t primary);
 
-/* Whether a member is tagged with the region, whatever it may do. */
+/* Returns whether any member, electable or not, is tagged with the region. */
 bool replica_set_has_members(const struct replica_set *set, uint32_t region);
 
-/* It answered the last question, which was asked then or later. */
+/* Returns whether the member answered its last question, and that question was sent at `since_ms`
+ * or later. */
 bool set_member_is_fresh(const struct set_member *member, uint64_t since_ms);
-/* Could become primary, were it well: votes, priority, data, neither hidden nor delayed. */
+/* Returns whether the config lets the member become primary: it has a vote, a priority and data,
+ * and is neither hidden nor delayed. */
 bool set_member_is_electable(const struct set_member *member);
 
 void replica_set_facts(const struct replica_set *set, uint64_t now_ms, struct mongo_facts *ret);

@@ -21,8 +21,8 @@ struct mongo_hello {
     bool writable; /* isWritablePrimary, or ismaster */
     bool secondary, arbiter;
     bool is_mongos;
-    /* The process has loaded no config since its start, as far as topologyVersion tells (4.4 and
-     * later): a removed member answers alike, but has loaded one. */
+    /* The server has loaded no config since its start, as far as topologyVersion tells (4.4 and
+     * later). A member that was removed gives the same hello otherwise, but has loaded a config. */
     bool never_had_config;
     uint64_t config_version;             /* setVersion; 0: not told */
     char set_name[NAME_SIZE];            /* "": in no set, or not yet */
@@ -30,7 +30,7 @@ struct mongo_hello {
     uint32_t wire_version;               /* maxWireVersion */
     uint64_t election_term;              /* of electionId, by a primary; 0: not told */
     uint32_t host_count;                 /* hosts, passives and arbiters */
-    uint32_t passives_from, passives_to; /* their places in `hosts` */
+    uint32_t passives_from, passives_to; /* the range of the passives in `hosts` */
     char hosts[MONGO_SET_MEMBER_MAX][MONGO_HOST_SIZE];
 };
 
@@ -40,7 +40,8 @@ struct mongo_status_member {
     enum mongo_state state;
     bool self, healthy;
     struct mongo_optime optime, durable; /* applied, on disk; seconds 0: not known */
-    uint32_t heard_age_ms; /* before the reply; 0 of itself; MONGO_AGE_NEVER: not told */
+    /* age of the last heartbeat; 0 for the sender itself; MONGO_AGE_NEVER: not told */
+    uint32_t heard_age_ms;
     uint64_t config_version, config_term; /* 0: not told */
     char sync_source[MONGO_HOST_SIZE];    /* "": none, or not told */
 };
@@ -51,8 +52,8 @@ struct mongo_status {
     uint64_t term; /* 0: not told */
     uint32_t heartbeat_ms;
     uint32_t voter_count; /* votingMembersCount; 0: not told */
-    /* Of what it knows a majority to have, and of what it has on disk itself; seconds 0: not told.
-     */
+    /* The newest write that the member knows a majority to have, and the newest write on its own
+     * disk. `seconds` is 0 if the reply doesn't say. */
     struct mongo_optime committed, durable;
     uint32_t member_count;
     struct mongo_status_member members[MONGO_SET_MEMBER_MAX];
@@ -62,21 +63,23 @@ struct mongo_config_member {
     uint32_t id;
     char host[MONGO_HOST_SIZE];
     char horizons[MONGO_HORIZON_MAX][MONGO_HOST_SIZE]; /* its other names; "": no more */
-    char tag[MONGO_TAG_SIZE];                          /* of the asked name; "": none */
+    /* the value of the tag that the caller named; "": none */
+    char tag[MONGO_TAG_SIZE];
     uint32_t priority_milli;
     bool votes, hidden, arbiter;
     bool kept_out; /* has the tag MONGO_WAS_TAG */
     uint32_t delay_s;
 };
 
-/* Of a member without a vote since a forced reconfiguration: "votes/priority", as it had them. */
+/* The tag of a member that a forced reconfiguration has left without a vote. Its value is
+ * "votes/priority", as the member had them before. */
 #define MONGO_WAS_TAG "noctua_was"
 #define MONGO_FENCE_TAG "noctua"
 
 struct mongo_config {
     char set_name[NAME_SIZE];
     uint64_t version, term; /* term 0: none (3.6 to 4.2, or forced) */
-    uint64_t content;       /* equal in configs that differ in their term at most */
+    uint64_t content;       /* a hash of the config without its term */
     uint32_t election_timeout_ms, heartbeat_ms;
     uint32_t default_w;   /* getLastErrorDefaults (before 5.0), as in struct mongo_facts */
     uint64_t fence_epoch; /* the highest in the members' tags MONGO_FENCE_TAG; 0: none */
@@ -91,29 +94,31 @@ void mongo_read_status(const bson_t *reply, struct mongo_status *ret);
 bool mongo_read_config(const bson_t *reply, const char *tag, struct mongo_config *ret);
 /* One document of a config's `members`. False: it has no id, or no host. */
 bool mongo_read_config_member(const bson_t *from, const char *tag, struct mongo_config_member *ret);
+/* Returns whether the member that sent the status has this config, by its version and term. */
+bool mongo_status_has_config(const struct mongo_status *status, const struct mongo_config *config);
 /* Whether `name` is the member's host, or its name in a horizon. */
 bool mongo_member_has_name(const struct mongo_config_member *member, const char *name);
 
-/* ... of a write: true when it says that one document was written and a majority has it. Else
- * *ret_trouble is a stable word: "not_primary", "wtimeout", "auth", "write_error". */
+/* Reads the reply to a write. Returns true if one document was written and a majority has it.
+ * Otherwise *ret_trouble is a stable word: "not_primary", "wtimeout", "auth" or "write_error". */
 bool mongo_read_write(const bson_t *reply, const char **ret_trouble);
 
 /* Seconds of the first entry that a `find` on the oplog gave; 0: none. */
 uint32_t mongo_read_oplog_start(const bson_t *reply);
-/* The term of the entry that a `find` gave; 0: there is none, or it is from before any election.
- * False: it can't be told. */
+/* Gives the term of the oplog entry that a `find` returned, or 0 if there is no entry or it is from
+ * before any election. Returns false if the reply doesn't tell. */
 bool mongo_read_oplog_term(const bson_t *reply, uint64_t *ret_term);
 
 /* Whether a `find` says that there is no such document. */
 bool mongo_read_none(const bson_t *reply);
 
-/* ... of serverStatus: how many inserts, updates and deletes clients have asked for since the
- * server started. False: it doesn't say. */
+/* Reads from serverStatus how many inserts, updates and deletes clients have asked for since the
+ * server started. Returns false if the reply doesn't say. */
 bool mongo_read_writes(const bson_t *reply, uint64_t *ret_count);
 
-/* ... of getDefaultRWConcern from 5.0 on. */
+/* Reads from getDefaultRWConcern (5.0 and later) whether a default write concern is set. */
 enum mongo_concern mongo_read_concern(const bson_t *reply);
-/* ... from 4.4 on: default_w of struct mongo_facts. */
+/* Reads `default_w` of struct mongo_facts from getDefaultRWConcern (4.4 and later). */
 uint32_t mongo_read_default_w(const bson_t *reply);
 
 /* mongo_link_look_up's answer. */

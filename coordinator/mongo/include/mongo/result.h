@@ -3,6 +3,7 @@
 #define MONGO_RESULT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* code, text (the stable word, below MONGO_TROUBLE_SIZE characters), meaning */
 #define MONGO_RESULT_TABLE(X)                                                                      \
@@ -31,7 +32,10 @@ enum mongo_result {
 };
 
 const char *mongo_result_text(enum mongo_result result);
-/* Whether it tells about this node's login, and nothing about the member. */
+/* Returns whether the result tells about this node's login, and nothing about the member. */
 bool mongo_result_is_login(enum mongo_result result);
+/* Returns whether a server's error code says that the member is no primary (any more), or is
+ * shutting down. The codes are those of MongoDB's error_codes.yml. */
+bool mongo_code_is_state_change(uint64_t code);
 
 #endif

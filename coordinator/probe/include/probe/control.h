@@ -19,22 +19,22 @@
 #define PROBE_CONTROL_TIMEOUT_MS 1000
 #define PROBE_CONTROL_TRIES 2
 
-/* The rule itself, for a simulator as well. */
+/* Returns whether so many reached targets are enough. */
 bool probe_control_suffices(uint32_t reached_count, uint32_t total_count);
 
 struct probe_control_options {
-    /* What probe_control_reaches says has changed. May be NULL. */
+    /* Called when the result of probe_control_reaches changes. May be NULL. */
     void (*on_change)(void *context, bool reaches);
     void *context;
-    uint32_t interval_ms, timeout_ms; /* 0: as above */
+    uint32_t interval_ms, timeout_ms; /* 0: PROBE_CONTROL_INTERVAL_MS, PROBE_CONTROL_TIMEOUT_MS */
     resolver_function resolve;        /* NULL: getaddrinfo(3) */
     void *resolve_context;
 };
 
 struct probe_control;
 
-/* addresses: `count` texts, copied. ERROR_INVALID (names the address), ERROR_LIMIT,
- * ERROR_NO_MEMORY. */
+/* `addresses` has `count` texts, which are copied. Returns ERROR_INVALID (the message names the
+ * address), ERROR_LIMIT, or an error of probe_engine_create. */
 enum error_code probe_control_create(uv_loop_t *loop, const struct clock *clock,
                                      const struct entropy *entropy, const char *const *addresses,
                                      size_t count, const struct probe_control_options *options,

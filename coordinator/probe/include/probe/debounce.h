@@ -1,22 +1,23 @@
-/* From results to one check's verdict, and from checks to one node's opinion of a (service,
- * region). Pure: no clock, no I/O, no memory.
+/* Turns the results of a check into its state, and the states of the checks into this node's
+ * opinion of a service in a region. These functions use no clock, no I/O and no allocation.
  *
- * A check is unknown until `rise` good or `fall` bad results in a row made it up or down, and stays
- * so until the opposite run is complete. Void results (the node's own trouble) count as neither and
- * break no run; but PROBE_VOID_MAX of them in a row make the check unknown, since then nobody is
- * looking any more.
+ * A check is unknown until `rise` good or `fall` bad results in a row make it up or down. It keeps
+ * that state until the opposite run is complete. A void result tells about this node's own trouble:
+ * it is neither good nor bad, and breaks no run. But PROBE_VOID_MAX void results in a row make the
+ * check unknown, because the target is then no longer observed.
  *
- * A source (core/spec.h) is unknown after `fall` void results already, and is then left out of the
- * opinion. A source only ever counts against a region: its data may be minutes old.
+ * A source (a check that asks Prometheus or CloudWatch) is unknown after only `fall` void results,
+ * and is then left out of the opinion. A source can only count against a region, because its data
+ * may be minutes old.
  *
- * Evidence: a down opinion cites the log index that was applied when the first
- * of the last `fall` probes started, and when the last one did. It is of one check, and of bad
- * results in a row: after a good one there is none until `fall` bad ones have followed. The last
- * failure stands until the result of the next probe is overdue.
+ * A down opinion carries evidence: the log indexes that were applied when the first and the last of
+ * the latest `fall` probes started. These probes belong to one check, and all have failed. So after
+ * a good result there is no evidence until `fall` bad results have followed. The last failure
+ * counts until the result of the next probe is overdue.
  *
- * What a check asks of a region may depend on whether the service is active there. Once it isn't
- * any more, failures that only say what the active one lacked are excused: the state is again what
- * it was before them. */
+ * A check may demand more of the region where the service is active, such as a primary. When the
+ * service leaves that region, failures of that extra demand are "excused": the check returns to the
+ * state that it had before them. */
 #ifndef PROBE_DEBOUNCE_H
 #define PROBE_DEBOUNCE_H
 
@@ -47,42 +48,47 @@ struct probe_rule {
 struct probe_debounce {
     struct probe_rule rule;
     enum probe_state state;
-    uint32_t ok_run, fail_run, void_run;   /* in a row; voids break neither of the others */
+    /* results in a row; a void result resets neither of the other two */
+    uint32_t ok_run, fail_run, void_run;
     uint64_t start_indexes[PROBE_RUN_MAX]; /* of the last failures: ring by fail_count */
     uint64_t last_fail_start_ms;
-    uint64_t failing_since_ms;                 /* start of the run's first failure; 0: no run */
-    uint64_t changed_at_ms;                    /* finish of the result that made the state */
+    /* when the current run of failures began; 0: no run */
+    uint64_t failing_since_ms;
+    uint64_t changed_at_ms;                    /* when the result arrived that set `state` */
     uint64_t ok_count, fail_count, void_count; /* ever */
-    struct probe_result last;                  /* with its code as counted; see has_result */
+    /* valid if has_result; a late result has the code STALLED */
+    struct probe_result last;
     bool has_result;
     enum probe_result_code last_fail_code; /* OK: none yet */
     uint32_t last_fail_http_status;        /* 0: none was received */
-    /* The failures since the check was last well (neither down nor in a run of them): the state
-     * before the first, and the code that they share. OK: none, or they differ. */
+    /* For probe_debounce_excuse, about the failures since the check was last neither down nor
+     * failing: the state before the first of them, and their common code. The code is PROBE_OK if
+     * there are no such failures, or if their codes differ. */
     enum probe_state state_before;
     enum probe_result_code shared_code;
     struct probe_share share;
 };
 
-/* The rule's limits are the caller's to check (probe_engine does). */
+/* The caller must have checked that `rise` and `fall` are within their limits. */
 void probe_debounce_init(struct probe_debounce *debounce, const struct probe_rule *rule);
 
 /* Counts one result; a result that took longer than timeout + slack is counted, and kept in `last`,
  * as stalled whatever it says. True when the state changed. */
 bool probe_debounce_feed(struct probe_debounce *debounce, const struct probe_result *result);
 
-/* Takes the failures back, a down state included, where all since the check was last well have this
- * code. True when the state changed. */
+/* Forgets the current failures, and a down state that they caused, if all of them have this code.
+ * Returns whether the state changed. */
 bool probe_debounce_excuse(struct probe_debounce *debounce, enum probe_result_code code);
 
-/* False, with the results untouched: not down, or not by the last `fall` results that count. */
+/* Gives the evidence of a check that is down. Returns false, and leaves the indexes untouched, if
+ * the check isn't down or has had a good result among its last `fall`. */
 bool probe_debounce_evidence(const struct probe_debounce *debounce, uint64_t *ret_first_index,
                              uint64_t *ret_last_index);
 
 struct probe_opinion_check {
     const char *name;
     bool critical;
-    bool is_common; /* what fails it is the same for all regions, so no move can help */
+    bool is_common; /* the check tests something that all regions share, so no move can help */
     const struct probe_debounce *debounce;
 };
 
@@ -91,15 +97,16 @@ struct probe_opinion {
     bool has_evidence;                            /* only with DOWN or TOO_MANY errors */
     uint64_t first_start_index, last_start_index; /* 0 without evidence */
     uint64_t evidence_start_ms;        /* CLOCK_BOOTTIME: the start of the last cited failure */
-    uint64_t evidence_until_ms;        /* CLOCK_BOOTTIME: so long that failure stands */
+    uint64_t evidence_until_ms;        /* CLOCK_BOOTTIME: until when that failure counts */
     char worst_check[NAME_SIZE];       /* "" with UP */
-    enum probe_result_code worst_code; /* how it failed last; else its last result */
+    enum probe_result_code worst_code; /* its last failure if it is down, else its last result */
     uint32_t worst_http_status;        /* with PROBE_STATUS */
     uint64_t failing_since_ms;         /* CLOCK_BOOTTIME; 0: it has no run of failures */
     uint64_t changed_at_ms;            /* CLOCK_BOOTTIME of the last change of value */
     /* Of the critical checks: */
     enum opinion_errors errors;
-    char errors_check[NAME_SIZE]; /* with the worst errors, else the highest share; "": none */
+    /* the check with the worst `errors`, then the highest share; "": none */
+    char errors_check[NAME_SIZE];
     uint32_t errors_percent, errors_day_percent;
 };
 

@@ -29,8 +29,9 @@
 #include "probe/debounce.h"
 #include "probe/result.h"
 
-#define PROBE_TARGET_MAX 10000                /* descriptors: one a probe in flight or kept alive */
-#define PROBE_GROUP_CHECK_MAX (CHECK_MAX + 1) /* and the replica set's */
+/* each probe in flight or kept alive takes a descriptor */
+#define PROBE_TARGET_MAX 10000
+#define PROBE_GROUP_CHECK_MAX (CHECK_MAX + 1) /* one more for the check of the replica set */
 #define PROBE_STATUS_RANGE_MAX 8
 #define PROBE_URL_SIZE 512
 #define PROBE_MATCH_SIZE 256
@@ -57,10 +58,10 @@ struct probe_status_range {
     uint16_t low, high; /* both included, 100 .. 599 */
 };
 
-/* Asked of the Prometheus whose query API is at the target's URL. */
+/* A PromQL query for the Prometheus whose query API is at the target's URL. */
 struct probe_query {
     char text[QUERY_SIZE]; /* "": the target is no Prometheus */
-    double above, below;   /* such values fail; INFINITY, -INFINITY: none does */
+    double above, below;   /* values beyond these fail; INFINITY and -INFINITY mean no bound */
 };
 
 struct probe_target {
@@ -83,8 +84,9 @@ struct probe_target {
     char ca_file[PROBE_FILE_SIZE]; /* https; "": the machine's own authorities */
     char cert_file[PROBE_FILE_SIZE], key_file[PROBE_FILE_SIZE]; /* https; both or none */
     char server_name[DNS_NAME_SIZE]; /* https: SNI and the name to verify; "": the URL's host */
-    enum probe_result_code excused;  /* failures that count no more (debounce.h); OK: none */
-    bool is_common; /* what fails this check is the same for all regions (debounce.h) */
+    /* failures with this code are forgotten (debounce.h); OK: none */
+    enum probe_result_code excused;
+    bool is_common; /* the check tests something that all regions share (debounce.h) */
 };
 
 struct probe_check_view {
@@ -117,19 +119,21 @@ enum error_code probe_engine_create(uv_loop_t *loop, const struct clock *clock,
                                     const struct probe_engine_options *options,
                                     struct probe_engine **ret_engine, struct error *error);
 
-/* Replaces the set of targets (copied). One that is the same as before, but for its keys, `excused`
- * and `is_common`, keeps state and schedule. May call on_change. A target that can't be probed (its
- * URL, a number out of range) is logged and kept, unknown for ever; the others are none the worse.
- * ERROR_INVALID (a check is there twice), ERROR_LIMIT, ERROR_NO_MEMORY: nothing has changed, the
- * old set goes on under its old keys; an owner whose keys have changed empties it. Not to be called
- * from a callback. */
+/* Replaces the set of targets, which are copied. A target keeps its state and schedule if it is
+ * unchanged apart from `service`, `region`, `excused` and `is_common`. A target that can't be
+ * probed (a bad URL, a number out of range) is logged and stays unknown, without harm to the
+ * others. This function may call on_change, and must not be called from a callback.
+ *
+ * After ERROR_INVALID (a check is there twice) or ERROR_LIMIT nothing has changed: the old targets
+ * go on with their old indexes of service and region. */
 enum error_code probe_engine_configure(struct probe_engine *engine,
                                        const struct probe_target *targets, size_t count,
                                        struct error *error);
 
-/* A result of the FED check of that name, found elsewhere; its start_index is the log index that
- * was applied when the asking began. One that began before this loop last stood still is void. No
- * such check: dropped. Calls on_result, on_change. Not to be called from a callback. */
+/* Counts a result for the check of type FED with that name. The result's start_index is the log
+ * index that was applied when its probe began. The result is void if the probe began before this
+ * loop last stood still, and is dropped if there is no such check. Calls on_result and on_change,
+ * and must not be called from a callback. */
 void probe_engine_feed(struct probe_engine *engine, uint32_t service, uint32_t region,
                        const char *check, const struct probe_result *result);
 
@@ -137,13 +141,15 @@ void probe_engine_feed(struct probe_engine *engine, uint32_t service, uint32_t r
 bool probe_engine_opinion(const struct probe_engine *engine, uint32_t service, uint32_t region,
                           struct probe_opinion *ret_opinion);
 
-/* Every check, sorted by service, region, name. The view ends with the call. */
+/* Visits every check, in the order of service, region and name. A view is valid only during its
+ * visit. */
 void probe_engine_each(const struct probe_engine *engine,
                        void (*visit)(void *context, const struct probe_check_view *check),
                        void *context);
 
 struct probe_engine_stats {
-    uint64_t probe_count, stall_count; /* ever; stalls: times that the loop was late */
+    /* since the start; a stall is a time when the loop stood still */
+    uint64_t probe_count, stall_count;
     uint64_t last_stall_ms;            /* how long the last one was; 0: none yet */
     uint32_t check_count, unusable_count, in_flight_count, shard_count;
     uint32_t resolver_thread_count, resolver_queue_count;
@@ -152,8 +158,9 @@ struct probe_engine_stats {
 void probe_engine_stats(const struct probe_engine *engine, struct probe_engine_stats *ret_stats);
 
 /* Ends all probes without results, closes every handle, frees the engine and then calls on_closed
- * once, from the loop. NULL: on_closed is called at once. Not to be called from a callback of the
- * engine. A resolver thread that is stuck inside `resolve` ends by itself, later. */
+ * once, from the loop. If `engine` is NULL, on_closed is called at once. Must not be called from a
+ * callback of the engine. A resolver thread that is stuck inside `resolve` ends later, by
+ * itself. */
 void probe_engine_destroy(struct probe_engine *engine, void (*on_closed)(void *context),
                           void *context);
 

@@ -9,20 +9,20 @@
  *
  *   a region      passes when an electable, data-bearing member tagged with it answers as SECONDARY
  *                 or PRIMARY
- *   the active    ... and some member of the set, anywhere, is the writable primary. That one has
- *   one           moved by itself is no reason to suspect a region; that there is none is
+ *   the active    ... and some member of the set, anywhere, is the writable primary. A primary that
+ *   region        has moved by itself is no reason to suspect the region, but a missing primary is
  *
  * The writable primary is the one member that says so itself in the highest term that any member is
- * known to have: a stale primary's claim counts for nothing. What tells about this node instead of
- * the set (its credentials, its threads, a config that it never read) is void.
+ * known to have: a stale primary's claim counts for nothing. A result is void if it tells about this node instead of the set: about the node's credentials, its threads, or a config that it has never read.
  *
- * The canary: with a write_check each node replaces its own document there, w:majority: the leader
- * every interval, the others every MONGO_CANARY_MS, so that whoever leads next has something
- * to say at once and nine nodes cost the set about one write a second.
+ * The canary: if the spec has a write_check, each node replaces its own document in that
+ * collection, with w:majority. The leader writes every interval, and the other nodes every
+ * MONGO_CANARY_MS. So a new leader has a result at once, and nine nodes cost the set about one
+ * write a second.
  *
  * The rate: every PROBE_MONGO_RATE_MS the writable primary is asked how many writes it took
- * (serverStatus), on a link of its own that no round waits for. A user who may not ask isn't told,
- * which is no trouble.
+ * (serverStatus), on a link of its own that no round waits for. If the database user lacks that
+ * privilege, the rate stays unknown, which is no error.
  *
  * Members come from the newest config that was read; seeds only begin it, and are asked again while
  * no member answers. A member with split horizons is asked under all its names until one answers
@@ -37,15 +37,16 @@
 
 #include "base/clock.h"
 #include "base/entropy.h"
-#include "base/error.h"
 #include "core/mongo.h"
 #include "core/spec.h"
 #include "probe/result.h"
 
 #define PROBE_MONGO_OPLOG_MS 60000
 #define PROBE_MONGO_RATE_MS 10000
-#define PROBE_MONGO_RATE_OLD_MS 60000 /* of a primary that is there, and doesn't say any more */
-#define PROBE_MONGO_CONFIG_MS 30000   /* read again after so long, whatever members say */
+/* a rate this old is forgotten if the primary gives no new one */
+#define PROBE_MONGO_RATE_OLD_MS 60000
+/* a config this old is read again, even if it seems unchanged */
+#define PROBE_MONGO_CONFIG_MS 30000
 
 struct address_book;
 struct mongo_client;
@@ -59,39 +60,40 @@ struct probe_mongo_options {
      * Comes before the results of that round. May be NULL. */
     void (*on_change)(void *context, uint32_t service);
     void *context;
-    struct mongo_client *client; /* must outlive it */
-    const char *node;            /* its canary's document */
+    struct mongo_client *client; /* must outlive the watcher */
+    const char *node;            /* the `_id` of this node's canary document */
     const char *secrets;         /* the directory */
 };
 
 struct probe_mongo;
 
-/* clock and entropy must outlive it. ERROR_NO_MEMORY. */
-enum error_code probe_mongo_create(uv_loop_t *loop, const struct clock *clock,
-                                   const struct entropy *entropy,
-                                   const struct probe_mongo_options *options,
-                                   struct probe_mongo **ret_watch, struct error *error);
+/* `clock` and `entropy` must outlive the watcher. */
+struct probe_mongo *probe_mongo_create(uv_loop_t *loop, const struct clock *clock,
+                                       const struct entropy *entropy,
+                                       const struct probe_mongo_options *options);
 
-/* Watches the sets of a spec's services, whose places are the keys from now on; `active[]` by
- * service: the region where it is active. A set that is asked for in the same way as before keeps
- * what it knows. Not to be called from a callback. ERROR_NO_MEMORY: some aren't watched. */
-enum error_code probe_mongo_configure(struct probe_mongo *watch, const struct spec *spec,
-                                      const uint32_t active[SERVICE_MAX], struct error *error);
+/* Watches the replica sets of the spec's services. From now on, `service` and `region` in this
+ * interface are indexes in that spec. `active` has the active region of each service. A set whose
+ * URI, credentials, region tag and timeout are unchanged keeps what is known of it. Must not be
+ * called from a callback. */
+void probe_mongo_configure(struct probe_mongo *watch, const struct spec *spec,
+                           const uint32_t active[SERVICE_MAX]);
 
-/* The members that the group knows: asked beside the seeds. Copied. */
+/* Copies the members that the group has committed. They are asked in addition to the seeds. */
 void probe_mongo_add_roster(struct probe_mongo *watch, uint32_t service,
                             const struct roster *roster);
 
-/* The members as this node has read them. False: no primary was seen lately, or no majority has
- * the config, so the members may be those of an old side. */
+/* Gives the members as this node has read them. Returns false if the last round saw no primary, or
+ * if no majority has the config. The members may then be those of an outdated part of the set. */
 bool probe_mongo_read_roster(const struct probe_mongo *watch, uint32_t service, struct roster *ret);
 
-/* Where this node reaches the members; valid until the loop goes on. NULL: no such set is watched.
- */
+/* Returns the addresses at which this node reaches the members, or NULL if the service has no
+ * watched set. The result is valid until control returns to the loop. */
 const struct address_book *probe_mongo_addresses(const struct probe_mongo *watch,
                                                  const char *service);
 
-/* This node leads: its canary speaks for the group. */
+/* Says whether this node leads. The leader's canary counts for the group, and is written more
+ * often. */
 void probe_mongo_lead(struct probe_mongo *watch, bool leads);
 
 /* Whether results of this region are to be expected: it has members, or no config was read yet.
@@ -101,14 +103,15 @@ bool probe_mongo_has_members(const struct probe_mongo *watch, uint32_t service, 
 /* False, `ret` untouched: the service has no set. */
 bool probe_mongo_facts(const struct probe_mongo *watch, uint32_t service, struct mongo_facts *ret);
 
-/* The region of the writable primary, and until when (CLOCK_BOOTTIME) that may be taken for so,
- * which is as long as two rounds and handing it on take. NONE_INDEX: there is none, it was not seen
- * lately, or it is in no region of the spec. */
+/* Returns the region of the writable primary, or NONE_INDEX if there is no primary, if it was not
+ * seen lately, or if it is in no region of the spec. `ret_until_ms` (CLOCK_BOOTTIME) tells until
+ * when the answer may be relied on: long enough for two rounds, and for passing their result on. */
 uint32_t probe_mongo_primary(const struct probe_mongo *watch, uint32_t service,
                              uint64_t *ret_until_ms);
 
-/* Ends all rounds without results, closes every handle, frees it, and calls on_closed once, from
- * the loop. NULL: at once. Not to be called from a callback. */
+/* Ends all rounds without results, closes every handle, frees the watcher, and calls on_closed
+ * once, from the loop. If `watch` is NULL, on_closed is called at once. Must not be called from a
+ * callback. */
 void probe_mongo_destroy(struct probe_mongo *watch, void (*on_closed)(void *context),
                          void *context);
 

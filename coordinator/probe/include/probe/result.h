@@ -60,10 +60,10 @@ enum probe_result_code {
         PROBE_RESULT_COUNT
 };
 
-/* Of the certificates that a connection rests on, the one that ends first. */
+/* The certificate that expires first, among those that a connection depends on. */
 struct probe_certificate {
     uint64_t end_wall_ms; /* 0: none is known */
-    bool is_own;          /* the client's */
+    bool is_own;          /* it is this node's client certificate */
 };
 
 struct probe_result {
@@ -71,7 +71,7 @@ struct probe_result {
     uint32_t http_status;                 /* 0: none was received */
     uint64_t start_index;                 /* log index applied when the probe started */
     uint64_t start_ms, finish_ms;         /* CLOCK_BOOTTIME */
-    struct probe_certificate certificate; /* of the check's last connection that stood */
+    struct probe_certificate certificate; /* of the check's last successful connection */
 };
 
 const char *probe_result_text(enum probe_result_code code); /* "timeout_connect"; < 24 characters */

@@ -19,14 +19,15 @@
 struct probe_share {
     uint32_t window; /* in probes */
     uint32_t limit;  /* in failures */
-    bool moves;      /* the limit is the check's `errors` */
+    bool moves;      /* the check has `errors`, so reaching the limit may move the service */
     enum opinion_errors errors;
-    bool had_errors; /* before the last run of failures */
+    bool had_errors; /* the check had errors before its last run of failures */
     bool is_at_limit;
     uint32_t count, failures;             /* in the window */
     uint32_t fail_run, ok_run;            /* the last results, in a row */
-    uint32_t outages;                     /* since the window last held none */
-    uint32_t next;                        /* the oldest result's place, once the window is full */
+    uint32_t outages;                     /* counted since the window last had no outage */
+    /* index in `failed` of the next result, which replaces the oldest */
+    uint32_t next;
     uint8_t failed[SHARE_PROBES_MAX / 8]; /* a ring of bits */
     uint64_t hour;                        /* of the last result */
     uint8_t worst_percent[SHARE_HOURS];   /* a ring, by hour */
@@ -36,11 +37,11 @@ struct probe_share {
 void probe_share_init(struct probe_share *share, uint32_t percent, uint32_t window_ms,
                       uint32_t interval_ms);
 void probe_share_feed(struct probe_share *share, bool failed, uint64_t now_ms);
-/* Empties the window. The worst shares stay. */
+/* Empties the window. The worst share of each past hour is kept. */
 void probe_share_forget(struct probe_share *share);
 
 uint32_t probe_share_percent(const struct probe_share *share);
-/* The highest of the 24 hours before the last result. */
+/* Returns the highest share of the 24 hours before the last result. */
 uint32_t probe_share_day_percent(const struct probe_share *share);
 
 #endif

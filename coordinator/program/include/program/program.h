@@ -20,7 +20,7 @@
 
 #define PROGRAM_COMMAND_SIZE 1024 /* with its NUL */
 #define PROGRAM_WORD_MAX 64
-#define PROGRAM_RUNNING_MAX 128                     /* that one process has started */
+#define PROGRAM_RUNNING_MAX 128                     /* programs of one daemon at a time */
 #define PROGRAM_OUTPUT_SIZE 4097                    /* the last 4 KiB, and a NUL */
 #define PROGRAM_WHOLE_OUTPUT_BYTES (1024 * 1024)    /* of one program */
 #define PROGRAM_ALL_OUTPUT_BYTES (64 * 1024 * 1024) /* of all programs of a node */
@@ -36,31 +36,32 @@ struct program_request {
     uint32_t timeout_ms;             /* at least 1 */
 };
 
-/* Whether this node could start it: nothing is changed. ERROR_INVALID: no command, or more than a
- * name in front. ERROR_NOT_FOUND: no such program here. ERROR_REFUSED: not executable, or the
- * program or a directory above it can be written by others than root and this process' user. */
+/* Checks whether this node could start the command, and changes nothing. ERROR_INVALID: the command
+ * is malformed, or its first word is not a plain file name. ERROR_NOT_FOUND: there is no such
+ * program here. ERROR_REFUSED: the program is not executable, or others than root and this
+ * process's user can write the program or a directory above it. */
 enum error_code program_check(const char *programs, const char *command, struct error *error);
 
-/* Starts it, unless this id was ever started here: ERROR_EXISTS, then program_look tells more.
- * After any other error nothing was started, and nothing is left of the attempt. Besides those of
- * program_check: ERROR_IO (a full disk, for example), ERROR_UNAVAILABLE (no process to be had),
- * ERROR_LIMIT (PROGRAM_RUNNING_MAX).
+/* Starts the program. Returns ERROR_EXISTS if this id was ever started on this node; program_look
+ * then tells more. After any other error nothing was started, and nothing is left of the attempt.
+ * The errors are those of program_check, ERROR_IO (a full disk, for example), ERROR_UNAVAILABLE (no
+ * process can be created) and ERROR_LIMIT (PROGRAM_RUNNING_MAX).
  *
- * Returns within milliseconds, and doesn't wait for the disk. The runner does, before the program
- * starts: what a power cut makes forget had not begun. */
+ * Returns within milliseconds, and doesn't wait for the disk. The runner syncs the record before it
+ * starts the program. So if a power cut loses the record, the program had not begun. */
 enum error_code program_start(const struct program_request *request, struct error *error);
 
 enum program_state {
     PROGRAM_NONE,    /* never started here */
     PROGRAM_RUNNING, /* or about to */
     PROGRAM_ENDED,
-    PROGRAM_UNKNOWN, /* it was to start; there is no result, and its runner is gone */
+    PROGRAM_UNKNOWN, /* it was started, but there is no result and its runner is gone */
 };
 
 /*   end        word in the file   what `number` is */
 #define PROGRAM_END_TABLE(X)                                                                       \
     X(EXITED, "exited")           /* exit status */                                                \
-    X(KILLED, "killed")           /* signal, which wasn't ours */                                  \
+    X(KILLED, "killed")           /* the signal, which the runner didn't send */                                  \
     X(TIMED_OUT, "timed out")     /* 0 */                                                          \
     X(STOPPED, "stopped")         /* 0; by program_stop, or as the machine went down */            \
     X(NO_START, "no start")       /* errno: it could not be started */                             \
@@ -76,44 +77,46 @@ enum program_end {
 struct program_report {
     enum program_state state;
     uint64_t begin_ms, end_ms; /* by the wall clock; 0: not known */
-    enum program_end end;      /* of PROGRAM_ENDED, as `number` */
+    enum program_end end;      /* `end` and `number` are valid with PROGRAM_ENDED */
     int32_t number;
-    /* The end of what it printed, on both streams: UTF-8 without control characters but tab and
-     * newline. While it runs half a second old; of PROGRAM_UNKNOWN what was saved last, if any. */
+    /* The end of what the program printed on both streams, as UTF-8 without control characters but
+     * tab and newline. While the program runs, the text may be half a second old. With
+     * PROGRAM_UNKNOWN it is what was saved last, if anything. */
     char output[PROGRAM_OUTPUT_SIZE];
 };
 
-/* What became of it, whoever started it. Any process of the node's user may ask. An error says that
- * nothing could be learned, and never stands for one of the states.
+/* Tells what has become of the program with this id, whichever process started it. Any process of
+ * the node's user may ask. An error means that nothing could be learned, and never stands for one
+ * of the states.
  *
- * What is known of an id is kept for 7 days, and longer unless 1,000 newer ones exist. Commit the
- * end before that: afterwards the id counts as never started. */
+ * The record of an id is kept for 7 days, and after that until 1,000 newer records exist. Commit
+ * the program's end within that time: afterwards the id counts as never started. */
 enum error_code program_look(const char *data, const char *id, struct program_report *ret,
                              struct error *error);
 
-/* The first boot of the node from which no record is missing: a program that this boot or a later
- * one was to start, and that has no record, never began. Call it before the process starts a
- * program; where the folder of records is new, `boot` becomes that number. UINT64_MAX: not known.
- */
+/* Returns the number of the node's first boot since which no record is missing, or UINT64_MAX if
+ * that is unknown. If that boot or a later one was to start a program, and the program has no
+ * record, then it never began. Call this function before the process starts any program. If the
+ * folder of records is new, `boot` is stored as that number. */
 uint64_t program_records_since(const char *data, uint64_t boot);
 
-/* Appends what the program has printed, as UTF-8 without control characters but tab and newline. Of
- * more than PROGRAM_WHOLE_OUTPUT_BYTES, the middle is left out, and a line says so. Once the output
- * has made room for newer ones, only the report's 4 KiB are left: *ret_is_tail is true then.
- * ERROR_NOT_FOUND: this node knows nothing of the id. */
+/* Appends what the program has printed, as UTF-8 without control characters but tab and newline. If
+ * that is more than PROGRAM_WHOLE_OUTPUT_BYTES, the middle is left out, and a line says so. If the
+ * output's file was removed to make room for newer ones, only the report's 4 KiB are left, and
+ * *ret_is_tail is true. ERROR_NOT_FOUND: this node knows nothing of the id. */
 enum error_code program_read_output(const char *data, const char *id, struct buffer *out,
                                     bool *ret_is_tail, struct error *error);
 
 #define PROGRAM_WORDS_SIZE 128
 /* For a person: "running", "ended with status 3", "took too long and was ended". Returns text. */
 char *program_describe(const struct program_report *report, char text[PROGRAM_WORDS_SIZE]);
-/* It ended by itself, with status 0. */
+/* Returns whether the program ended by itself, with status 0. */
 bool program_succeeded(const struct program_report *report);
 /* The last line of the output that isn't blank, cut to the size. Returns line. */
 char *program_last_line(const struct program_report *report, char *line, size_t line_size);
 
-/* Asks its runner to end it, as at its timeout; program_look tells when it is over.
- * ERROR_NOT_FOUND: it isn't running. */
+/* Asks the runner to end the program, in the same way as at its timeout. program_look tells when
+ * the program is over. ERROR_NOT_FOUND: the program isn't running. */
 enum error_code program_stop(const char *data, const char *id, struct error *error);
 
 /* For a container's init, whose daemon has ended: each runner that is a child of this process ends
