@@ -393,7 +393,7 @@ static bool ask_without_login(struct mongo_lane *lane, const char *database, con
     set_anonymous(lane, true);
     run_on_lane(lane, database, command, MONGO_REPEATABLE, 0, &outcome);
     bool answered = outcome.result == MONGO_RESULT_OK;
-    /* the server lacks hello, and the caller will send isMaster */
+    /* A server error means that the server is too old for hello. The caller then sends isMaster. */
     bool is_too_old = outcome.result == MONGO_RESULT_SERVER;
     if (answered ? holds_users(outcome.document) : !was_anonymous && !is_too_old) {
         clear_outcome(&outcome);

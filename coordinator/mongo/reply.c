@@ -204,7 +204,7 @@ bool mongo_read_config_member(const bson_t *from, const char *tag,
     ret->arbiter = field_true(from, "arbiterOnly");
     uint32_t old_delay_s = field_u32(from, "slaveDelay", UINT32_MAX, 0); /* before 5.0 */
     ret->delay_s = field_u32(from, "secondaryDelaySecs", UINT32_MAX, old_delay_s);
-    /* a tag's name may have dots, so it can't be part of a path */
+    /* A tag's name may have dots, so it can't be part of a path. */
     if (field_inner(from, "tags", &tags)) {
         bson_iter_t iter;
         if (bson_iter_init_find(&iter, &tags, tag) && BSON_ITER_HOLDS_UTF8(&iter)) {

@@ -22,9 +22,6 @@ enum {
 static bool open_transport(struct probe_check *check) {
     if (!check->endpoint.is_literal) {
         check->host = resolver_acquire(check->engine->resolver, check->endpoint.host);
-        if (check->host == NULL) {
-            abort(); /* no memory: see base/allocate.h */
-        }
     }
     return check->target.type == PROBE_TYPE_TCP || probe_http_open(check);
 }

@@ -82,7 +82,7 @@ struct probe_check {
     size_t group;
     uv_timer_t timer; /* fires at the next start, or at the timeout of the probe in flight */
     enum probe_phase phase;
-    bool is_void; /* the loop has stood still during the probe in flight */
+    bool is_void;   /* the loop has stood still during the probe in flight */
     bool last_look; /* the probe has timed out, and the sockets are read once more */
     uint64_t start_ms, start_index; /* of the probe in flight */
     uint64_t start_loop_ms;         /* start_ms by the loop's clock */

@@ -23,9 +23,10 @@
 
 enum {
     CA_CACHE_S = 300,
-    /* a kept connection would hide an expired certificate or a full backlog */
+    /* Connect anew this often, because a kept connection hides an expired certificate and a full
+     * listen backlog. */
     CONNECT_EVERY_S = 30,
-    BUFFER_BYTES = 4096,  /* libcurl's buffer for each probe; answers are short */
+    BUFFER_BYTES = 4096, /* libcurl's buffer for each probe; answers are short */
     PIN_SIZE = 64,
     SECRET_MAX = 4096,
     RESOLVE_SIZE = PIN_SIZE + 16 + RESOLVER_ADDRESSES_MAX * (INET6_ADDRSTRLEN + 3),

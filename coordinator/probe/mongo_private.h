@@ -69,7 +69,7 @@ struct watched_set {
     uint64_t write_count;
     struct primary_link counter; /* for the rate of writes */
     bool is_counting;
-    /* when the counter was last asked for, and the primary's term then */
+    /* When the counter was last asked for, and the primary's term then. */
     uint64_t count_ms, count_term;
     uint64_t counted_ms, counted;    /* the previous reading of the counter; counted_ms 0: none */
     uint64_t rate_ms, next_count_ms; /* when the rate was measured; when to ask again */

@@ -452,8 +452,8 @@ static void ask_members(struct watched_set *set) {
         link->is_pending = true;
         set->pending_count++;
     }
-    /* In tests, a callback may run before mongo_link_ask returns. So all links are counted before
-     * the first is asked, and the round itself counts as pending until all are asked. */
+    /* All links are counted before the first is asked, and the round itself counts as pending until
+     * all are asked. So the round can't end early, even if a callback runs at once. */
     for (struct watched_link *link = set->links; link != NULL; link = link->next) {
         send_admin_command(link, link->is_legacy ? "isMaster" : "hello", on_hello);
     }

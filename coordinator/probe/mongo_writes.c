@@ -125,7 +125,7 @@ static void on_counted(void *context, const struct mongo_reply *reply) {
         take_count(set, count);
     } else if (reply->document != NULL || reply->result == MONGO_RESULT_AUTH) {
         forget_rate(set);
-        /* ask rarely, because the server logs each refusal */
+        /* Ask rarely from now on, because the server logs each refusal. */
         set->next_count_ms = set->count_ms + PROBE_MONGO_RATE_OLD_MS;
     }
     /* If the primary didn't answer, the last rate is kept: the primary may be dying, and the rate

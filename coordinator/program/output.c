@@ -20,9 +20,9 @@
 
 enum {
     GAP_LINE_BYTES = 64,
-    /* a file counts as at least this size, which limits the number of files */
+    /* A file counts as at least this size, which limits the number of files. */
     FILE_MIN_BYTES = 64 * 1024,
-    /* the most files that make_room considers */
+    /* The most files that make_room considers. */
     FILE_MAX = 2 * PROGRAM_ALL_OUTPUT_BYTES / FILE_MIN_BYTES,
     SPARE_BYTES = 128 * 1024 * 1024, /* disk space that is left free for the node's log */
 };

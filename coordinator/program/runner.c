@@ -22,9 +22,9 @@
 enum {
     CHUNK_BYTES = 65536,  /* what a pipe holds */
     GRACE_MAX_MS = 10000, /* between SIGTERM and SIGKILL; no longer than the timeout was */
-    /* how long to wait after SIGKILL for a process that hangs in the kernel */
+    /* How long to wait after SIGKILL for a process that hangs in the kernel. */
     GIVE_UP_MS = 10000,
-    SAVE_EVERY_MS = 500,  /* how often the output is saved */
+    SAVE_EVERY_MS = 500, /* how often the output is saved */
     LOOK_EVERY_MS = 50,
     LONGEST_WAIT_MS = 60000,
 };

@@ -27,7 +27,7 @@ struct address_entry {
 };
 
 struct address_book {
-    /* the latest choice for any member; used for members that never answered */
+    /* The latest choice for any member; used for members that never answered. */
     struct address_choice choice;
     uint32_t count;
     struct address_entry entries[ADDRESS_BOOK_MAX]; /* newest first; no name stands in two */

@@ -51,10 +51,10 @@ struct mongo_reply {
     enum mongo_result result;
     int32_t server_code; /* SERVER, AUTH: the server's `code`; else 0 */
     uint32_t took_ms;
-    /* with OK or SERVER: the server's reply, valid during the callback; else NULL */
+    /* With OK or SERVER: the server's reply, valid during the callback; else NULL. */
     const bson_t *document;
-    const char *detail;     /* the reason of a failure, printable and without secrets; "" with OK */
-    /* hello was answered without a login; the server answers no other command */
+    const char *detail; /* the reason of a failure, printable and without secrets; "" with OK */
+    /* Hello was answered without a login; the server answers no other command. */
     bool is_anonymous;
 };
 
@@ -94,7 +94,7 @@ void mongo_link_look_up(struct mongo_link *link, uint32_t timeout_ms, mongo_repl
                         void *context);
 
 struct mongo_client_stats {
-    /* busy threads run a question, even one that has timed out */
+    /* Busy threads run a question, even one that has timed out. */
     uint32_t thread_count, busy_count;
 };
 

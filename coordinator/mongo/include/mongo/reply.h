@@ -40,7 +40,7 @@ struct mongo_status_member {
     enum mongo_state state;
     bool self, healthy;
     struct mongo_optime optime, durable; /* applied, on disk; seconds 0: not known */
-    /* age of the last heartbeat; 0 for the sender itself; MONGO_AGE_NEVER: not told */
+    /* Age of the last heartbeat; 0 for the sender itself; MONGO_AGE_NEVER: not told. */
     uint32_t heard_age_ms;
     uint64_t config_version, config_term; /* 0: not told */
     char sync_source[MONGO_HOST_SIZE];    /* "": none, or not told */
@@ -63,7 +63,7 @@ struct mongo_config_member {
     uint32_t id;
     char host[MONGO_HOST_SIZE];
     char horizons[MONGO_HORIZON_MAX][MONGO_HOST_SIZE]; /* its other names; "": no more */
-    /* the value of the tag that the caller named; "": none */
+    /* The value of the tag that the caller named; "": none. */
     char tag[MONGO_TAG_SIZE];
     uint32_t priority_milli;
     bool votes, hidden, arbiter;

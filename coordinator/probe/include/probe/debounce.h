@@ -48,15 +48,15 @@ struct probe_rule {
 struct probe_debounce {
     struct probe_rule rule;
     enum probe_state state;
-    /* results in a row; a void result resets neither of the other two */
+    /* Results in a row; a void result resets neither of the other two. */
     uint32_t ok_run, fail_run, void_run;
     uint64_t start_indexes[PROBE_RUN_MAX]; /* of the last failures: ring by fail_count */
     uint64_t last_fail_start_ms;
-    /* when the current run of failures began; 0: no run */
+    /* When the current run of failures began; 0: no run. */
     uint64_t failing_since_ms;
     uint64_t changed_at_ms;                    /* when the result arrived that set `state` */
     uint64_t ok_count, fail_count, void_count; /* ever */
-    /* valid if has_result; a late result has the code STALLED */
+    /* Valid if has_result; a late result has the code STALLED. */
     struct probe_result last;
     bool has_result;
     enum probe_result_code last_fail_code; /* OK: none yet */
@@ -105,7 +105,7 @@ struct probe_opinion {
     uint64_t changed_at_ms;            /* CLOCK_BOOTTIME of the last change of value */
     /* Of the critical checks: */
     enum opinion_errors errors;
-    /* the check with the worst `errors`, then the highest share; "": none */
+    /* The check with the worst `errors`, then the highest share; "": none. */
     char errors_check[NAME_SIZE];
     uint32_t errors_percent, errors_day_percent;
 };

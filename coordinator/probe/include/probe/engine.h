@@ -29,7 +29,7 @@
 #include "probe/debounce.h"
 #include "probe/result.h"
 
-/* each probe in flight or kept alive takes a descriptor */
+/* Each probe in flight or kept alive takes a descriptor. */
 #define PROBE_TARGET_MAX 10000
 #define PROBE_GROUP_CHECK_MAX (CHECK_MAX + 1) /* one more for the check of the replica set */
 #define PROBE_STATUS_RANGE_MAX 8
@@ -84,7 +84,7 @@ struct probe_target {
     char ca_file[PROBE_FILE_SIZE]; /* https; "": the machine's own authorities */
     char cert_file[PROBE_FILE_SIZE], key_file[PROBE_FILE_SIZE]; /* https; both or none */
     char server_name[DNS_NAME_SIZE]; /* https: SNI and the name to verify; "": the URL's host */
-    /* failures with this code are forgotten (debounce.h); OK: none */
+    /* Failures with this code are forgotten (debounce.h); OK: none. */
     enum probe_result_code excused;
     bool is_common; /* the check tests something that all regions share (debounce.h) */
 };
@@ -148,9 +148,9 @@ void probe_engine_each(const struct probe_engine *engine,
                        void *context);
 
 struct probe_engine_stats {
-    /* since the start; a stall is a time when the loop stood still */
+    /* Since the start; a stall is a time when the loop stood still. */
     uint64_t probe_count, stall_count;
-    uint64_t last_stall_ms;            /* how long the last one was; 0: none yet */
+    uint64_t last_stall_ms; /* how long the last one was; 0: none yet */
     uint32_t check_count, unusable_count, in_flight_count, shard_count;
     uint32_t resolver_thread_count, resolver_queue_count;
 };

@@ -13,7 +13,9 @@
  *   region        has moved by itself is no reason to suspect the region, but a missing primary is
  *
  * The writable primary is the one member that says so itself in the highest term that any member is
- * known to have: a stale primary's claim counts for nothing. A result is void if it tells about this node instead of the set: about the node's credentials, its threads, or a config that it has never read.
+ * known to have: a stale primary's claim counts for nothing. A result is void if it tells about
+ * this node instead of the set: about the node's credentials, its threads, or a config that it has
+ * never read.
  *
  * The canary: if the spec has a write_check, each node replaces its own document in that
  * collection, with w:majority. The leader writes every interval, and the other nodes every
@@ -43,9 +45,9 @@
 
 #define PROBE_MONGO_OPLOG_MS 60000
 #define PROBE_MONGO_RATE_MS 10000
-/* a rate this old is forgotten if the primary gives no new one */
+/* A rate this old is forgotten if the primary gives no new one. */
 #define PROBE_MONGO_RATE_OLD_MS 60000
-/* a config this old is read again, even if it seems unchanged */
+/* A config this old is read again, even if it seems unchanged. */
 #define PROBE_MONGO_CONFIG_MS 30000
 
 struct address_book;

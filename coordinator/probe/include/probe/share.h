@@ -23,10 +23,10 @@ struct probe_share {
     enum opinion_errors errors;
     bool had_errors; /* the check had errors before its last run of failures */
     bool is_at_limit;
-    uint32_t count, failures;             /* in the window */
-    uint32_t fail_run, ok_run;            /* the last results, in a row */
-    uint32_t outages;                     /* counted since the window last had no outage */
-    /* index in `failed` of the next result, which replaces the oldest */
+    uint32_t count, failures;  /* in the window */
+    uint32_t fail_run, ok_run; /* the last results, in a row */
+    uint32_t outages;          /* counted since the window last had no outage */
+    /* Index in `failed` of the next result, which replaces the oldest. */
     uint32_t next;
     uint8_t failed[SHARE_PROBES_MAX / 8]; /* a ring of bits */
     uint64_t hour;                        /* of the last result */

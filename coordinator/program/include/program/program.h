@@ -61,7 +61,7 @@ enum program_state {
 /*   end        word in the file   what `number` is */
 #define PROGRAM_END_TABLE(X)                                                                       \
     X(EXITED, "exited")           /* exit status */                                                \
-    X(KILLED, "killed")           /* the signal, which the runner didn't send */                                  \
+    X(KILLED, "killed")           /* the signal, which the runner didn't send */                   \
     X(TIMED_OUT, "timed out")     /* 0 */                                                          \
     X(STOPPED, "stopped")         /* 0; by program_stop, or as the machine went down */            \
     X(NO_START, "no start")       /* errno: it could not be started */                             \
