@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/allocate.h"
 #include "endpoints_private.h"
 
 static void process(struct http_connection *connection);
@@ -98,15 +99,11 @@ static void begin_linger(struct http_connection *connection) {
     set_reading(connection, true);
 }
 
-static void forget_answer(struct http_connection *connection) {
+static void on_answer_sent(struct http_connection *connection) {
     buffer_clear(&connection->output);
     buffer_clear(&connection->waiting);
     view_text_release(connection->document);
     connection->document = NULL;
-}
-
-static void on_answer_sent(struct http_connection *connection) {
-    forget_answer(connection);
     if (connection->close_after) {
         begin_linger(connection);
         return;
@@ -201,7 +198,7 @@ static void append_head(struct http_connection *connection, const struct http_sc
     buffer_append_text(head, "HTTP/1.1 ");
     append_number(head, answer->status);
     buffer_append_text(head, " ");
-    buffer_append_text(head, http_status_text(answer->status));
+    buffer_append_text(head, http_status_str((enum http_status)answer->status));
     buffer_append_text(head, "\r\n");
     append_date(connection->listener->endpoints, head);
     if (answer->allow) {
@@ -419,11 +416,7 @@ static bool make_room(struct http_listener *listener) {
 
 void http_connection_accept(struct http_listener *listener) {
     struct http_endpoints *endpoints = listener->endpoints;
-    struct http_connection *connection = calloc(1, sizeof *connection);
-    listener->accept_waits = connection == NULL;
-    if (connection == NULL) {
-        return; /* libuv holds it, and accepts no other, until the sweep tries again */
-    }
+    struct http_connection *connection = allocate_zeroed(sizeof *connection);
     bool room = listener->connection_count < endpoints->max_connections || make_room(listener);
     connection->listener = listener;
     connection->tcp.data = connection;

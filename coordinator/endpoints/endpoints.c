@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
@@ -72,11 +73,6 @@ static void on_sweep(uv_timer_t *timer) {
         next = c->next;
         http_connection_sweep(c);
     }
-    for (unsigned i = 0; i < 2; i++) {
-        if (endpoints->listeners[i].accept_waits) {
-            http_connection_accept(&endpoints->listeners[i]);
-        }
-    }
 }
 
 static void close_all(struct http_endpoints *endpoints) {
@@ -107,9 +103,8 @@ static void on_wakeup(uv_async_t *async) {
 static enum error_code open_listener(struct http_endpoints *endpoints,
                                      struct http_listener *listener, const char *host,
                                      uint16_t port, struct error *error) {
-    struct sockaddr_storage address;
+    struct sockaddr_storage address = {0};
     int length = sizeof address;
-    memset(&address, 0, sizeof address);
     if (uv_ip4_addr(host, port, (struct sockaddr_in *)&address) != 0 &&
         uv_ip6_addr(host, port, (struct sockaddr_in6 *)&address) != 0) {
         return error_set(error, ERROR_INVALID, "'%s' is no IP address to listen on", host);
@@ -196,8 +191,8 @@ static void free_endpoints(struct http_endpoints *endpoints) {
 
 enum error_code http_endpoints_create(const struct http_endpoints_options *options,
                                       struct http_endpoints **ret_endpoints, struct error *error) {
-    struct http_endpoints *endpoints = calloc(1, sizeof *endpoints);
-    if (endpoints == NULL || uv_loop_init(&endpoints->loop) != 0) {
+    struct http_endpoints *endpoints = allocate_zeroed(sizeof *endpoints);
+    if (uv_loop_init(&endpoints->loop) != 0) {
         free(endpoints);
         return error_set(error, ERROR_NO_MEMORY, "no memory for the HTTP endpoints");
     }

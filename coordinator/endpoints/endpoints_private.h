@@ -37,7 +37,6 @@ struct http_listener {
     struct http_endpoints *endpoints;
     uv_tcp_t tcp;
     bool is_open, is_public;
-    bool accept_waits; /* for memory */
     uint16_t port;
     uint32_t connection_count; /* without those that are closing */
 };
@@ -78,7 +77,6 @@ struct http_endpoints {
     uv_async_t *page_opened; /* as lease_polled */
     _Atomic uint64_t page_open_until_ms[VIEW_PAGE_MAX];
     uint64_t published_event; /* main loop's: number of the last one given */
-    bool published_any;
 
     struct view *view;
     uint64_t lease_woken_ms[SERVICE_MAX][REGION_MAX];

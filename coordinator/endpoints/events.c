@@ -1,36 +1,31 @@
 /* /events: server-sent events (HTML Living Standard, "Server-sent events"). The newest ones are
  * kept so that a client that comes back with Last-Event-ID misses none of them. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "explain/documents.h"
 #include "base/buffer.h"
 #include "explain/document_memory.h"
 #include "explain/page.h"
 #include "endpoints_private.h"
 
+/* Returns the event in the format of the stream, or NULL if memory ran out for its JSON. */
 static struct http_event *render_event(const struct state *state, const struct event *event,
                                        uint64_t number) {
     char *json = document_render(document_event_for_http(state, number), JSON_COMPACT);
-    struct buffer text;
-    struct http_event *rendered = NULL;
     if (json == NULL) {
         return NULL;
     }
-    buffer_init(&text, 0);
-    buffer_append_format(&text, "id: %" PRIu64 "\nevent: %s\ndata: %s\n\n", number,
-                         event_kind_text(event->kind), json);
-    if (!text.failed) {
-        rendered = malloc(sizeof *rendered + text.size_bytes);
-    }
-    if (rendered != NULL) {
-        rendered->next = NULL;
-        rendered->number = number;
-        rendered->size_bytes = text.size_bytes;
-        memcpy(rendered->text, text.data, text.size_bytes);
-    }
-    buffer_finish(&text);
+    const char *kind = event_kind_text(event->kind);
+    size_t size =
+        sizeof "id: 18446744073709551615\nevent: \ndata: \n\n" + strlen(kind) + strlen(json);
+    struct http_event *rendered = allocate_zeroed(sizeof *rendered + size);
+    rendered->number = number;
+    rendered->size_bytes = (size_t)snprintf(
+        rendered->text, size, "id: %" PRIu64 "\nevent: %s\ndata: %s\n\n", number, kind, json);
     free(json);
     return rendered;
 }
@@ -46,10 +41,9 @@ static void push_event(struct http_endpoints *endpoints, struct http_event *even
 void http_endpoints_publish_events(struct http_endpoints *endpoints, const struct state *state) {
     uint64_t newest = state->event_count;
     uint64_t first = endpoints->published_event + 1;
-    if (!endpoints->published_any || newest >= first + HTTP_EVENT_KEPT_MAX) {
-        first = newest > HTTP_EVENT_KEPT_MAX ? newest - HTTP_EVENT_KEPT_MAX + 1 : 1;
+    if (newest >= first + HTTP_EVENT_KEPT_MAX) {
+        first = newest - HTTP_EVENT_KEPT_MAX + 1;
     }
-    endpoints->published_any = true;
     endpoints->published_event = newest;
     for (uint64_t number = first; number <= newest; number++) {
         const struct event *event = document_find_event(state, number);
@@ -84,17 +78,15 @@ static void keep_event(struct http_endpoints *endpoints, struct http_event *even
 void http_events_take(struct http_endpoints *endpoints) {
     struct http_event *newest = atomic_exchange(&endpoints->next_events, NULL);
     struct http_event *oldest = NULL;
-    uint32_t count = 0;
     while (newest != NULL) {
         struct http_event *next = newest->next;
         newest->next = oldest;
         oldest = newest;
         newest = next;
-        count++;
     }
-    atomic_fetch_sub(&endpoints->pending_events, count);
     while (oldest != NULL) {
         struct http_event *next = oldest->next;
+        atomic_fetch_sub(&endpoints->pending_events, 1);
         keep_event(endpoints, oldest);
         oldest = next;
     }
@@ -120,6 +112,5 @@ void http_events_finish(struct http_endpoints *endpoints) {
     http_events_take(endpoints);
     for (uint32_t i = 0; i < HTTP_EVENT_KEPT_MAX; i++) {
         free(endpoints->events[i]);
-        endpoints->events[i] = NULL;
     }
 }

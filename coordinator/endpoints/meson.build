@@ -34,10 +34,8 @@ endpoints_dep = declare_dependency(
     'routes.c',
     'scene.c',
     'view.c',
-    'metrics/backups.c',
     'metrics/metrics.c',
-    'metrics/mongo.c',
-    'metrics/nodes.c',
+    'metrics/watched.c',
     page_files,
     include_directories: include_directories('include'),
     dependencies: [

@@ -20,10 +20,12 @@
     "X-Content-Type-Options: nosniff\r\n"                                                          \
     "Referrer-Policy: no-referrer\r\n"
 
+/* A request's path, split at its slashes. */
 struct segments {
-    char *at[SEGMENT_MAX];
-    uint32_t count; /* SEGMENT_MAX + 1: more than any route has */
+    char *at[SEGMENT_MAX]; /* these point into `text` */
+    uint32_t count;        /* SEGMENT_MAX + 1 if there are more segments than any known path has */
     char text[HTTP_TARGET_MAX];
+    const char *query; /* the part of the request's target after the `?` */
 };
 
 const char *http_route_text(enum http_route route) {
@@ -35,22 +37,8 @@ const char *http_route_text(enum http_route route) {
     return words[route];
 }
 
-const char *http_status_text(unsigned status) {
-    switch (status) {
-#define X(number, name, text)                                                                      \
-    case number:                                                                                   \
-        return #text;
-        HTTP_STATUS_MAP(X)
-#undef X
-    default:
-        return "Unknown";
-    }
-}
-
-static void say(struct http_answer *answer, unsigned status, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static void say(struct http_answer *answer, unsigned status, const char *format, ...) {
+__attribute__((format(printf, 3, 4))) static void say(struct http_answer *answer, unsigned status,
+                                                      const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
     answer->status = status;
@@ -73,13 +61,9 @@ static void split_path(const char *path, struct segments *segments) {
     }
 }
 
-static bool path_is(const struct segments *segments, uint32_t count, const char *first) {
-    return segments->count == count && text_equal(segments->at[0], first);
-}
-
-static bool asks_verbose(const struct http_request *request) {
-    return text_equal(request->query, "verbose") || text_starts_with(request->query, "verbose=") ||
-           text_starts_with(request->query, "verbose&");
+static bool asks_verbose(const char *query) {
+    return text_equal(query, "verbose") || text_starts_with(query, "verbose=") ||
+           text_starts_with(query, "verbose&");
 }
 
 static bool age_is_recent(const struct http_scene *scene) {
@@ -93,12 +77,13 @@ static const char *mark(bool good) {
     return good ? "ok" : "failed";
 }
 
-static void answer_livez(const struct http_scene *scene, bool verbose, struct http_answer *answer) {
+static void answer_livez(const struct http_scene *scene, const struct segments *segments,
+                         struct http_answer *answer) {
     const struct view *view = scene->view;
     bool hangs = view != NULL && scene->now_ms > view->built_ms &&
                  scene->now_ms - view->built_ms > HTTP_LIVE_MS;
     unsigned status = hangs ? HTTP_STATUS_SERVICE_UNAVAILABLE : HTTP_STATUS_OK;
-    if (!verbose) {
+    if (!asks_verbose(segments->query)) {
         say(answer, status, hangs ? "the main loop hangs\n" : "ok\n");
         return;
     }
@@ -106,14 +91,14 @@ static void answer_livez(const struct http_scene *scene, bool verbose, struct ht
         view == NULL ? "starting" : mark(!hangs), hangs ? "failed" : "ok");
 }
 
-static void answer_readyz(const struct http_scene *scene, bool verbose,
+static void answer_readyz(const struct http_scene *scene, const struct segments *segments,
                           struct http_answer *answer) {
     const struct view *view = scene->view;
     bool caught_up = view != NULL && view->caught_up;
     bool quorum = view != NULL && age_is_recent(scene);
     bool ready = caught_up && quorum;
     unsigned status = ready ? HTTP_STATUS_OK : HTTP_STATUS_SERVICE_UNAVAILABLE;
-    if (!verbose) {
+    if (!asks_verbose(segments->query)) {
         say(answer, status,
             ready       ? "ok\n"
             : caught_up ? "no quorum seen recently\n"
@@ -124,7 +109,9 @@ static void answer_readyz(const struct http_scene *scene, bool verbose,
         caught_up ? '+' : '-', mark(caught_up), quorum ? '+' : '-', mark(quorum), mark(ready));
 }
 
-static void answer_leader(const struct http_scene *scene, struct http_answer *answer) {
+static void answer_leader(const struct http_scene *scene, const struct segments *segments,
+                          struct http_answer *answer) {
+    (void)segments;
     const struct view *view = scene->view;
     if (view != NULL && view->leads) {
         say(answer, HTTP_STATUS_OK, "%s leads\n", view->node);
@@ -233,7 +220,9 @@ static void answer_switch(const struct http_scene *scene, const struct segments 
     }
 }
 
-static void answer_document(const struct http_scene *scene, struct http_answer *answer) {
+static void answer_document(const struct http_scene *scene, const struct segments *segments,
+                            struct http_answer *answer) {
+    (void)segments;
     const struct view *view = scene->view;
     bool metrics = answer->route == HTTP_ROUTE_METRICS;
     struct view_text *text = view == NULL ? NULL : metrics ? view->metrics : view->status;
@@ -247,7 +236,10 @@ static void answer_document(const struct http_scene *scene, struct http_answer *
         metrics ? "text/plain; version=0.0.4; charset=utf-8" : "application/json";
 }
 
-static void answer_page_file(const char *name, struct http_answer *answer) {
+static void answer_page_file(const struct http_scene *scene, const struct segments *segments,
+                             struct http_answer *answer) {
+    (void)scene;
+    const char *name = segments->count == 1 ? "index.html" : segments->at[1];
     for (const struct page_file *file = page_files; file->name != NULL; file++) {
         if (text_equal(file->name, name)) {
             answer->status = HTTP_STATUS_OK;
@@ -261,13 +253,13 @@ static void answer_page_file(const char *name, struct http_answer *answer) {
 
 /* 202 tells the page to ask again: the main loop makes a document only while it is asked for. An
  * old document is never served, so that the page notices a main loop that hangs. */
-static void answer_page_document(const struct http_scene *scene, const char *service_name,
+static void answer_page_document(const struct http_scene *scene, const struct segments *segments,
                                  struct http_answer *answer) {
     const struct view *view = scene->view;
     answer->page = VIEW_PAGE_OF_GROUP;
-    if (service_name != NULL) {
+    if (segments->count == 3) {
         const struct view_service *service =
-            view == NULL ? NULL : view_find_service(view, service_name);
+            view == NULL ? NULL : view_find_service(view, segments->at[2]);
         if (service == NULL) {
             say(answer, HTTP_STATUS_NOT_FOUND, "no such service\n");
             return;
@@ -285,102 +277,55 @@ static void answer_page_document(const struct http_scene *scene, const char *ser
     answer->document = page->text;
 }
 
-/* "/", "/page/FILE", "/page/group" and "/page/services/S". */
-static void answer_page(const struct http_scene *scene, const struct segments *segments,
-                        struct http_answer *answer) {
-    answer->headers = PAGE_HEADERS;
-    if (segments->count == 1) {
-        answer_page_file("index.html", answer);
-    } else if (segments->count == 3) {
-        answer_page_document(scene, segments->at[2], answer);
-    } else if (text_equal(segments->at[1], "group")) {
-        answer_page_document(scene, NULL, answer);
-    } else {
-        answer_page_file(segments->at[1], answer);
+/* The paths that the endpoints serve. A request gets the first row that matches its path. In
+ * `segments`, "*" matches any one segment. */
+static const struct path {
+    const char *segments[SEGMENT_MAX + 1];
+    enum http_route route;
+    /* NULL for the stream of events, whose body connection.c sends. */
+    void (*answer)(const struct http_scene *, const struct segments *, struct http_answer *);
+} paths[] = {
+    {{"services", "*", "regions", "*", "active"}, HTTP_ROUTE_ACTIVE, answer_active},
+    {{"services", "*", "regions", "*", "lease"}, HTTP_ROUTE_LEASE, answer_lease},
+    {{"services", "*", "primary"}, HTTP_ROUTE_PRIMARY, answer_primary},
+    {{"switch", "*", "*"}, HTTP_ROUTE_SWITCH, answer_switch},
+    {{"livez"}, HTTP_ROUTE_LIVEZ, answer_livez},
+    {{"readyz"}, HTTP_ROUTE_READYZ, answer_readyz},
+    {{"leader"}, HTTP_ROUTE_LEADER, answer_leader},
+    {{"status"}, HTTP_ROUTE_STATUS, answer_document},
+    {{"metrics"}, HTTP_ROUTE_METRICS, answer_document},
+    {{"events"}, HTTP_ROUTE_EVENTS, NULL},
+    {{""}, HTTP_ROUTE_PAGE, answer_page_file},
+    {{"page", "group"}, HTTP_ROUTE_PAGE, answer_page_document},
+    {{"page", "services", "*"}, HTTP_ROUTE_PAGE, answer_page_document},
+    {{"page", "*"}, HTTP_ROUTE_PAGE, answer_page_file},
+};
+
+static bool path_matches(const struct path *path, const struct segments *segments) {
+    uint32_t i = 0;
+    while (i < segments->count && path->segments[i] != NULL &&
+           (path->segments[i][0] == '*' || text_equal(path->segments[i], segments->at[i]))) {
+        i++;
     }
+    return i == segments->count && path->segments[i] == NULL;
 }
 
-static bool is_of_page(const struct segments *segments) {
-    return path_is(segments, 1, "") || path_is(segments, 2, "page") ||
-           (path_is(segments, 3, "page") && text_equal(segments->at[1], "services"));
-}
-
-static enum http_route find_route(const struct segments *segments, bool is_public) {
-    static const enum http_route singles[] = {HTTP_ROUTE_LIVEZ,   HTTP_ROUTE_READYZ,
-                                              HTTP_ROUTE_LEADER,  HTTP_ROUTE_STATUS,
-                                              HTTP_ROUTE_METRICS, HTTP_ROUTE_EVENTS};
-    enum http_route found = HTTP_ROUTE_OTHER;
-    for (size_t i = 0; i < ARRAY_LENGTH(singles); i++) {
-        if (path_is(segments, 1, http_route_text(singles[i]))) {
-            found = singles[i];
+/* Returns NULL if the path is unknown, or if the public listener doesn't serve it. */
+static const struct path *find_path(const struct segments *segments, bool is_public) {
+    for (size_t i = 0; i < ARRAY_LENGTH(paths); i++) {
+        enum http_route route = paths[i].route;
+        bool for_public =
+            route == HTTP_ROUTE_SWITCH || route == HTTP_ROUTE_LIVEZ || route == HTTP_ROUTE_LEASE;
+        if ((for_public || !is_public) && path_matches(&paths[i], segments)) {
+            return &paths[i];
         }
     }
-    if (is_of_page(segments)) {
-        found = HTTP_ROUTE_PAGE;
-    } else if (path_is(segments, 3, "switch")) {
-        found = HTTP_ROUTE_SWITCH;
-    } else if (path_is(segments, 3, "services") && text_equal(segments->at[2], "primary")) {
-        found = HTTP_ROUTE_PRIMARY;
-    } else if (path_is(segments, 5, "services") && text_equal(segments->at[2], "regions") &&
-               text_equal(segments->at[4], "active")) {
-        found = HTTP_ROUTE_ACTIVE;
-    } else if (path_is(segments, 5, "services") && text_equal(segments->at[2], "regions") &&
-               text_equal(segments->at[4], "lease")) {
-        found = HTTP_ROUTE_LEASE;
-    }
-    bool for_public =
-        found == HTTP_ROUTE_SWITCH || found == HTTP_ROUTE_LIVEZ || found == HTTP_ROUTE_LEASE;
-    return is_public && !for_public ? HTTP_ROUTE_OTHER : found;
-}
-
-static void answer_route(const struct http_scene *scene, const struct http_request *request,
-                         const struct segments *segments, struct http_answer *answer) {
-    switch (answer->route) {
-    case HTTP_ROUTE_LIVEZ:
-        answer_livez(scene, asks_verbose(request), answer);
-        break;
-    case HTTP_ROUTE_READYZ:
-        answer_readyz(scene, asks_verbose(request), answer);
-        break;
-    case HTTP_ROUTE_LEADER:
-        answer_leader(scene, answer);
-        break;
-    case HTTP_ROUTE_ACTIVE:
-        answer_active(scene, segments, answer);
-        break;
-    case HTTP_ROUTE_LEASE:
-        answer_lease(scene, segments, answer);
-        break;
-    case HTTP_ROUTE_PRIMARY:
-        answer_primary(scene, segments, answer);
-        break;
-    case HTTP_ROUTE_SWITCH:
-        answer_switch(scene, segments, answer);
-        break;
-    case HTTP_ROUTE_STATUS:
-    case HTTP_ROUTE_METRICS:
-        answer_document(scene, answer);
-        break;
-    case HTTP_ROUTE_EVENTS:
-        answer->status = HTTP_STATUS_OK;
-        answer->content_type = "text/event-stream";
-        answer->stream = request->verb == HTTP_VERB_GET;
-        break;
-    case HTTP_ROUTE_PAGE:
-        answer_page(scene, segments, answer);
-        break;
-    case HTTP_ROUTE_OTHER:
-    case HTTP_ROUTE_COUNT:
-        say(answer, HTTP_STATUS_NOT_FOUND, "not found\n");
-        break;
-    }
+    return NULL;
 }
 
 void http_route_request(const struct http_scene *scene, const struct http_request *request,
                         struct http_answer *ret) {
-    memset(ret, 0, sizeof *ret);
-    ret->content_type = TEXT_PLAIN;
-    ret->route = HTTP_ROUTE_OTHER;
+    *ret = (struct http_answer){.route = HTTP_ROUTE_OTHER, .content_type = TEXT_PLAIN};
     if (request->verb == HTTP_VERB_OPTIONS && text_equal(request->path, "*")) {
         ret->status = HTTP_STATUS_OK;
         ret->allow = true;
@@ -388,21 +333,30 @@ void http_route_request(const struct http_scene *scene, const struct http_reques
     }
     struct segments segments;
     split_path(request->path, &segments);
-    ret->route = find_route(&segments, scene->is_public);
+    segments.query = request->query;
+    const struct path *path = find_path(&segments, scene->is_public);
+    ret->route = path == NULL ? HTTP_ROUTE_OTHER : path->route;
     if (request->verb == HTTP_VERB_OTHER) {
         say(ret, HTTP_STATUS_METHOD_NOT_ALLOWED, "GET, HEAD and OPTIONS only\n");
         ret->allow = true;
         return;
     }
-    answer_route(scene, request, &segments, ret);
+    ret->headers = ret->route == HTTP_ROUTE_PAGE ? PAGE_HEADERS : NULL;
+    if (path == NULL) {
+        say(ret, HTTP_STATUS_NOT_FOUND, "not found\n");
+    } else if (path->route == HTTP_ROUTE_EVENTS) {
+        ret->status = HTTP_STATUS_OK;
+        ret->content_type = "text/event-stream";
+        ret->stream = request->verb == HTTP_VERB_GET;
+    } else {
+        path->answer(scene, &segments, ret);
+    }
     /* HAProxy's checks ask by OPTIONS unless told otherwise: the status is GET's. */
     ret->allow = request->verb == HTTP_VERB_OPTIONS;
 }
 
 void http_route_refusal(unsigned status, struct http_answer *ret) {
-    memset(ret, 0, sizeof *ret);
-    ret->content_type = TEXT_PLAIN;
-    ret->route = HTTP_ROUTE_OTHER;
+    *ret = (struct http_answer){.route = HTTP_ROUTE_OTHER, .content_type = TEXT_PLAIN};
     ret->allow = status == HTTP_STATUS_METHOD_NOT_ALLOWED;
-    say(ret, status, "%s\n", http_status_text(status));
+    say(ret, status, "%s\n", http_status_str((enum http_status)status));
 }

@@ -7,7 +7,6 @@
 
 #include "endpoints/view.h"
 #include "base/buffer.h"
-#include "page_files.h"
 #include "request.h"
 
 /* What is counted and shown as `path` in noctua_http_requests_total. */
@@ -38,6 +37,15 @@ struct http_scene {
     uint64_t now_ms;         /* CLOCK_BOOTTIME */
 };
 
+/* A file of the web page. The script `embed` compiles the folder page/ into `page_files`. */
+struct page_file {
+    const char *name, *content_type;
+    const unsigned char *bytes;
+    size_t size_bytes;
+};
+
+extern const struct page_file page_files[]; /* ends with a NULL name */
+
 #define HTTP_SMALL_MAX 512
 
 struct http_answer {
@@ -63,6 +71,5 @@ void http_route_request(const struct http_scene *scene, const struct http_reques
 void http_route_refusal(unsigned status, struct http_answer *ret);
 
 const char *http_route_text(enum http_route route);
-const char *http_status_text(unsigned status);
 
 #endif

@@ -99,9 +99,6 @@ bool publisher_publish(struct publisher *publisher, const struct facts *facts) {
         publisher->documents_ms = facts->now_ms;
     }
     struct view *view = view_build(facts, publisher->metrics, renders ? NULL : publisher->view);
-    if (view == NULL) {
-        return true; /* without memory, the endpoints go on with the last view */
-    }
     fill_documents(publisher, facts, view);
     bool is_stored = restart_store_routes(publisher->restart, facts);
     if (!is_stored) {

@@ -3,16 +3,12 @@
  * answer by it as well. */
 #include "endpoints_private.h"
 
-static void take_view(struct http_endpoints *endpoints) {
+struct http_scene http_endpoints_scene(struct http_endpoints *endpoints, bool is_public) {
     struct view *next = atomic_exchange(&endpoints->next_view, NULL);
     if (next != NULL) {
         view_release(endpoints->view);
         endpoints->view = next;
     }
-}
-
-struct http_scene http_endpoints_scene(struct http_endpoints *endpoints, bool is_public) {
-    take_view(endpoints);
     return (struct http_scene){.view = endpoints->view,
                                .is_public = is_public,
                                .now_ms = clock_boottime_ms(&endpoints->clock)};
@@ -60,9 +56,6 @@ uint64_t http_endpoints_lease_polled_ms(const struct http_endpoints *endpoints, 
 }
 
 void http_endpoints_publish(struct http_endpoints *endpoints, struct view *view) {
-    if (view == NULL) {
-        return;
-    }
     /* What was not fetched yet is out of date, and the caller's again. */
     view_release(atomic_exchange(&endpoints->next_view, view));
 }

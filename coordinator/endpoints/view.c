@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "explain/page.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
@@ -109,7 +110,6 @@ static void take_facts(struct view *view, const struct facts *facts) {
     view->applied_index = state->applied_index;
     view->routes_index = state->applied_index;
     view->age_ms = facts_age_ms(facts);
-    view->term = facts->term;
     view->quorum_contact_ms = facts->quorum_contact_ms;
     view->built_ms = facts->now_ms;
     (void)TEXT_COPY(view->node, facts->node);
@@ -132,10 +132,7 @@ static void take_facts(struct view *view, const struct facts *facts) {
 struct view *view_build(const struct facts *facts, const struct metrics *metrics,
                         const struct view *documents_of) {
     uint32_t count = facts->state->spec.service_count;
-    struct view *view = calloc(1, sizeof *view + count * sizeof view->services[0]);
-    if (view == NULL) {
-        return NULL;
-    }
+    struct view *view = allocate_zeroed(sizeof *view + count * sizeof view->services[0]);
     take_facts(view, facts);
     if (documents_of != NULL) {
         view->status = view_text_acquire(documents_of->status);
@@ -168,9 +165,7 @@ void view_keep_routes(struct view *view, const struct view *earlier) {
 }
 
 struct view *view_acquire(struct view *view) {
-    if (view != NULL) {
-        atomic_fetch_add(&view->references, 1);
-    }
+    atomic_fetch_add(&view->references, 1);
     return view;
 }
 

@@ -17,7 +17,7 @@
 #include "core/move.h"
 #include "core/pending.h"
 #include "core/steady.h"
-#include "documents/errors.h"
+#include "documents/sections.h"
 #include "explain/document_parts.h"
 
 /* --- how far the move has come --- */
@@ -558,6 +558,7 @@ json_t *course_document(const struct facts *facts, uint32_t service) {
         return NULL;
     }
     course_say(&course, text);
+    const char *gate = course.turn_gate == GATE_COUNT ? NULL : gate_word(course.turn_gate);
     json_t *object = json_object();
     document_set(object, "waits_for", document_text(waits[course.wait]));
     document_set(object, "held", document_bool(course_is_held(&course)));
@@ -566,9 +567,7 @@ json_t *course_document(const struct facts *facts, uint32_t service) {
     document_set(object, "users_in", document_region(state, course_users_region(s)));
     document_set(object, "lease_in", document_region(state, lease_region(state, service)));
     document_set(object, "turn_to", document_region(state, course.turn_to));
-    document_set(object, "turn_gate",
-                 course.turn_gate == GATE_COUNT ? NULL
-                                                : document_text(gate_word(course.turn_gate)));
+    document_set(object, "turn_gate", document_text(gate));
     document_set(object, "text", document_format("%s.", text));
     document_set(object, "command", document_text(course.command));
     return object;

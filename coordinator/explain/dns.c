@@ -61,19 +61,13 @@ json_t *dns_document_answers(const struct facts *facts, uint32_t service) {
     return object;
 }
 
-/* Returns true if a move couldn't change the zone's records now. Stores the leader's last reading
- * of the zone in *ret, if there is one. A record whose value somebody else has changed is no
- * obstacle, because a move overwrites it. But a move can't write if the zone doesn't answer, or if
- * the fence or a record is missing. */
-static bool zone_is_unchangeable(const struct facts *facts, const struct spec_service *spec,
-                                 uint32_t zone, struct target_facts *ret) {
-    if (facts->target == NULL) {
-        return false;
-    }
-    facts->target(facts->readings_context, spec->name, spec->zones[zone].id, ret);
-    bool needs_person =
-        ret->result == TARGET_FOREIGN && ret->remedy != NULL && !text_equal(ret->remedy, "repair");
-    return needs_person || ret->result == TARGET_UNREADABLE || ret->result == TARGET_IMMOVABLE;
+/* Returns true if the leader's last reading of a zone shows that a move couldn't change its records
+ * now. A record whose value somebody else has changed is no obstacle, because a move overwrites it.
+ * But a move can't write if the zone doesn't answer, or if the fence or a record is missing. */
+static bool zone_is_unchangeable(const struct target_facts *zone) {
+    bool needs_person = zone->result == TARGET_FOREIGN && zone->remedy != NULL &&
+                        !text_equal(zone->remedy, "repair");
+    return needs_person || zone->result == TARGET_UNREADABLE || zone->result == TARGET_IMMOVABLE;
 }
 
 /* Returns whether the latch could send the users to region `to` without a change of the DNS
@@ -82,13 +76,12 @@ static bool zone_is_unchangeable(const struct facts *facts, const struct spec_se
 static bool latch_moves_users(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct latch_facts latch;
-    struct target_facts object;
     if (!spec_has_latch(spec) || (to != spec->latch.region && to != spec->home) ||
-        facts->latch == NULL || facts->target == NULL) {
+        facts->latch == NULL) {
         return false;
     }
     facts->latch(facts->readings_context, service, &latch);
-    facts->target(facts->readings_context, spec->name, LATCH_NAME, &object);
+    struct target_facts object = document_read_target(facts, service, LATCH_NAME);
     return dns_latch_is_armed(&facts->state->services[service], &latch) &&
            object.result == TARGET_RIGHT && latch.write_error[0] == '\0' &&
            latch.checks_problem[0] == '\0';
@@ -97,9 +90,9 @@ static bool latch_moves_users(const struct facts *facts, uint32_t service, uint3
 bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {
     assert(service < facts->state->spec.service_count);
     const struct spec_service *spec = &facts->state->spec.services[service];
-    struct target_facts target;
     for (uint32_t z = 0; z < spec->zone_count; z++) {
-        if (zone_is_unchangeable(facts, spec, z, &target)) {
+        struct target_facts target = document_read_target(facts, service, spec->zones[z].id);
+        if (zone_is_unchangeable(&target)) {
             return latch_moves_users(facts, service, to);
         }
     }
@@ -109,7 +102,6 @@ bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {
 void dns_append_warnings(const struct facts *facts, const struct move_preview *preview,
                          json_t *warnings) {
     const struct spec_service *spec = &facts->state->spec.services[preview->service];
-    struct target_facts target;
     if (!execution_kind_moves(preview->kind)) {
         return;
     }
@@ -122,7 +114,9 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
                                         check->words));
     }
     for (uint32_t z = 0; z < spec->zone_count; z++) {
-        if (zone_is_unchangeable(facts, spec, z, &target)) {
+        struct target_facts target =
+            document_read_target(facts, preview->service, spec->zones[z].id);
+        if (zone_is_unchangeable(&target)) {
             document_append(
                 warnings,
                 document_format("The records in zone %s can't be changed now (%s). %s",

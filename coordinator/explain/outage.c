@@ -14,8 +14,7 @@
 #include "core/errors.h"
 #include "core/move.h"
 #include "core/steady.h"
-#include "documents/checks.h"
-#include "documents/errors.h"
+#include "documents/sections.h"
 #include "explain/document_parts.h"
 
 /* If this node's opinion is still uncommitted after this long, the node treats the committed votes
@@ -273,8 +272,7 @@ static void say_override(struct reasons *reasons, enum override_kind kind, const
     if (held == NULL) {
         return;
     }
-    uint64_t age_ms =
-        reasons->facts->wall_ms > held->wall_ms ? reasons->facts->wall_ms - held->wall_ms : 0;
+    uint64_t age_ms = elapsed_ms(held->wall_ms, reasons->facts->wall_ms);
     (void)document_duration(age_ms / 1000 * 1000, age);
     if (kind == OVERRIDE_MAINTENANCE) {
         concern_say(next_reason(reasons), "%.64s put %s into maintenance %s ago", held->actor,
@@ -455,7 +453,10 @@ static uint32_t observing_nodes(const struct facts *facts, uint32_t service) {
     return nodes;
 }
 
-int outage_spare_observers(const struct facts *facts, uint32_t service) {
+/* Returns how many more regions could lose their nodes, with enough observers left to vote the
+ * service's active region down. Returns -1 if there are too few observers already. A node that is
+ * still making its first probes counts as able to vote. */
+static int spare_observers(const struct facts *facts, uint32_t service) {
     assert(service < facts->state->spec.service_count);
     const struct state *state = facts->state;
     uint32_t active = state->services[service].active;
@@ -475,7 +476,7 @@ int outage_least_spare_observers(const struct facts *facts, bool automatic_only)
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if (service_is_managed(&state->services[s]) &&
             (!automatic_only || state->spec.services[s].mode != MODE_OBSERVE)) {
-            int spare = outage_spare_observers(facts, s);
+            int spare = spare_observers(facts, s);
             least = spare < least ? spare : least;
         }
     }

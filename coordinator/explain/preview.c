@@ -15,7 +15,7 @@
 #include "explain/document_memory.h"
 #include "core/errors.h"
 #include "core/move.h"
-#include "explain/document_parts.h"
+#include "explain/document_mongo.h"
 #include "dns.h"
 
 uint32_t preview_choose_destination(const struct facts *facts, uint32_t service) {
@@ -25,9 +25,15 @@ uint32_t preview_choose_destination(const struct facts *facts, uint32_t service)
                                      service, why_not);
 }
 
-uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_t to,
-                            bool automatic, uint32_t skip, const struct mongo_view *view,
-                            struct gate_reading gates[GATE_COUNT]) {
+/* Evaluates the gates like policy_read_gates, and returns the failing ones as bits. For an
+ * automatic move it makes two adjustments, so that the result agrees with `noctuactl status`.
+ *
+ * First, the gate `verdict` passes as long as the committed votes say that the region is down, even
+ * while the leader waits for fresh reports as evidence. Second, a node that doesn't lead ignores
+ * the gate `clock`, and judges the gate `confirmed` by the time that it has measured itself. */
+static uint32_t read_gates(const struct facts *facts, uint32_t service, uint32_t to, bool automatic,
+                           uint32_t skip, const struct mongo_view *view,
+                           struct gate_reading gates[GATE_COUNT]) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     struct policy_input own_input;
@@ -67,7 +73,7 @@ static void hash_members(const struct move_preview *preview, struct buffer *text
         const char *host = view->facts.members[i].host;
         if ((view->dead >> i & 1) != 0) {
             buffer_append_format(text, "dead %s\n", host);
-        } else if (view->dead != 0 && i == preview->pinned) {
+        } else if (view->dead != 0 && i == preview->forced_member) {
             buffer_append_format(text, "asked %s\n", host);
         }
     }
@@ -76,35 +82,14 @@ static void hash_members(const struct move_preview *preview, struct buffer *text
     }
 }
 
-uint32_t preview_lagging_standby(const struct facts *facts, uint32_t service) {
-    const struct spec_service *spec = &facts->state->spec.services[service];
-    struct policy_input own_input;
-    enum gate why_not[REGION_MAX];
-    uint32_t to = policy_choose_destination(facts->state, document_policy_input(facts, &own_input),
-                                            service, why_not);
-    if (to != NONE_INDEX) {
-        return NONE_INDEX;
-    }
-    if (why_not[spec->home] == GATE_REPLICATION_LAG) {
-        return spec->home;
-    }
-    for (uint32_t i = 0; i < spec->target_count; i++) {
-        if (why_not[spec->targets[i]] == GATE_REPLICATION_LAG) {
-            return spec->targets[i];
-        }
-    }
-    return NONE_INDEX;
-}
-
 /* Sets preview->hash, a hash over every fact that an operator agrees to by confirming the plan. The
  * values that the move would write to DNS come from the spec, so the log index of the current spec
  * is hashed in their place. */
 static void hash_plan(const struct facts *facts, struct move_preview *preview) {
     const struct state *state = facts->state;
-    struct buffer text;
+    struct buffer text = {0};
     uint8_t digest[EVP_MAX_MD_SIZE];
     unsigned digest_bytes = 0;
-    buffer_init(&text, 0);
     buffer_append_format(
         &text, "%s %s %s %s %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %x\n", state->cluster,
         state->services[preview->service].name, execution_kind_text(preview->kind),
@@ -131,16 +116,15 @@ static void begin_preview(const struct facts *facts, uint32_t service, uint32_t 
                           enum execution_kind kind, struct move_preview *preview) {
     assert(service < facts->state->spec.service_count);
     const struct service *s = &facts->state->services[service];
-    memset(preview, 0, sizeof *preview);
-    preview->service = service;
-    preview->to = to;
-    preview->kind = kind;
-    preview->from = s->adopted ? s->active : NONE_INDEX;
-    if (s->half_moved && to == s->active && execution_kind_moves(preview->kind)) {
+    *preview = (struct move_preview){.service = service,
+                                     .from = s->adopted ? s->active : NONE_INDEX,
+                                     .to = to,
+                                     .kind = kind,
+                                     .epoch = s->epoch + 1,
+                                     .forced_member = NONE_INDEX};
+    if (s->half_moved && to == s->active && execution_kind_moves(kind)) {
         preview->from = move_origin(s, to);
     }
-    preview->epoch = s->epoch + 1;
-    preview->pinned = NONE_INDEX;
 }
 
 /* Gives an adoption an epoch that is higher than the epoch of every fence that the leader has read.
@@ -164,22 +148,7 @@ static void store_set_view(const struct facts *facts, const struct mongo_view *v
     struct mongo_verdict verdict;
     preview->mongo = *view;
     mongo_judge(&facts->state->spec.services[preview->service].mongo, view, preview->to, &verdict);
-    preview->pinned = verdict.declared ? verdict.member : NONE_INDEX;
-}
-
-/* Returns whether an operation of this kind may have region `to` as its destination. The rules are
- * the same that state_apply enforces. */
-static bool may_move_to(const struct state *state, uint32_t service, enum execution_kind kind,
-                        uint32_t to) {
-    const struct spec_service *spec = &state->spec.services[service];
-    const struct service *s = &state->services[service];
-    bool named = to == spec->home;
-    for (uint32_t i = 0; i < spec->target_count; i++) {
-        named = named || spec->targets[i] == to;
-    }
-    bool kind_allows = execution_kind_may_name(kind, to, s->active, s->half_moved);
-    return named && kind_allows && to < state->spec.region_count &&
-           state->spec.regions[to].role == REGION_SERVE;
+    preview->forced_member = verdict.declared ? verdict.member : NONE_INDEX;
 }
 
 /* Evaluates the gates for the operation that scales a standby down. Even if a person asks for it,
@@ -188,8 +157,8 @@ static bool may_move_to(const struct state *state, uint32_t service, enum execut
 static void read_standby_gates(const struct facts *facts, struct move_preview *ret) {
     const uint32_t relevant_gates = GATE_BIT(GATE_PAUSED) | GATE_BIT(GATE_VETOED) |
                                     GATE_BIT(GATE_IN_PROGRESS) | GATE_BIT(GATE_COOLDOWN);
-    (void)preview_read_gates(facts, ret->service, ret->to, true, ret->skipped_gates, &ret->mongo,
-                             ret->gates);
+    (void)read_gates(facts, ret->service, ret->to, true, ret->skipped_gates, &ret->mongo,
+                     ret->gates);
     if (facts->state->services[ret->service].suspect.open) {
         ret->gates[GATE_IN_PROGRESS].result = GATE_FAIL;
     }
@@ -230,12 +199,11 @@ static void ignore_set_gates(struct move_preview *ret) {
 
 enum core_error preview_move(const struct facts *facts, uint32_t service, enum execution_kind kind,
                              uint32_t to, uint32_t skipped_gates, struct move_preview *ret) {
-    struct policy_input own_input;
     struct mongo_view view;
     if (service >= facts->state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
-    policy_merge_set_view(facts->state, document_policy_input(facts, &own_input), service, &view);
+    document_view_set(facts, service, &view);
     return preview_move_of_set(facts, service, kind, to, skipped_gates, &view, ret);
 }
 
@@ -246,16 +214,19 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     if (service >= state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
-    if (kind != EXECUTION_ADOPT && !service_is_managed(&state->services[service])) {
+    const struct service *s = &state->services[service];
+    if (kind != EXECUTION_ADOPT && !service_is_managed(s)) {
         return CORE_NOT_ADOPTED;
     }
-    if (!may_move_to(state, service, kind, to)) {
+    /* state_apply enforces the same rules for the destination. */
+    if (!spec_may_serve(&state->spec, service, to) ||
+        !execution_kind_may_name(kind, to, s->active, s->half_moved)) {
         return CORE_NO_REGION;
     }
     begin_preview(facts, service, to, kind, ret);
     ret->skipped_gates = skipped_gates;
     store_set_view(facts, view, ret);
-    ret->failing = preview_read_gates(facts, service, to, false, skipped_gates, view, ret->gates);
+    ret->failing = read_gates(facts, service, to, false, skipped_gates, view, ret->gates);
     if (!execution_kind_moves(kind)) {
         /* An operation that moves nothing only records where the service is, or keeps it there. So
          * the health of the region and of the replica set doesn't matter. */
@@ -272,7 +243,7 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     }
     /* Only a failover may replace an open move. For every other operation, an open move fails the
      * gate `in_progress`. */
-    if (kind != EXECUTION_FAILOVER && execution_is_moving(&state->services[service].execution) &&
+    if (kind != EXECUTION_FAILOVER && execution_is_moving(&s->execution) &&
         ret->gates[GATE_IN_PROGRESS].result == GATE_PASS) {
         ret->gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_FAIL, .value = 1};
         ret->failing |= GATE_BIT(GATE_IN_PROGRESS);
@@ -316,10 +287,9 @@ bool preview_run_move(const struct facts *facts, const struct run *run, struct c
         (void)text_copy(why, REASON_SIZE, core_error_text(error));
         return false;
     }
-    for (unsigned gate = 0; gate < GATE_COUNT && why[0] == '\0'; gate++) {
-        if ((preview.failing & GATE_BIT(gate)) != 0) {
-            (void)snprintf(why, REASON_SIZE, "gate %s fails", gate_word((enum gate)gate));
-        }
+    if (preview.failing != 0) {
+        enum gate first = (enum gate)__builtin_ctz(preview.failing);
+        (void)snprintf(why, REASON_SIZE, "gate %s fails", gate_word(first));
     }
     preview_to_command(facts->state, &preview, ret);
     return why[0] == '\0';
@@ -331,14 +301,29 @@ void preview_automatic(const struct facts *facts, uint32_t service, struct move_
 
 void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t to,
                           struct move_preview *ret) {
-    struct policy_input own_input;
     begin_preview(facts, service, to, EXECUTION_FAILOVER, ret);
-    ret->automatic = true;
-    ret->failing = preview_read_gates(facts, service, to, true, 0, NULL, ret->gates);
-    policy_merge_set_view(facts->state, document_policy_input(facts, &own_input), service,
-                          &ret->mongo);
+    ret->failing = read_gates(facts, service, to, true, 0, NULL, ret->gates);
+    document_view_set(facts, service, &ret->mongo);
     if (to != NONE_INDEX && policy_plan(facts->state, service, EXECUTION_FAILOVER, to, 0,
                                         &ret->mongo, &ret->plan) == CORE_OK) {
         hash_plan(facts, ret);
     }
+}
+
+bool preview_automatic_or_lagging(const struct facts *facts, uint32_t service,
+                                  struct move_preview *ret) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    struct policy_input own_input;
+    enum gate why_not[REGION_MAX];
+    uint32_t to = policy_choose_destination(facts->state, document_policy_input(facts, &own_input),
+                                            service, why_not);
+    for (uint32_t i = 0; to == NONE_INDEX && i <= spec->target_count; i++) {
+        uint32_t region = i == 0 ? spec->home : spec->targets[i - 1];
+        if (why_not[region] == GATE_REPLICATION_LAG) {
+            preview_automatic_to(facts, service, region, ret);
+            return true;
+        }
+    }
+    preview_automatic_to(facts, service, to, ret);
+    return false;
 }

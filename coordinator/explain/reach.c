@@ -7,14 +7,12 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/mongo_count.h"
-#include "explain/document_parts.h"
+#include "explain/document_mongo.h"
 
 const struct report *reach_report(const struct facts *facts, uint32_t node) {
     assert(node < facts->state->node_count);
-    const struct report *report = document_node_report(facts, node);
-    bool is_usable =
-        report != NULL && report->tells_reach && report->spec_index == facts->state->spec_index;
-    return is_usable ? report : NULL;
+    const struct report *report = document_current_report(facts, node);
+    return report != NULL && report->tells_reach ? report : NULL;
 }
 
 const struct lost_link *reach_find_lost_link(const struct report *report, uint64_t node_id) {
@@ -127,11 +125,10 @@ static bool lacks_needed_target(const struct state *state, const struct report *
 }
 
 uint32_t reach_unable_nodes(const struct facts *facts, uint32_t service, uint32_t to) {
-    struct policy_input nothing;
     struct mongo_view view;
     uint32_t lost = facts->state->services[service].active;
     uint32_t unable = 0;
-    policy_merge_set_view(facts->state, document_policy_input(facts, &nothing), service, &view);
+    document_view_set(facts, service, &view);
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report *report = reach_report(facts, n);
         if (report != NULL && (lacks_needed_target(facts->state, report, service, to) ||

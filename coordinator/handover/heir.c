@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "core/clocks.h"
 #include "heir_reach.h"
 
@@ -89,10 +90,7 @@ static bool hand_over_must_wait(const struct state *state, uint64_t reason_age_m
 
 /* Records an attempt to hand over, and doubles the wait before the next attempt. */
 static void record_attempt(struct heir_memory *memory, uint64_t now_ms) {
-    memory->wait_ms = memory->wait_ms == 0 ? HEIR_FIRST_WAIT_MS : 2 * memory->wait_ms;
-    if (memory->wait_ms > HEIR_LONGEST_WAIT_MS) {
-        memory->wait_ms = HEIR_LONGEST_WAIT_MS;
-    }
+    memory->wait_ms = backoff_next_ms(memory->wait_ms, HEIR_FIRST_WAIT_MS, HEIR_LONGEST_WAIT_MS);
     memory->again_ms = now_ms + memory->wait_ms;
 }
 

@@ -294,9 +294,6 @@ static enum error_code start_publisher(struct noctuad *node, struct error *error
                                          .documents_every_ms = node->documents_every_ms,
                                          .ask_for_page = request_web_document,
                                          .context = node};
-    if (node->publisher.metrics == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
     return restart_create(&restart, &node->publisher.restart, error);
 }
 

@@ -63,7 +63,7 @@ static void answer(const struct http_request *request, uint8_t mode) {
         return;
     }
     assert(answer.status >= 200 && answer.status < 600 && answer.content_type != NULL);
-    assert(!text_equal(http_status_text(answer.status), "Unknown"));
+    assert(!text_equal(http_status_str((enum http_status)answer.status), "<unknown>"));
     assert(memchr(answer.body, '\0', sizeof answer.body) != NULL);
     assert((unsigned)answer.route < HTTP_ROUTE_COUNT);
 }

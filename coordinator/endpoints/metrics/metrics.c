@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "explain/documents.h"
 #include "base/text.h"
 #include "metrics_private.h"
@@ -49,7 +50,7 @@ struct metrics {
 };
 
 struct metrics *metrics_create(void) {
-    return calloc(1, sizeof(struct metrics));
+    return allocate_zeroed(sizeof(struct metrics));
 }
 
 void metrics_destroy(struct metrics *metrics) {
@@ -89,14 +90,15 @@ static struct probe_slot *find_slot(struct metrics *metrics, const char *service
         }
         at = (at + 1) % SLOT_COUNT;
     }
-    struct probe_slot *slot = metrics->slot_count < SLOT_USED_MAX ? calloc(1, sizeof *slot) : NULL;
-    if (slot != NULL && TEXT_COPY(slot->service, service) && TEXT_COPY(slot->region, region)) {
-        metrics->slots[at] = slot;
-        metrics->slot_count++;
-        return slot;
+    struct probe_slot named = {0};
+    if (metrics->slot_count >= SLOT_USED_MAX || !TEXT_COPY(named.service, service) ||
+        !TEXT_COPY(named.region, region)) {
+        return NULL;
     }
-    free(slot);
-    return NULL;
+    metrics->slots[at] = allocate_zeroed(sizeof named);
+    *metrics->slots[at] = named;
+    metrics->slot_count++;
+    return metrics->slots[at];
 }
 
 void metrics_count_probe(struct metrics *metrics, const char *service, const char *region,
@@ -153,13 +155,14 @@ void metrics_family(struct buffer *out, const char *name, const char *type, cons
     buffer_append_format(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
-static void gauge(struct buffer *out, const char *name, const char *help, uint64_t value) {
+void metrics_gauge(struct buffer *out, const char *name, const char *help, uint64_t value) {
     metrics_family(out, name, "gauge", help);
     buffer_append_format(out, "%s %" PRIu64 "\n", name, value);
 }
 
-void metrics_append_seconds(struct buffer *out, uint64_t ms) {
-    buffer_append_format(out, "%" PRIu64 ".%03" PRIu64, ms / 1000, ms % 1000);
+void metrics_end_sample(struct buffer *out, uint64_t thousandths) {
+    buffer_append_format(out, "%" PRIu64 ".%03" PRIu64 "\n", thousandths / 1000,
+                         thousandths % 1000);
 }
 
 static void append_histogram(struct buffer *out, const char *name, const char *labels,
@@ -167,21 +170,23 @@ static void append_histogram(struct buffer *out, const char *name, const char *l
                              const struct histogram *histogram) {
     const char *comma = labels[0] == '\0' ? "" : ",";
     for (uint32_t i = 0; i < BUCKET_MAX; i++) {
-        buffer_append_format(out, "%s_bucket{%s%sle=\"", name, labels, comma);
-        metrics_append_seconds(out, limits_ms[i]);
-        buffer_append_format(out, "\"} %" PRIu64 "\n", histogram->buckets[i]);
+        buffer_append_format(out, "%s_bucket{%s%sle=\"%" PRIu64 ".%03" PRIu64 "\"} %" PRIu64 "\n",
+                             name, labels, comma, limits_ms[i] / 1000, limits_ms[i] % 1000,
+                             histogram->buckets[i]);
     }
     buffer_append_format(out, "%s_bucket{%s%sle=\"+Inf\"} %" PRIu64 "\n", name, labels, comma,
                          histogram->count);
     buffer_append_format(out, labels[0] == '\0' ? "%s_sum%s " : "%s_sum{%s} ", name, labels);
-    metrics_append_seconds(out, histogram->sum_ms);
-    buffer_append_format(out, labels[0] == '\0' ? "\n%s_count%s" : "\n%s_count{%s}", name, labels);
+    metrics_end_sample(out, histogram->sum_ms);
+    buffer_append_format(out, labels[0] == '\0' ? "%s_count%s" : "%s_count{%s}", name, labels);
     buffer_append_format(out, " %" PRIu64 "\n", histogram->count);
 }
 
-/* A label's value; names need no escapes, a version may. */
-static void append_label(struct buffer *out, const char *key, const char *value) {
-    buffer_append_format(out, "%s=\"", key);
+/* Appends `before`, which ends with a label's key, and then the label's value in quotes and with
+ * escapes. Only a version may need escapes, so labels whose values are names are written directly.
+ */
+static void append_label(struct buffer *out, const char *before, const char *value) {
+    buffer_append_format(out, "%s=\"", before);
     for (; *value != '\0'; value++) {
         if (*value == '\n') {
             buffer_append_text(out, "\\n");
@@ -197,46 +202,45 @@ static void render_node(const struct facts *facts, struct buffer *out) {
     uint64_t age_ms = facts_age_ms(facts);
     metrics_family(out, "noctua_build_info", "gauge",
                    "Version, node and cluster as labels; always 1.");
-    buffer_append_text(out, "noctua_build_info{");
-    append_label(out, "version", facts->version);
-    buffer_append_text(out, ",");
-    append_label(out, "node", facts->node);
-    buffer_append_text(out, ",");
-    append_label(out, "cluster", state->cluster);
+    buffer_append_text(out, "noctua_build_info");
+    append_label(out, "{version", facts->version);
+    append_label(out, ",node", facts->node);
+    append_label(out, ",cluster", state->cluster);
     buffer_append_text(out, "} 1\n");
-    gauge(out, "noctua_leader", "Whether this node leads, its barrier and LEADER applied.",
-          facts->leads);
-    gauge(out, "noctua_leader_known", "Whether this node knows a leader.", facts->leader_id != 0);
-    gauge(out, "noctua_term", "Raft's term.", facts->term);
-    gauge(out, "noctua_applied_index", "Commands applied to committed state.",
-          state->applied_index);
-    gauge(out, "noctua_up_to_date",
-          "Whether everything known to be committed is applied and a quorum was seen recently.",
-          facts->caught_up && age_ms <= QUORUM_RECENT_MS);
+    metrics_gauge(out, "noctua_leader", "Whether this node leads, its barrier and LEADER applied.",
+                  facts->leads);
+    metrics_gauge(out, "noctua_leader_known", "Whether this node knows a leader.",
+                  facts->leader_id != 0);
+    metrics_gauge(out, "noctua_term", "Raft's term.", facts->term);
+    metrics_gauge(out, "noctua_applied_index", "Commands applied to committed state.",
+                  state->applied_index);
+    metrics_gauge(
+        out, "noctua_up_to_date",
+        "Whether everything known to be committed is applied and a quorum was seen recently.",
+        facts->caught_up && age_ms <= QUORUM_RECENT_MS);
     if (age_ms != UINT64_MAX) {
         metrics_family(out, "noctua_quorum_age_seconds", "gauge",
                        "Since the last contact with a quorum, when this text was made.");
         buffer_append_text(out, "noctua_quorum_age_seconds ");
-        metrics_append_seconds(out, age_ms);
-        buffer_append_text(out, "\n");
+        metrics_end_sample(out, age_ms);
     }
-    gauge(out, "noctua_feature_level", "Committed feature level.", state->feature_level);
-    gauge(out, "noctua_spec_index", "Revision of the spec: the entry that brought it.",
-          state->spec_index);
-    gauge(out, "noctua_automation_halted", "Whether automation stopped because replicas differ.",
-          state->halted);
+    metrics_gauge(out, "noctua_feature_level", "Committed feature level.", state->feature_level);
+    metrics_gauge(out, "noctua_spec_index", "Revision of the spec: the entry that brought it.",
+                  state->spec_index);
+    metrics_gauge(out, "noctua_automation_halted",
+                  "Whether automation stopped because replicas differ.", state->halted);
     metrics_family(out, "noctua_log_lines_dropped_total", "counter",
                    "Lines of the log that were dropped, because nobody read standard error.");
     buffer_append_format(out, "noctua_log_lines_dropped_total %" PRIu64 "\n",
                          facts->dropped_line_count);
     if (facts->own_report != NULL) {
-        gauge(out, "noctua_certificate_remaining_seconds",
-              "Until this node's certificate ends, in whole days.",
-              UINT64_C(86400) * facts->own_report->certificate_days);
-        gauge(out, "noctua_control_reachable", "Control targets that this node reaches.",
-              facts->own_report->control_reachable);
-        gauge(out, "noctua_control_targets", "Control targets configured.",
-              facts->own_report->control_total);
+        metrics_gauge(out, "noctua_certificate_remaining_seconds",
+                      "Until this node's certificate ends, in whole days.",
+                      UINT64_C(86400) * facts->own_report->certificate_days);
+        metrics_gauge(out, "noctua_control_reachable", "Control targets that this node reaches.",
+                      facts->own_report->control_reachable);
+        metrics_gauge(out, "noctua_control_targets", "Control targets configured.",
+                      facts->own_report->control_total);
     }
 }
 
@@ -255,19 +259,10 @@ static void render_alarms(const struct facts *facts, struct buffer *out) {
         }
         buffer_append_format(out, "noctua_alarm{alarm=\"%s\"} %d\n", alarm_word(alarm), holds);
     }
-    metrics_family(
-        out, "noctua_alarms_told", "gauge",
-        "Whether every receiver has accepted the alarm's state; 0 for long: nobody was told.");
-    buffer_append_format(out, "noctua_alarms_told %d\n", facts->alarms_told);
-}
-
-/* The regions that a service may be active in, as bits. */
-static uint32_t regions_of(const struct spec_service *spec) {
-    uint32_t bits = UINT32_C(1) << spec->home;
-    for (uint32_t i = 0; i < spec->target_count; i++) {
-        bits |= UINT32_C(1) << spec->targets[i];
-    }
-    return bits;
+    metrics_gauge(
+        out, "noctua_alarms_told",
+        "Whether every receiver has accepted the alarm's state; 0 for long: nobody was told.",
+        facts->alarms_told);
 }
 
 /* One family with a sample for each (service, region). */
@@ -276,9 +271,8 @@ static void render_by_region(const struct facts *facts, struct buffer *out,
                                             struct buffer *)) {
     const struct state *state = facts->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        uint32_t bits = regions_of(&state->spec.services[s]);
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
-            if ((bits >> r & 1) != 0) {
+            if (spec_may_serve(&state->spec, s, r)) {
                 sample(state, s, r, out);
             }
         }
@@ -340,39 +334,27 @@ static void render_regions(const struct facts *facts, struct buffer *out) {
     render_by_region(facts, out, sample_opinions);
 }
 
-static void per_service(const struct facts *facts, struct buffer *out, const char *name,
-                        const char *help, uint64_t (*value)(const struct service *)) {
-    const struct state *state = facts->state;
-    metrics_family(out, name, "gauge", help);
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        buffer_append_format(out, "%s{service=\"%s\"} %" PRIu64 "\n", name, state->services[s].name,
-                             value(&state->services[s]));
-    }
-}
+enum service_gauge { EPOCH, ADOPTED, SUSPECT, OPEN, HALF_MOVED, DEBTS, SERVICE_GAUGE_COUNT };
 
-static uint64_t value_epoch(const struct service *service) {
-    return service->epoch;
-}
+static const struct gauge service_gauges[SERVICE_GAUGE_COUNT] = {
+    [EPOCH] = {"noctua_service_epoch", "Epoch of the last accepted move."},
+    [ADOPTED] = {"noctua_service_adopted", "Whether the service has been adopted."},
+    [SUSPECT] = {"noctua_suspect", "Whether the active region is suspected."},
+    [OPEN] = {"noctua_execution_open", "Whether a move is under way."},
+    [HALF_MOVED] = {"noctua_half_moved", "Whether the last move ended between two regions."},
+    [DEBTS] = {"noctua_debts", "Released steps that were not settled yet."},
+};
 
-static uint64_t value_adopted(const struct service *service) {
-    return service->adopted;
-}
-
-static uint64_t value_suspect(const struct service *service) {
-    return service->suspect.open;
-}
-
-static uint64_t value_open(const struct service *service) {
-    return execution_is_open(&service->execution);
-}
-
-static uint64_t value_half_moved(const struct service *service) {
-    const struct execution *execution = &service->execution;
-    return service->half_moved && !(execution_is_open(execution) && execution->turn != TURN_NONE);
-}
-
-static uint64_t value_debts(const struct service *service) {
-    return service->debt_count;
+static uint64_t read_service_gauge(const struct service *service, enum service_gauge gauge) {
+    bool is_open = execution_is_open(&service->execution);
+    const uint64_t values[SERVICE_GAUGE_COUNT] = {
+        [EPOCH] = service->epoch,
+        [ADOPTED] = service->adopted,
+        [SUSPECT] = service->suspect.open,
+        [OPEN] = is_open,
+        [HALF_MOVED] = service->half_moved && !(is_open && service->execution.turn != TURN_NONE),
+        [DEBTS] = service->debt_count};
+    return values[gauge];
 }
 
 static void render_services(const struct facts *facts, struct buffer *out) {
@@ -381,17 +363,15 @@ static void render_services(const struct facts *facts, struct buffer *out) {
         return;
     }
     render_regions(facts, out);
-    per_service(facts, out, "noctua_service_epoch", "Epoch of the last accepted move.",
-                value_epoch);
-    per_service(facts, out, "noctua_service_adopted", "Whether the service has been adopted.",
-                value_adopted);
-    per_service(facts, out, "noctua_suspect", "Whether the active region is suspected.",
-                value_suspect);
-    per_service(facts, out, "noctua_execution_open", "Whether a move is under way.", value_open);
-    per_service(facts, out, "noctua_half_moved", "Whether the last move ended between two regions.",
-                value_half_moved);
-    per_service(facts, out, "noctua_debts", "Released steps that were not settled yet.",
-                value_debts);
+    for (enum service_gauge gauge = 0; gauge < SERVICE_GAUGE_COUNT; gauge++) {
+        const char *name = service_gauges[gauge].name;
+        metrics_family(out, name, "gauge", service_gauges[gauge].help);
+        for (uint32_t s = 0; s < state->spec.service_count; s++) {
+            buffer_append_format(out, "%s{service=\"%s\"} %" PRIu64 "\n", name,
+                                 state->services[s].name,
+                                 read_service_gauge(&state->services[s], gauge));
+        }
+    }
     metrics_family(out, "noctua_service_state", "gauge", "1, with the state's word as a label.");
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         buffer_append_format(out,
@@ -401,17 +381,17 @@ static void render_services(const struct facts *facts, struct buffer *out) {
     }
 }
 
-static bool any_service(const struct state *state, uint64_t (*value)(const struct service *)) {
+static bool any_service(const struct state *state, enum service_gauge gauge) {
     bool any = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        any = any || value(&state->services[s]) != 0;
+        any = any || read_service_gauge(&state->services[s], gauge) != 0;
     }
     return any;
 }
 
 static void render_suspicions(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
-    if (facts->policy == NULL || !any_service(state, value_suspect)) {
+    if (facts->policy == NULL || !any_service(state, SUSPECT)) {
         return; /* only a leader reads gates */
     }
     metrics_family(
@@ -435,7 +415,7 @@ static void render_suspicions(const struct facts *facts, struct buffer *out) {
 
 static void render_steps(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
-    if (!any_service(state, value_open)) {
+    if (!any_service(state, OPEN)) {
         return;
     }
     metrics_family(out, "noctua_step", "gauge",
@@ -479,6 +459,16 @@ static void render_counters(const struct metrics *metrics, struct buffer *out) {
                      &metrics->moves);
 }
 
+static void sample_probe_code(const struct probe_slot *slot, const char *code, uint64_t count,
+                              struct buffer *out) {
+    if (count > 0) {
+        buffer_append_format(
+            out,
+            "noctua_probe_results_total{service=\"%s\",region=\"%s\",code=\"%s\"} %" PRIu64 "\n",
+            slot->service, slot->region, code, count);
+    }
+}
+
 static void render_probe_counters(const struct metrics *metrics, struct buffer *out) {
     if (metrics->slot_count == 0) {
         return;
@@ -487,19 +477,10 @@ static void render_probe_counters(const struct metrics *metrics, struct buffer *
     for (uint32_t i = 0; i < SLOT_COUNT; i++) {
         const struct probe_slot *slot = metrics->slots[i];
         for (uint32_t c = 0; slot != NULL && c < METRICS_CODE_MAX; c++) {
-            if (slot->codes[c].count > 0) {
-                buffer_append_format(out,
-                                     "noctua_probe_results_total{service=\"%s\",region=\"%s\","
-                                     "code=\"%s\"} %" PRIu64 "\n",
-                                     slot->service, slot->region, slot->codes[c].code,
-                                     slot->codes[c].count);
-            }
+            sample_probe_code(slot, slot->codes[c].code, slot->codes[c].count, out);
         }
-        if (slot != NULL && slot->other_codes > 0) {
-            buffer_append_format(out,
-                                 "noctua_probe_results_total{service=\"%s\",region=\"%s\","
-                                 "code=\"other\"} %" PRIu64 "\n",
-                                 slot->service, slot->region, slot->other_codes);
+        if (slot != NULL) {
+            sample_probe_code(slot, "other", slot->other_codes, out);
         }
     }
     metrics_family(out, "noctua_probe_duration_seconds", "histogram", "How long probes took.");
@@ -572,9 +553,7 @@ static void render_overrides(const struct facts *facts, struct buffer *out) {
 
 void metrics_render(const struct metrics *metrics, const struct facts *facts, struct buffer *out) {
     render_node(facts, out);
-    metrics_render_nodes(facts, out);
-    metrics_render_backups(facts, out);
-    metrics_render_sets(facts, out);
+    metrics_render_watched(facts, out);
     render_alarms(facts, out);
     render_services(facts, out);
     render_suspicions(facts, out);

@@ -6,7 +6,7 @@
 #include "rows.h"
 #include "core/capacity.h"
 #include "core/errors.h"
-#include "documents/errors.h"
+#include "documents/sections.h"
 #include "explain/document_parts.h"
 #include "explain/outage.h"
 

@@ -10,7 +10,6 @@
 #include "core/pending.h"
 #include "target_advice.h"
 #include "dns.h"
-#include "recent.h"
 #include "explain/course.h"
 #include "explain/document_parts.h"
 #include "explain/ending.h"

@@ -10,9 +10,8 @@
 #include "rows.h"
 #include "target_advice.h"
 #include "dns.h"
-#include "documents/checks.h"
+#include "documents/sections.h"
 #include "explain/document_parts.h"
-#include "recent.h"
 
 /* Name servers must answer with the wrong region for this long before the alarm is sent. Their
  * answers depend on Route 53's health checks, which may need this long to change their result. */

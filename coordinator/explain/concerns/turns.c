@@ -11,7 +11,6 @@
 #include "explain/document_parts.h"
 #include "explain/ending.h"
 #include "explain/outage.h"
-#include "recent.h"
 
 /* A gate must block the undo or redirection of a move for this long before the alarm is sent. The
  * wait is needed because an election in the replica set makes a gate fail for a moment. */

@@ -1,8 +1,8 @@
 /* Describes a service's capacity, which is the number of its copies (pods, tasks or instances) in
- * each region, for `status`, `plan` and `ready` (see capacity.h). Also finds out whether the active
+ * each region, for `status`, `plan` and `ready` (see sections.h). Also finds out whether the active
  * region runs fewer copies than the move to it wanted. Only the leader reads how many copies run;
  * core/capacity.h says how many are wanted. */
-#include "capacity.h"
+#include "sections.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -62,7 +62,7 @@ static json_t *capacity_region_row(const struct facts *facts, uint32_t service, 
     document_set(row, "ready",
                  copies.known && !copies.lacks_ready ? document_number(copies.ready) : NULL);
     document_set(row, "read_ms_ago",
-                 copies.read_ms == 0 ? NULL : document_number(facts->now_ms - copies.read_ms));
+                 document_number_if(copies.read_ms != 0, facts->now_ms - copies.read_ms));
     document_set(row, "trouble", copies_trouble(&copies));
     return row;
 }
@@ -84,7 +84,7 @@ json_t *document_capacities(const struct facts *facts, uint32_t service) {
         document_set(row, "name", document_text(capacity->name));
         document_set(row, "kind", document_text(target_kinds[capacity->kind].word));
         document_set(row, "wanted", document_number(capacity_wanted(state, service, c)));
-        document_set(row, "peak", peak == 0 ? NULL : document_number(peak));
+        document_set(row, "peak", document_nonzero(peak));
         document_set(row, "standby",
                      capacity->has_standby ? document_number(capacity->standby) : NULL);
         document_set(row, "regions", regions);

@@ -1,11 +1,13 @@
-/* Reads the nodes' reports to say which check of a region fails, and which checks a node can't make
- * at all. See checks.h. */
-#include "checks.h"
+/* Reads the nodes' reports to say which check of a region fails, which checks a node can't make at
+ * all, and what share of a region's probes fails. The leader has the reports of all nodes; a
+ * follower only has its own. The functions are declared in sections.h. */
+#include "sections.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "recent.h"
+#include "concerns/rows.h"
 #include "yaml/mongo_uri.h"
 #include "yaml/control.h"
 
@@ -51,9 +53,8 @@ static const struct reason *find_reason_by_code(const char *code) {
  * current one. */
 static const struct report_opinion *reported_opinion(const struct facts *facts, uint32_t node,
                                                      uint32_t service, uint32_t region) {
-    const struct report *report = document_node_report(facts, node);
-    bool usable = report != NULL && report->spec_index == facts->state->spec_index;
-    return usable ? &report->opinions[service][region] : NULL;
+    const struct report *report = document_current_report(facts, node);
+    return report == NULL ? NULL : &report->opinions[service][region];
 }
 
 const struct report_opinion *document_worst_opinion(const struct facts *facts, uint32_t service,
@@ -148,21 +149,18 @@ static void append_unmade_sentences(const struct facts *facts, uint32_t service,
     for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
         const struct reason *reason = &reasons[i];
         const char *file = file_of_code(check, reason->code);
-        struct buffer line;
-        uint32_t count = 0;
-        buffer_init(&line, 0);
-        buffer_append_format(&line, "check %s on ", check->name);
+        uint32_t nodes = 0;
         for (uint32_t n = 0; n < facts->state->node_count; n++) {
-            if (find_reason_of_node(facts, n, service, check->name) == reason) {
-                buffer_append_format(&line, "%s%s", count++ == 0 ? "" : ", ",
-                                     facts->state->nodes[n].name);
-            }
+            nodes |= (uint32_t)(find_reason_of_node(facts, n, service, check->name) == reason) << n;
         }
-        buffer_append_format(&line, ": %s%s%s", file, file[0] == '\0' ? "" : " ", reason->words);
-        if (count > 0) {
-            document_append(sentences, document_line(&line));
+        if (nodes != 0) {
+            struct buffer line = {0};
+            buffer_append_format(&line, "check %s on ", check->name);
+            document_list_nodes(facts->state, nodes, &line);
+            buffer_append_format(&line, ": %s%s%s", file, file[0] == '\0' ? "" : " ",
+                                 reason->words);
+            document_append(sentences, document_take_line(&line));
         }
-        buffer_finish(&line);
     }
 }
 
@@ -180,4 +178,73 @@ void document_append_unmade_checks(const struct facts *facts, uint32_t service, 
         }
         append_unmade_sentences(facts, service, &set, sentences);
     }
+}
+
+static uint32_t percent_of(const struct report_opinion *opinion, bool of_day) {
+    return of_day ? opinion->errors_day_percent : opinion->errors_percent;
+}
+
+/* Returns the opinion of the node that reports the median share of failed probes in the region. So
+ * a majority of the reporting nodes sees at least that share. The median is used because one node
+ * with a bad network says nothing about the region. If `of_day` is true, the nodes' worst shares of
+ * the last 24 hours are compared instead of their current shares. Returns NULL if no node
+ * reports. */
+static const struct report_opinion *find_median(const struct facts *facts, uint32_t service,
+                                                uint32_t region, bool of_day) {
+    const struct report_opinion *sorted[NODE_MAX];
+    uint32_t count = 0;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct report_opinion *opinion = reported_opinion(facts, n, service, region);
+        if (opinion == NULL || facts->state->nodes[n].expired) {
+            continue;
+        }
+        uint32_t slot = count++;
+        for (; slot > 0 && percent_of(sorted[slot - 1], of_day) < percent_of(opinion, of_day);
+             slot--) {
+            sorted[slot] = sorted[slot - 1];
+        }
+        sorted[slot] = opinion;
+    }
+    return count == 0 ? NULL : sorted[count / 2];
+}
+
+static const char *check_with_errors(const struct facts *facts, uint32_t service,
+                                     const struct report_opinion *opinion) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    return opinion->errors_check < spec->check_count ? spec->checks[opinion->errors_check].name
+                                                     : MONGO_CHECK_NAME;
+}
+
+json_t *document_errors(const struct facts *facts, uint32_t service) {
+    json_t *rows = json_array();
+    for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
+        const struct report_opinion *now = find_median(facts, service, r, false);
+        const struct report_opinion *day = find_median(facts, service, r, true);
+        if (now == NULL || day == NULL || day->errors_day_percent == 0) {
+            continue;
+        }
+        const char *check = check_with_errors(facts, service, now->errors_percent > 0 ? now : day);
+        json_t *row = json_object();
+        document_set(row, "region", document_region(facts->state, r));
+        document_set(row, "check", document_text(check));
+        document_set(row, "percent", document_number(now->errors_percent));
+        document_set(row, "day_percent", document_number(day->errors_day_percent));
+        document_append(rows, row);
+    }
+    return rows;
+}
+
+void document_say_errors(const struct facts *facts, uint32_t service, uint32_t region,
+                         char text[CONCERN_TEXT_SIZE]) {
+    const struct report_opinion *opinion = find_median(facts, service, region, false);
+    const char *name = document_region_name(facts->state, region);
+    if (opinion == NULL || opinion->errors_percent == 0) {
+        concern_say(text, "%s fails many of its probes", name);
+        return;
+    }
+    bool has_code = opinion->errors != ERRORS_FEW && opinion->worst_code[0] != '\0';
+    concern_say(text, "%s fails %" PRIu32 "%% of its probes (check %s%s%s)", name,
+                opinion->errors_percent,
+                has_code ? opinion->worst_check : check_with_errors(facts, service, opinion),
+                has_code ? ": " : "", has_code ? opinion->worst_code : "");
 }

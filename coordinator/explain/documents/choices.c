@@ -1,16 +1,16 @@
 /* The choices that a person has when a replica set keeps a service from moving: the set has lost
  * its majority, has no member to promote, or was sent a forced reconfiguration whose result is
  * unknown. Each choice is a line of text, usually with a command to paste. `explain`, `status
- * SERVICE` and the alarms about outages show them. The functions are declared in forced.h and
+ * SERVICE` and the alarms about outages show them. The functions are declared in sections.h and
  * explain/documents.h. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "forced.h"
-#include "explain/document_mongo.h"
+#include "sections.h"
 
 /* What is known about a replica set that may keep its service from moving, and the list of choices
  * (lines of advice for a person) that is being built for that set. */
@@ -20,12 +20,12 @@ struct stuck {
     uint32_t service;
     struct mongo_view view;
     uint32_t silent; /* the members that don't answer, as bits of their positions in `view` */
-    uint32_t voters, need, voters_alive;
-    json_t *choices; /* NULL if the caller only wants to examine the set */
+    struct mongo_verdict votes; /* how many voters the set has and needs, and how many answer */
+    json_t *choices;            /* NULL if the caller only wants to examine the set */
 };
 
 static bool majority_is_lost(const struct stuck *stuck) {
-    return stuck->view.facts.member_total > 0 && stuck->voters_alive < stuck->need;
+    return stuck->view.facts.member_total > 0 && stuck->votes.voters_alive < stuck->votes.need;
 }
 
 /* Whether a person may declare members of the replica set dead. The spec must allow a forced
@@ -38,26 +38,13 @@ static bool may_be_declared(const struct stuck *stuck) {
 
 static void init_stuck(struct stuck *stuck, const struct facts *facts, uint32_t service,
                        json_t *choices) {
-    struct mongo_verdict verdict;
-    stuck->facts = facts;
-    stuck->spec = &facts->state->spec.services[service];
-    stuck->service = service;
-    stuck->choices = choices;
-    stuck->silent = 0;
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    *stuck = (struct stuck){.facts = facts, .spec = spec, .service = service, .choices = choices};
     document_view_set(facts, service, &stuck->view);
-    mongo_judge(&stuck->spec->mongo, &stuck->view, NONE_INDEX, &verdict);
-    stuck->voters = verdict.voters;
-    stuck->need = verdict.need;
-    stuck->voters_alive = verdict.voters_alive;
+    mongo_judge(&spec->mongo, &stuck->view, NONE_INDEX, &stuck->votes);
     for (uint32_t i = 0; i < stuck->view.facts.member_count; i++) {
         stuck->silent |= stuck->view.facts.members[i].answers ? 0 : UINT32_C(1) << i;
     }
-}
-
-/* Appends a line, and empties the buffer for the next one. */
-static void end_line(json_t *choices, struct buffer *line) {
-    document_append(choices, document_line(line));
-    buffer_clear(line);
 }
 
 /* Appends a failover command to paste. `dead` has the members to declare dead, as bits of their
@@ -65,9 +52,8 @@ static void end_line(json_t *choices, struct buffer *line) {
 static void append_failover(const struct state *state, uint32_t service, uint32_t to,
                             const struct mongo_facts *set, uint32_t dead, uint32_t skip,
                             struct buffer *line) {
-    struct buffer members;
+    struct buffer members = {0};
     char skips[512];
-    buffer_init(&members, 0);
     buffer_append_text(&members, "");
     if (dead != 0) {
         (void)document_members_by_region(state, set, dead, ",", &members);
@@ -122,10 +108,9 @@ static uint32_t unskippable_gates(uint32_t gates) {
  * "db-w1:27017 could be promoted, 94s behind (51s old). May be lost: ..." */
 static void say_member_to_promote(const struct stuck *stuck, const struct mongo_verdict *verdict) {
     assert(verdict->member < stuck->view.facts.member_count);
-    struct buffer line;
+    struct buffer line = {0};
     char lag[DURATION_TEXT_SIZE] = "";
     char age[DURATION_TEXT_SIZE] = "";
-    buffer_init(&line, 0);
     buffer_append_format(&line, "  %s ", stuck->view.facts.members[verdict->member].host);
     if (verdict->lag_ms == UINT64_MAX || verdict->age_ms == UINT64_MAX) {
         buffer_append_text(&line, "could be promoted; its lag isn't known. ");
@@ -135,8 +120,7 @@ static void say_member_to_promote(const struct stuck *stuck, const struct mongo_
                              document_duration(verdict->age_ms, age));
     }
     document_loss_line(&stuck->view, verdict, &line);
-    end_line(stuck->choices, &line);
-    buffer_finish(&line);
+    document_append(stuck->choices, document_take_line(&line));
 }
 
 /* Appends a choice that tells a person how to force a reconfiguration of the replica set by hand,
@@ -145,18 +129,16 @@ static void say_member_to_promote(const struct stuck *stuck, const struct mongo_
 static void say_force_by_hand(const struct stuck *stuck, uint32_t region, const char *why) {
     const struct mongo_facts *set = &stuck->view.facts;
     struct mongo_verdict verdict;
-    struct buffer line;
+    struct buffer line = {0};
     mongo_judge(&stuck->spec->mongo, &stuck->view, region, &verdict);
     if (verdict.member == NONE_INDEX) {
         return;
     }
-    buffer_init(&line, 0);
     buffer_append_format(&line, "by hand, because %s: run rs.reconfig() with force on %s, without ",
                          why, set->members[verdict.member].host);
     (void)document_members_by_region(stuck->facts->state, set, stuck->silent, ", ", &line);
     buffer_append_text(&line, " (docs/topics/mongodb-recovery.md, \"By hand\")");
-    end_line(stuck->choices, &line);
-    buffer_finish(&line);
+    document_append(stuck->choices, document_take_line(&line));
     say_member_to_promote(stuck, &verdict);
 }
 
@@ -164,9 +146,8 @@ static void say_force_by_hand(const struct stuck *stuck, uint32_t region, const 
  * that could be promoted once they answer or become secondaries. */
 static void say_nobody_to_promote(const struct stuck *stuck, uint32_t region) {
     const struct mongo_facts *set = &stuck->view.facts;
-    struct buffer line;
+    struct buffer line = {0};
     bool any = false;
-    buffer_init(&line, 0);
     buffer_append_format(
         &line, "%s has no member to promote: ", document_region_name(stuck->facts->state, region));
     for (uint32_t i = 0; i < set->member_count; i++) {
@@ -178,8 +159,7 @@ static void say_nobody_to_promote(const struct stuck *stuck, uint32_t region) {
         }
     }
     buffer_append_text(&line, any ? "" : "none of its members can be elected");
-    end_line(stuck->choices, &line);
-    buffer_finish(&line);
+    document_append(stuck->choices, document_take_line(&line));
 }
 
 /* Appends the choice for one region: a failover command, or the reason why there is none. */
@@ -187,7 +167,7 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
     const struct state *state = stuck->facts->state;
     bool lost = majority_is_lost(stuck);
     struct reading reading;
-    struct buffer line;
+    struct buffer line = {0};
     char early[DURATION_TEXT_SIZE];
     read_region_gates(stuck, region, &reading);
     if (reading.verdict.member == NONE_INDEX) {
@@ -203,7 +183,6 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
         say_force_by_hand(stuck, region, why);
         return;
     }
-    buffer_init(&line, 0);
     if (unskippable_gates(reading.failing) != 0) {
         buffer_append_format(
             &line,
@@ -213,14 +192,13 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
         append_failover(state, stuck->service, region, &stuck->view.facts, lost ? stuck->silent : 0,
                         reading.failing, &line);
     }
-    end_line(stuck->choices, &line);
+    document_append(stuck->choices, document_take_line(&line));
     if (reading.early_ms > 0) {
-        buffer_append_format(&line,
-                             "  but wait another %s: until then the set may elect a primary itself",
-                             document_duration(reading.early_ms, early));
-        end_line(stuck->choices, &line);
+        document_append(
+            stuck->choices,
+            document_format("  but wait another %s: until then the set may elect a primary itself",
+                            document_duration(reading.early_ms, early)));
     }
-    buffer_finish(&line);
     say_member_to_promote(stuck, &reading.verdict);
 }
 
@@ -244,22 +222,18 @@ static void say_choices_for_regions(const struct stuck *stuck) {
 
 static void say_silent_voters(const struct stuck *stuck) {
     const struct mongo_facts *set = &stuck->view.facts;
-    uint32_t more = stuck->need - stuck->voters_alive;
-    struct buffer line;
-    buffer_init(&line, 0);
+    uint32_t more = stuck->votes.need - stuck->votes.voters_alive;
+    struct buffer line = {0};
     buffer_append_format(&line,
                          "wait for %" PRIu32 " more of %s's voters (%" PRIu32 " of %" PRIu32
                          " answer), then the set elects a primary itself: ",
-                         more, set->set_name, stuck->voters_alive, stuck->voters);
-    bool any = false;
+                         more, set->set_name, stuck->votes.voters_alive, stuck->votes.voters);
+    uint32_t voters = 0;
     for (uint32_t i = 0; i < set->member_count; i++) {
-        if (set->members[i].votes && (stuck->silent >> i & 1) != 0) {
-            buffer_append_format(&line, "%s%s", any ? ", " : "", set->members[i].host);
-            any = true;
-        }
+        voters |= (uint32_t)set->members[i].votes << i;
     }
-    end_line(stuck->choices, &line);
-    buffer_finish(&line);
+    document_list_hosts(set, voters & stuck->silent, &line);
+    document_append(stuck->choices, document_take_line(&line));
 }
 
 /* Whether the replica set blocks the move, or is a reason why the move has no destination. */
@@ -318,7 +292,7 @@ bool document_append_choices_after_force(const struct facts *facts, uint32_t ser
     struct mongo_verdict verdict;
     char eid[EID_SIZE];
     char fence[FENCE_SIZE];
-    struct buffer line;
+    struct buffer line = {0};
     uint32_t step = 0;
     while (step < execution->step_count && (execution->steps[step].kind != STEP_FORCE ||
                                             execution->steps[step].phase != STEP_UNKNOWN)) {
@@ -331,25 +305,23 @@ bool document_append_choices_after_force(const struct facts *facts, uint32_t ser
     const struct mongo_facts *set = &execution->mongo.facts;
     eid_format(eid, state->services[service].name, state->incarnation, execution->epoch, step);
     fence_format(fence, state->cluster, eid);
-    buffer_init(&line, 0);
     buffer_append_format(
         &line,
         "first look yourself: restart %s, so that the sent request can't take effect later, then "
         "run rs.conf() there. The forced config took effect if its members have the tag noctua: "
         "\"%s\"",
         verdict.member == NONE_INDEX ? "each survivor" : set->members[verdict.member].host, fence);
-    end_line(choices, &line);
+    document_append(choices, document_take_line(&line));
     buffer_append_text(&line, "it took effect, continue: ");
     append_failover(state, service, execution->to, set, 0, 0, &line);
-    end_line(choices, &line);
+    document_append(choices, document_take_line(&line));
     buffer_append_text(&line, "it didn't, declare the members dead again and retry: ");
     append_failover(state, service, execution->to, set, execution->mongo.dead,
                     execution->skipped_gates, &line);
-    end_line(choices, &line);
-    buffer_append_text(&line, "the member can't be started: declare it dead, too, and never start "
-                              "it again with its data: it may form a set of its own");
-    end_line(choices, &line);
-    buffer_finish(&line);
+    document_append(choices, document_take_line(&line));
+    document_append(
+        choices, document_text("the member can't be started: declare it dead, too, and never start "
+                               "it again with its data: it may form a set of its own"));
     return true;
 }
 
@@ -372,7 +344,7 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
     const struct state *state = facts->state;
     const char *name = state->services[service].name;
     struct stuck stuck;
-    struct buffer line;
+    struct buffer line = {0};
     struct reading way_out;
     if (!state->spec.services[service].mongo.used) {
         return false;
@@ -381,10 +353,8 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
     if (!majority_is_lost(&stuck)) {
         return false;
     }
-    int used = snprintf(text, size, "%s of %s has no majority (%" PRIu32 " of %" PRIu32 "); ",
-                        stuck.view.facts.set_name, name, stuck.voters_alive, stuck.voters);
-    size_t left = used > 0 && (size_t)used < size ? size - (size_t)used : 0;
-    buffer_init(&line, 0);
+    (void)snprintf(text, size, "%s of %s has no majority (%" PRIu32 " of %" PRIu32 "); ",
+                   stuck.view.facts.set_name, name, stuck.votes.voters_alive, stuck.votes.voters);
     uint32_t to = find_region_to_force(&stuck, &way_out);
     if (to != NONE_INDEX) {
         buffer_append_text(&line, "are the others dead? ");
@@ -393,15 +363,13 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
     }
     /* Give the failover command only if all of it fits into `text`, because a truncated command is
      * useless. Otherwise point to `noctuactl explain`. */
-    bool fits = to != NONE_INDEX && !line.failed && line.size_bytes < left;
-    if (left > 0 && fits) {
-        (void)text_copy(text + used, left, line.data);
-    } else if (left > 0) {
-        (void)snprintf(text + used, left, "%s%s",
-                       spec_forbids_force(&stuck.spec->mongo) != NULL
-                           ? "the spec forbids a forced reconfiguration; "
-                           : "",
-                       ADVICE(explain, name));
+    if (to != NONE_INDEX && !line.failed && strlen(text) + line.size_bytes < size) {
+        (void)text_append(text, size, "%s", line.data);
+    } else {
+        bool is_forbidden = spec_forbids_force(&stuck.spec->mongo) != NULL;
+        (void)text_append(text, size, "%s%s",
+                          is_forbidden ? "the spec forbids a forced reconfiguration; " : "",
+                          ADVICE(explain, name));
     }
     buffer_finish(&line);
     return true;

@@ -14,12 +14,8 @@
 #include "concerns/rows.h"
 #include "core/errors.h"
 #include "core/steady.h"
-#include "checks.h"
-#include "errors.h"
-#include "forced.h"
+#include "sections.h"
 #include "explain/course.h"
-#include "explain/document_mongo.h"
-#include "explain/document_parts.h"
 #include "explain/ending.h"
 #include "explain/outage.h"
 
@@ -30,6 +26,7 @@ struct story {
     uint32_t service;
     const struct move_preview *asked; /* the move that a person asks about, or NULL */
     struct move_preview automatic;    /* the failover that Noctua would choose by itself now */
+    const struct move_preview *move;  /* `asked` if there is such a move, else `automatic` */
     struct outage outage;
     bool is_down; /* the active region is down, or looks down */
     /* No standby qualifies, and the destination of `automatic` is one that is refused for its
@@ -82,27 +79,12 @@ static uint32_t failing_gates(const struct gate_reading gates[GATE_COUNT]) {
     return failing;
 }
 
-/* Stores in `story->automatic` the failover that Noctua would choose by itself now. If no standby
- * qualifies, and one of them is refused for its replication lag, stores the move to that standby
- * instead. The explanation then shows the lag, which a person wants to know. */
-static void preview_automatic_move(struct story *story) {
-    uint32_t laggard = preview_lagging_standby(story->facts, story->service);
-    story->lags = laggard != NONE_INDEX;
-    if (story->lags) {
-        preview_automatic_to(story->facts, story->service, laggard, &story->automatic);
-    } else {
-        preview_automatic(story->facts, story->service, &story->automatic);
-    }
-}
-
 static void init_story(struct story *story, const struct facts *facts, uint32_t service,
                        const struct move_preview *asked) {
     const struct service *s = &facts->state->services[service];
-    memset(story, 0, sizeof *story);
-    story->facts = facts;
-    story->service = service;
-    story->asked = asked;
-    preview_automatic_move(story);
+    *story = (struct story){.facts = facts, .service = service, .asked = asked};
+    story->lags = preview_automatic_or_lagging(facts, service, &story->automatic);
+    story->move = asked != NULL ? asked : &story->automatic;
     story->last = find_last_ending(facts->state, s->name);
     bool ended_last = story->last != NULL && story->last->kind != EVENT_UNSUSPECT;
     story->is_down = outage_judge(facts, service, &story->outage);
@@ -117,38 +99,27 @@ static void init_story(struct story *story, const struct facts *facts, uint32_t 
         (document_is_moving(s) || (is_calm && ended_last && s->execution.phase != EXECUTION_NONE));
     bool idle = asked == NULL && !story->of_execution && is_calm;
     story->would_have = idle ? find_last_would_have(facts->state, s->name) : NULL;
-    story->gates = asked != NULL               ? asked->gates
-                   : story->of_execution       ? s->execution.gates
+    story->gates = story->of_execution         ? s->execution.gates
                    : story->would_have != NULL ? story->would_have->gates
-                                               : story->automatic.gates;
+                                               : story->move->gates;
     story->failing = failing_gates(story->gates);
 }
 
-/* Writes "replication_lag fails" or "replication_lag and cooldown fail". */
-static void failing_words(uint32_t failing, char *words, size_t size) {
-    size_t used = 0;
-    uint32_t left = (uint32_t)__builtin_popcount(failing);
-    const char *verb = left > 1 ? " fail" : " fails";
-    words[0] = '\0';
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if ((failing & GATE_BIT(gate)) == 0) {
-            continue;
-        }
-        left--;
-        const char *behind = left > 1 ? ", " : left == 1 ? " and " : verb;
-        int added = snprintf(words + used, size - used, "%s%s", gate_word((enum gate)gate), behind);
-        used += added > 0 && (size_t)added < size - used ? (size_t)added : 0;
-    }
-}
-
+/* Returns a headline such as "REFUSED: paused and cooldown fail (7 of 9 gates pass)". */
 static json_t *gates_headline(const struct story *story, const char *word) {
-    char words[512];
-    uint32_t passing = 0;
-    uint32_t total = 0;
-    json_decref(document_gates(story->gates, &passing, &total));
-    failing_words(story->failing, words, sizeof words);
-    return document_format("%s: %s (%" PRIu32 " of %" PRIu32 " gates pass)", word, words, passing,
-                           total);
+    struct gate_count count = document_count_gates(story->gates);
+    uint32_t left = (uint32_t)__builtin_popcount(story->failing);
+    const char *verb = left > 1 ? " fail" : " fails";
+    char words[512] = "";
+    for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
+        if ((story->failing & GATE_BIT(gate)) != 0) {
+            left--;
+            const char *separator = left > 1 ? ", " : " and ";
+            (void)TEXT_APPEND(words, "%s%s", gate_word(gate), left == 0 ? verb : separator);
+        }
+    }
+    return document_format("%s: %s (%" PRIu32 " of %" PRIu32 " gates pass)", word, words,
+                           count.passing, count.total);
 }
 
 static json_t *open_headline(const struct story *story) {
@@ -174,10 +145,7 @@ static json_t *ended_headline(const struct story *story) {
     const struct execution *execution = &state->services[story->service].execution;
     const char *to = document_region_name(state, execution->to);
     char took[DURATION_TEXT_SIZE];
-    uint64_t took_ms = execution->end_wall_ms > execution->start_wall_ms
-                           ? execution->end_wall_ms - execution->start_wall_ms
-                           : 0;
-    (void)document_duration(took_ms, took);
+    (void)document_duration(elapsed_ms(execution->start_wall_ms, execution->end_wall_ms), took);
     const struct ending ending =
         ending_of_epoch(state, state->services[story->service].name, execution->epoch);
     if (ending.kind != ENDING_NONE) {
@@ -205,18 +173,13 @@ static json_t *ended_headline(const struct story *story) {
 }
 
 static json_t *window_headline(const struct story *story) {
-    const struct state *state = story->facts->state;
     uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
     if ((story->failing & ~evidence) != 0) {
         return gates_headline(story, "NOT MOVED");
     }
-    char done[DURATION_TEXT_SIZE];
-    char whole[DURATION_TEXT_SIZE];
-    uint64_t confirming_ms = document_confirming_ms(story->facts, story->service);
-    (void)document_duration(confirming_ms == UINT64_MAX ? 0 : confirming_ms, done);
-    (void)document_duration(steady_confirm_ms(state, story->service), whole);
-    return document_format("NOT MOVED YET: confirming %s of %s",
-                           confirming_ms == UINT64_MAX ? "?" : done, whole);
+    char passed[CONFIRMING_TEXT_SIZE];
+    return document_format("NOT MOVED YET: confirming %s",
+                           document_confirming_text(story->facts, story->service, passed));
 }
 
 static json_t *headline(const struct story *story) {
@@ -342,8 +305,7 @@ static bool offer_failover(const struct story *story, uint32_t to, const char *w
  * that isn't possible, offers every region that can take the service. */
 static void offer_failovers(const struct story *story, json_t *choices) {
     const struct spec_service *spec = &story->facts->state->spec.services[story->service];
-    const struct move_preview *move = story->asked != NULL ? story->asked : &story->automatic;
-    if (move->to != NONE_INDEX && offer_failover(story, move->to, "", choices)) {
+    if (story->move->to != NONE_INDEX && offer_failover(story, story->move->to, "", choices)) {
         return;
     }
     bool any = offer_failover(story, spec->home, "", choices);
@@ -358,10 +320,8 @@ static void offer_failovers(const struct story *story, json_t *choices) {
               "the probes are blocked or wrong; what they got",
               ADVICE(status, spec->name));
     } else if (!any) {
-        document_append(
-            choices,
-            document_text(
-                "no region can take the service now, even with --skip: fix what fails above"));
+        document_append(choices, document_text("no region can take the service now, even with "
+                                               "--skip: fix what fails above"));
     }
 }
 
@@ -452,7 +412,6 @@ static json_t *choices_of(const struct story *story) {
         offer(choices, "", ADVICE(adopt_to, s->name, document_region_name(state, active)));
         return choices;
     }
-    const struct move_preview *move = story->asked != NULL ? story->asked : &story->automatic;
     bool refused = story->asked != NULL && story->asked->failing != 0;
     bool wants_move = s->suspect.open || story->is_down || refused;
     if (story->asked == NULL &&
@@ -460,7 +419,7 @@ static json_t *choices_of(const struct story *story) {
         return choices;
     }
     if (ending_left_half_moved(state, story->service) && story->asked == NULL) {
-        if (!document_append_set_choices(story->facts, move, true, choices)) {
+        if (!document_append_set_choices(story->facts, story->move, true, choices)) {
             choices_of_half_moved(story, choices);
         }
         return choices;
@@ -473,9 +432,9 @@ static json_t *choices_of(const struct story *story) {
     if (state->halted) {
         offer(choices, "after replacing the node that differs", ADVICE(resume_automation));
     }
-    bool has_set_choices = (wants_move || story->asked == NULL) &&
-                           execution_kind_moves(move->kind) &&
-                           document_append_set_choices(story->facts, move, !wants_move, choices);
+    bool has_set_choices =
+        (wants_move || story->asked == NULL) && execution_kind_moves(story->move->kind) &&
+        document_append_set_choices(story->facts, story->move, !wants_move, choices);
     if (wants_move && !has_set_choices) {
         offer_failovers(story, choices);
     }
@@ -556,15 +515,6 @@ static json_t *sent_sentence(const struct story *story) {
                                            attempts == 1 ? " was" : "s were");
 }
 
-/* Describes which writes to the replica set the explained move may lose. This is only done for a
- * move that is still to be made. Returns NULL for an execution, and for a move that mode `observe`
- * only recorded. */
-static json_t *loss_of(const struct story *story) {
-    const struct move_preview *move = story->asked != NULL ? story->asked : &story->automatic;
-    bool past = story->of_execution || story->would_have != NULL;
-    return past ? NULL : document_loss(story->facts, move);
-}
-
 static json_t *outage_line(const struct story *story) {
     struct concern concern = {0};
     if (!story->is_down) {
@@ -580,11 +530,8 @@ json_t *document_explain(const struct facts *facts, uint32_t service,
     const struct state *state = facts->state;
     struct story story;
     init_story(&story, facts, service, preview);
-    uint32_t passing = 0;
-    uint32_t total = 0;
-    uint32_t to = story.of_execution ? state->services[service].execution.to
-                  : preview != NULL  ? preview->to
-                                     : story.automatic.to;
+    struct gate_count count = document_count_gates(story.gates);
+    uint32_t to = story.of_execution ? state->services[service].execution.to : story.move->to;
     json_t *object = json_object();
     json_t *unmade = json_array();
     document_append_unmade_checks(facts, service, true, unmade);
@@ -593,13 +540,15 @@ json_t *document_explain(const struct facts *facts, uint32_t service,
     document_set(object, "headline", headline(&story));
     document_set(object, "outage", outage_line(&story));
     document_set(object, "to", document_region(state, to));
-    document_set(object, "gates", document_gates(story.gates, &passing, &total));
-    document_set(object, "passing", document_number(passing));
-    document_set(object, "total", document_number(total));
+    document_set(object, "gates", document_gates(story.gates));
+    document_set(object, "passing", document_number(count.passing));
+    document_set(object, "total", document_number(count.total));
     document_set(object, "failing", document_gate_words(story.failing));
     document_set(object, "unmade_checks", unmade);
     document_set(object, "errors", document_errors(facts, service));
-    document_set(object, "loss", loss_of(&story));
+    /* Only a move that is still to be made has an estimate of the writes that it may lose. */
+    bool is_past = story.of_execution || story.would_have != NULL;
+    document_set(object, "loss", is_past ? NULL : document_loss(facts, story.move));
     document_set(object, "evidence", evidence_of(&story));
     document_set(object, "cited", cited_of(&story));
     document_set(object, "choices", choices_of(&story));

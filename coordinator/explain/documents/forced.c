@@ -1,7 +1,7 @@
 /* Describes a forced reconfiguration of a replica set: which members it leaves out, which writes
- * may be lost, and what to do if only the members that were left out answer. See forced.h;
- * choices.c has the other functions of that header. */
-#include "forced.h"
+ * may be lost, and what to do if only the members that were left out answer. The functions are
+ * declared in sections.h. */
+#include "sections.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -84,7 +84,7 @@ uint32_t document_members_by_region(const struct state *state, const struct mong
     return count;
 }
 
-static void append_hosts(const struct mongo_facts *facts, uint32_t bits, struct buffer *text) {
+void document_list_hosts(const struct mongo_facts *facts, uint32_t bits, struct buffer *text) {
     bool any = false;
     for (uint32_t i = 0; i < facts->member_count; i++) {
         if (has_bit(bits, i)) {
@@ -97,8 +97,7 @@ static void append_hosts(const struct mongo_facts *facts, uint32_t bits, struct 
 /* Ends the sentence in the buffer, appends it to `sentences`, and empties the buffer. */
 static void end_sentence(json_t *sentences, struct buffer *text) {
     buffer_append_text(text, ".");
-    document_append(sentences, document_line(text));
-    buffer_clear(text);
+    document_append(sentences, document_take_line(text));
 }
 
 /* Returns the members that aren't declared dead and have a vote now, but would lose that vote in
@@ -120,10 +119,9 @@ static json_t *forced_warnings(const struct facts *facts, const struct move_prev
     const struct mongo_facts *set = &view->facts;
     const char *service = facts->state->services[preview->service].name;
     json_t *sentences = json_array();
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     buffer_append_format(&text, "%s goes on without ", set->set_name);
-    append_hosts(set, view->dead, &text);
+    document_list_hosts(set, view->dead, &text);
     buffer_append_format(&text, ": %" PRIu32 " voter%s left", verdict->voters,
                          verdict->voters == 1 ? " is" : "s are");
     end_sentence(sentences, &text);
@@ -131,14 +129,14 @@ static json_t *forced_warnings(const struct facts *facts, const struct move_prev
     if (losing_votes != 0) {
         buffer_append_text(&text, "Members that can't acknowledge writes in time lose their vote "
                                   "until you readmit them: ");
-        append_hosts(set, losing_votes, &text);
+        document_list_hosts(set, losing_votes, &text);
         end_sentence(sentences, &text);
     }
-    if (preview->pinned != NONE_INDEX) {
+    if (preview->forced_member != NONE_INDEX) {
         buffer_append_format(&text,
                              "%s gets the new config once, and never again: if the result can't be "
                              "seen, a person must look",
-                             set->members[preview->pinned].host);
+                             set->members[preview->forced_member].host);
         end_sentence(sentences, &text);
     }
     bool is_single = document_members_by_region(facts->state, set, view->dead, ", ", &text) == 1;
@@ -150,7 +148,6 @@ static json_t *forced_warnings(const struct facts *facts, const struct move_prev
     buffer_append_format(&text, "They leave the set. When a member runs again, bring it back: %s",
                          ADVICE(mongo_readmit, service));
     end_sentence(sentences, &text);
-    buffer_finish(&text);
     return sentences;
 }
 
@@ -164,19 +161,17 @@ json_t *document_forced(const struct facts *facts, const struct move_preview *pr
     mongo_judge(&state->spec.services[preview->service].mongo, view, preview->to, &verdict);
     bool primary_known = view->facts.primary_age_ms != MONGO_AGE_NEVER;
     json_t *left_out = json_array();
+    const struct mongo_member *members = view->facts.members;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         if (has_bit(view->dead, i)) {
-            json_t *row = json_object();
-            document_set(row, "host", document_text(view->facts.members[i].host));
-            document_set(row, "region", document_region(state, view->facts.members[i].region));
-            document_append(left_out, row);
+            document_append(left_out,
+                            json_pack("{s:o?, s:o?}", "host", document_text(members[i].host),
+                                      "region", document_region(state, members[i].region)));
         }
     }
+    uint32_t asked = preview->forced_member;
     json_t *object = json_object();
-    document_set(object, "asked",
-                 preview->pinned == NONE_INDEX
-                     ? NULL
-                     : document_text(view->facts.members[preview->pinned].host));
+    document_set(object, "asked", asked == NONE_INDEX ? NULL : document_text(members[asked].host));
     document_set(object, "left_out", left_out);
     document_set(object, "lag_ms", document_known(verdict.lag_ms));
     document_set(object, "primary_age_ms",

@@ -17,12 +17,9 @@ const struct event *document_find_event(const struct state *state, uint64_t numb
 
 static json_t *gates_sentence(const struct event *event) {
     char words[512] = "";
-    size_t used = 0;
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        const char *word = gate_word((enum gate)gate);
-        if ((event->value & GATE_BIT(gate)) != 0 && used + strlen(word) + 2 < sizeof words) {
-            used += (size_t)snprintf(words + used, sizeof words - used, "%s%s",
-                                     used == 0 ? "" : ", ", word);
+    for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
+        if ((event->value & GATE_BIT(gate)) != 0) {
+            (void)TEXT_APPEND(words, "%s%s", words[0] == '\0' ? "" : ", ", gate_word(gate));
         }
     }
     const char *to = event->to[0] == '\0' ? "nowhere" : event->to;
@@ -54,11 +51,6 @@ static json_t *run_sentence(const struct event *event) {
                            event->detail[0] == '\0' ? "" : ": ", event->detail);
 }
 
-static json_t *actor_sentence(const struct event *event) {
-    return document_format("by %s%s%s", event->actor[0] == '\0' ? "nobody" : event->actor,
-                           event->detail[0] == '\0' ? "" : ": ", event->detail);
-}
-
 static json_t *group_sentence(const struct event *event) {
     switch (event->kind) {
     case EVENT_NODES:
@@ -73,7 +65,8 @@ static json_t *group_sentence(const struct event *event) {
         return document_format("digests differ at %" PRIu64 ", seen from %s", event->value,
                                event->subject);
     default:
-        return actor_sentence(event);
+        return document_format("by %s%s%s", event->actor[0] == '\0' ? "nobody" : event->actor,
+                               event->detail[0] == '\0' ? "" : ": ", event->detail);
     }
 }
 
@@ -146,7 +139,7 @@ json_t *document_event(const struct event *event, uint64_t number) {
     document_set(row, "region", document_text(event->region));
     document_set(row, "to", document_text(event->to));
     document_set(row, "subject", document_text(event->subject));
-    document_set(row, "epoch", event->epoch == 0 ? NULL : document_number(event->epoch));
+    document_set(row, "epoch", document_nonzero(event->epoch));
     document_set(row, "value", document_number(event->value));
     document_set(row, "actor", document_text(event->actor));
     document_set(row, "detail", document_text(event->detail));
@@ -174,7 +167,7 @@ static uint64_t event_took_ms(const struct state *state, const struct event *eve
             of_move ? before->kind == EVENT_DECIDED
                     : before->kind == EVENT_INTENT && text_equal(before->subject, event->subject);
         if (began) {
-            return event->wall_ms > before->wall_ms ? event->wall_ms - before->wall_ms : 0;
+            return elapsed_ms(before->wall_ms, event->wall_ms);
         }
         if (before->kind == EVENT_DECIDED) {
             break;
@@ -210,12 +203,10 @@ static json_t *move_row(const struct state *state, const struct move *move) {
     const struct ending ending = ending_of(state, move);
     char words[CONCERN_TEXT_SIZE] = "";
     ending_say(&ending, words);
-    uint32_t passing = 0;
-    uint32_t total = 0;
     json_t *row = json_object();
     const char *kind = move->would_have ? "would-have" : execution_kind_text(move->kind);
     const char *result = move->would_have ? "observe" : execution_result_text(move->result);
-    document_set(row, "epoch", move->epoch == 0 ? NULL : document_number(move->epoch));
+    document_set(row, "epoch", document_nonzero(move->epoch));
     document_set(row, "at", document_time(move->wall_ms));
     document_set(row, "service", document_text(move->service));
     document_set(row, "from", document_text(move->from));
@@ -229,7 +220,7 @@ static json_t *move_row(const struct state *state, const struct move *move) {
     document_set(row, "ending_text", document_text(words));
     document_set(row, "reason", document_text(move->reason));
     document_set(row, "index", document_number(move->index));
-    document_set(row, "gates", document_gates(move->gates, &passing, &total));
+    document_set(row, "gates", document_gates(move->gates));
     document_set(row, "plan", document_text(move->plan));
     return row;
 }
@@ -325,9 +316,6 @@ static json_t *history_events(const struct state *state, const struct history_qu
 }
 
 json_t *document_history(const struct facts *facts, const struct history_query *query) {
-    json_t *history = json_object();
-    document_set(history, "moves", history_moves(facts->state, query));
-    document_set(history, "events",
-                 query->with_events ? history_events(facts->state, query) : json_array());
-    return history;
+    json_t *events = query->with_events ? history_events(facts->state, query) : json_array();
+    return json_pack("{s:o, s:o}", "moves", history_moves(facts->state, query), "events", events);
 }

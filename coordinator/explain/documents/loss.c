@@ -73,21 +73,13 @@ static json_t *loss_text(enum mongo_case kind, const struct mongo_loss *loss, bo
  * the config of those members win over the forced config. So when the members with the forced
  * config return, they roll back what they have written since. */
 static json_t *loss_of_adoption(const struct facts *facts, uint32_t service) {
-    struct target_facts set = {.result = TARGET_NOT_READ};
-    if (facts->target != NULL) {
-        facts->target(facts->readings_context, facts->state->spec.services[service].name, NULL,
-                      &set);
-    }
-    if (!set.of_old_side) {
+    if (!document_read_target(facts, service, NULL).of_old_side) {
         return NULL;
     }
-    json_t *object = json_object();
-    document_set(object, "acked", document_bool(true));
-    document_set(object, "text",
-                 document_format("writes acknowledged since the forced config of epoch %" PRIu64
-                                 ": the side that has them doesn't answer, the old side does",
-                                 facts->state->services[service].forced_epoch));
-    return object;
+    json_t *text = document_format("writes acknowledged since the forced config of epoch %" PRIu64
+                                   ": the side that has them doesn't answer, the old side does",
+                                   facts->state->services[service].forced_epoch);
+    return json_pack("{s:b, s:o?}", "acked", true, "text", text);
 }
 
 json_t *document_loss(const struct facts *facts, const struct move_preview *preview) {

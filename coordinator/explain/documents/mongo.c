@@ -50,8 +50,8 @@ static bool is_login_trouble(const char *trouble) {
 
 const char *document_set_login_trouble(const struct facts *facts, uint32_t service) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report *report = document_node_report(facts, n);
-        if (report == NULL || report->spec_index != facts->state->spec_index) {
+        const struct report *report = document_current_report(facts, n);
+        if (report == NULL) {
             continue;
         }
         const struct mongo_facts *set = &report->mongo[service];
@@ -97,8 +97,8 @@ static json_t *left_out_hosts(const struct service *service, const struct mongo_
     return hosts;
 }
 
-static uint64_t known_age(uint32_t age_ms) {
-    return age_ms == MONGO_AGE_NEVER ? UINT64_MAX : age_ms;
+static json_t *known_age(uint32_t age_ms) {
+    return document_number_if(age_ms != MONGO_AGE_NEVER, age_ms);
 }
 
 static json_t *member_row(const struct state *state, const struct mongo_view *view,
@@ -114,8 +114,8 @@ static json_t *member_row(const struct state *state, const struct mongo_view *vi
     document_set(row, "writable", document_bool(index == view->primary));
     document_set(row, "lag_ms",
                  has_data ? document_known(mongo_lag_ms(&view->head, &member->optime)) : NULL);
-    document_set(row, "lag_age_ms", document_known(known_age(member->optime_age_ms)));
-    document_set(row, "age_ms", document_known(known_age(member->age_ms)));
+    document_set(row, "lag_age_ms", known_age(member->optime_age_ms));
+    document_set(row, "age_ms", known_age(member->age_ms));
     document_set(row, "priority", json_real(member->priority_milli / 1000.0));
     document_set(row, "votes", document_bool(member->votes));
     document_set(row, "hidden", document_bool(member->hidden));
@@ -126,7 +126,7 @@ static json_t *member_row(const struct state *state, const struct mongo_view *vi
     document_set(row, "version", document_number(member->version));
     document_set(row, "trouble", document_text(member->trouble));
     document_set(row, "kept_out", document_bool(member->kept_out));
-    document_set(row, "rollback_age_ms", document_known(known_age(member->rollback_age_ms)));
+    document_set(row, "rollback_age_ms", known_age(member->rollback_age_ms));
     document_set(row, "silent_in_rollback",
                  document_bool(mongo_member_fell_silent_in_rollback(member)));
     return row;
@@ -138,9 +138,8 @@ static json_t *member_row(const struct state *state, const struct mongo_view *vi
 static void fill_view_with_seeds(const struct facts *facts, uint32_t service,
                                  struct mongo_view *view) {
     for (uint32_t n = 0; n < facts->state->node_count && view->facts.member_count == 0; n++) {
-        const struct report *report = document_node_report(facts, n);
-        if (report != NULL && report->spec_index == facts->state->spec_index &&
-            report->mongo[service].member_total == 0) {
+        const struct report *report = document_current_report(facts, n);
+        if (report != NULL && report->mongo[service].member_total == 0) {
             view->facts = report->mongo[service];
         }
     }
@@ -172,8 +171,8 @@ struct failing_writes document_failing_writes(const struct facts *facts, uint32_
         return failing;
     }
     for (uint32_t n = 0; n < state->node_count; n++) {
-        const struct report *report = document_node_report(facts, n);
-        if (report == NULL || report->spec_index != state->spec_index) {
+        const struct report *report = document_current_report(facts, n);
+        if (report == NULL) {
             continue;
         }
         /* Don't count "no_primary" as a failed write: a node that sees no primary hasn't tried to
@@ -205,30 +204,28 @@ json_t *document_replica_set(const struct facts *facts, uint32_t service) {
     }
     json_t *set = json_object();
     json_t *members = json_array();
-    bool has_primary = view.primary != NONE_INDEX;
+    const struct mongo_member *primary =
+        view.primary == NONE_INDEX ? NULL : &view.facts.members[view.primary];
     for (uint32_t i = 0; i < view.facts.member_count && i < MONGO_MEMBER_MAX; i++) {
         document_append(members, member_row(state, &view, i));
     }
     document_set(set, "name", document_text(view.facts.set_name));
     document_set(set, "read", document_bool(view.facts.member_total > 0));
-    document_set(set, "primary",
-                 has_primary ? document_text(view.facts.members[view.primary].host) : NULL);
+    document_set(set, "primary", primary == NULL ? NULL : document_text(primary->host));
     document_set(set, "primary_region",
-                 has_primary ? document_region(state, view.facts.members[view.primary].region)
-                             : NULL);
+                 primary == NULL ? NULL : document_region(state, primary->region));
     document_set(set, "config_version", document_number(view.facts.config_version));
     document_set(set, "config_term", document_number(view.facts.config_term));
     document_set(set, "config_committed", document_bool(view.facts.config_committed));
     document_set(set, "oplog_window_s", document_number(view.facts.oplog_window_s));
-    document_set(set, "write_age_ms", document_known(known_age(view.facts.write_age_ms)));
+    document_set(set, "write_age_ms", known_age(view.facts.write_age_ms));
     document_set(set, "write_took_ms", document_number(view.facts.write_took_ms));
     bool counted = view.facts.write_rate_milli != MONGO_RATE_UNKNOWN && view.facts.member_total > 0;
     document_set(set, "writes_per_s",
                  counted ? json_real(view.facts.write_rate_milli / 1000.0) : NULL);
     struct failing_writes failing = document_failing_writes(facts, service, &view);
-    document_set(
-        set, "write_trouble",
-        document_text(failing.node_count > 0 ? failing.trouble : view.facts.write_trouble));
+    const char *trouble = failing.node_count > 0 ? failing.trouble : view.facts.write_trouble;
+    document_set(set, "write_trouble", document_text(trouble));
     document_set(set, "writes_fail", document_bool(failing.node_count > 0));
     struct mongo_verdict verdict;
     mongo_judge(&state->spec.services[service].mongo, &view, NONE_INDEX, &verdict);

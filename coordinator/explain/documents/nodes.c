@@ -1,12 +1,74 @@
 /* The JSON output about the group itself: its nodes and quorum (`noctuactl nodes`), its version,
- * and the revisions of its spec. explain/documents.h lists the JSON keys. */
+ * and the revisions of its spec. explain/documents.h lists the JSON keys. This file also says in
+ * words which nodes' clocks are wrong. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "explain/document_parts.h"
-#include "summary.h"
+#include "core/clocks.h"
+#include "sections.h"
 #include "explain/outage.h"
+
+/* --- the nodes' clocks, which only the leader can compare --- */
+
+/* Formats how far a node's clock is off, such as "12s", "90m", "1h" or "3h25m". The offset isn't
+ * exact, because the report that carries the node's time may arrive late. So it is rounded to
+ * seconds, or to minutes if it is 10 minutes or more. */
+static const char *offset_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
+    uint64_t unit_ms = off_ms >= 600000 ? 60000 : 1000;
+    uint64_t rounded_ms = (off_ms + unit_ms / 2) / unit_ms * unit_ms;
+    char whole[TEXT_DURATION_SIZE];
+    if (rounded_ms % 3600000 != 0) {
+        return document_duration(rounded_ms, text);
+    }
+    (void)text_copy(text, DURATION_TEXT_SIZE, text_from_duration_ms(rounded_ms, whole));
+    return text;
+}
+
+/* Appends a phrase for each node whose clock is off, and returns how many there are. If a majority
+ * of the clocks agrees, a clock is compared with that majority. Otherwise no clock is known to be
+ * right, so each clock is compared with the leader's. */
+static uint32_t append_wrong_clocks(const struct facts *facts, const struct clocks *clocks,
+                                    char *text, size_t size) {
+    uint32_t count = 0;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct clock_reading *clock = &clocks->nodes[n];
+        char off[DURATION_TEXT_SIZE];
+        if (clocks->agree ? clocks_is_wrong(clocks, n)
+                          : clock->heard && clock->off_ms > CLOCK_SPREAD_MAX_MS) {
+            (void)text_append(text, size, "%s%s's clock is %s %s ", count++ == 0 ? "" : ", ",
+                              facts->state->nodes[n].name, offset_text(clock->off_ms, off),
+                              clock->ahead ? "ahead of" : "behind");
+            (void)text_append(text, size, "%s%s", clocks->agree ? "the others" : facts->node,
+                              clocks->agree ? "'" : "'s");
+        }
+    }
+    return count;
+}
+
+enum clock_trouble document_clock_line(const struct facts *facts, char *text, size_t size) {
+    struct clocks clocks;
+    (void)text_copy(text, size, "");
+    if (facts->policy == NULL) {
+        return CLOCKS_FINE;
+    }
+    clocks_read(facts->state, facts->policy, &clocks);
+    if (!clocks.agree && clocks.spread_ms != UINT64_MAX) {
+        (void)text_append(text, size, "no majority of the clocks agrees: ");
+        (void)append_wrong_clocks(facts, &clocks, text, size);
+        (void)text_append(text, size, ": mend their NTP");
+        return CLOCKS_DIFFER;
+    }
+    uint32_t wrong = clocks.agree ? append_wrong_clocks(facts, &clocks, text, size) : 0;
+    if (wrong == 0) {
+        return CLOCKS_FINE;
+    }
+    (void)text_append(text, size, ": mend %s NTP", wrong > 1 ? "their" : "its");
+    return CLOCKS_WRONG;
+}
+
+/* --- the JSON output --- */
 
 static const char *node_role(const struct facts *facts, uint32_t node) {
     if (facts->state->nodes[node].id == facts->leader_id) {
@@ -40,30 +102,25 @@ static json_t *node_row(const struct facts *facts, uint32_t node) {
     const struct policy_input *policy = facts->policy;
     /* For a silent node, the leader still shows some values of its last report. */
     const struct report *last = report == NULL && policy != NULL ? policy->reports[node] : report;
+    const struct link_facts *link = &facts->links[node];
+    bool is_self = text_equal(state->nodes[node].name, facts->node);
     json_t *row = json_object();
     document_set(row, "name", document_text(state->nodes[node].name));
     document_set(row, "region", document_text(state->nodes[node].region));
     document_set(row, "role", document_text(node_role(facts, node)));
     document_set(row, "applied_index", last == NULL ? NULL : document_number(last->applied_index));
     document_set(row, "behind_ms", behind_ms(facts, node, report));
-    json_t *control = json_null();
-    if (report != NULL) {
-        control = json_object();
-        document_set(control, "reachable", document_number(report->control_reachable));
-        document_set(control, "total", document_number(report->control_total));
-    }
-    document_set(row, "control", control);
+    document_set(row, "control",
+                 report == NULL ? NULL
+                                : json_pack("{s:o, s:o}", "reachable",
+                                            document_number(report->control_reachable), "total",
+                                            document_number(report->control_total)));
     document_set(row, "certificate_days",
                  last == NULL ? NULL : document_number(last->certificate_days));
     document_set(row, "version", last == NULL ? NULL : document_text(last->version));
-    document_set(
-        row, "link",
-        document_bool(facts->links[node].up || text_equal(state->nodes[node].name, facts->node)));
-    document_set(row, "match_index",
-                 facts->links[node].match_index == 0
-                     ? NULL
-                     : document_number(facts->links[node].match_index));
-    if (facts->links[node].joining && facts->links[node].match_index > 0) {
+    document_set(row, "link", document_bool(link->up || is_self));
+    document_set(row, "match_index", document_nonzero(link->match_index));
+    if (link->joining && link->match_index > 0) {
         document_set(row, "last_index", document_number(facts->last_log_index));
     }
     return row;
@@ -82,8 +139,7 @@ static json_t *stranger_row(const struct facts *facts, const struct stranger_fac
     document_set(row, "certificate_days", json_null());
     document_set(row, "version", json_null());
     document_set(row, "link", document_bool(stranger->up));
-    document_set(row, "match_index",
-                 stranger->joining ? document_number(stranger->match_index) : json_null());
+    document_set(row, "match_index", document_number_if(stranger->joining, stranger->match_index));
     document_set(row, "last_index", document_number(facts->last_log_index));
     return row;
 }
@@ -183,7 +239,5 @@ json_t *document_revisions(const struct facts *facts) {
         uint64_t newest = state->revision_count - 1;
         document_append(rows, revision_row(&state->revisions[(newest - i) % SPEC_REVISION_MAX]));
     }
-    json_t *document = json_object();
-    document_set(document, "revisions", rows);
-    return document;
+    return json_pack("{s:o}", "revisions", rows);
 }

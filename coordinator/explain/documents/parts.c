@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "core/move.h"
+#include "core/steady.h"
 #include "explain/document_memory.h"
 
 void document_set(json_t *object, const char *key, json_t *value) {
@@ -39,29 +40,43 @@ json_t *document_text(const char *text) {
     return string;
 }
 
-json_t *document_line(const struct buffer *line) {
+json_t *document_take_line(struct buffer *line) {
     if (line->failed) {
         document_memory_lack();
-        return NULL;
     }
-    return document_text(line->data);
+    json_t *text = line->failed ? NULL : document_text(line->data);
+    buffer_finish(line);
+    return text;
+}
+
+json_t *document_vformat(const char *format, va_list arguments) {
+    char text[1024];
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    return document_text(text);
 }
 
 json_t *document_format(const char *format, ...) {
-    char text[1024];
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(text, sizeof text, format, arguments);
+    json_t *text = document_vformat(format, arguments);
     va_end(arguments);
-    return document_text(text);
+    return text;
 }
 
 json_t *document_number(uint64_t value) {
     return json_integer(value > INT64_MAX ? INT64_MAX : (json_int_t)value);
 }
 
+json_t *document_number_if(bool is_known, uint64_t value) {
+    return is_known ? document_number(value) : json_null();
+}
+
 json_t *document_known(uint64_t value) {
-    return value == UINT64_MAX ? json_null() : document_number(value);
+    return document_number_if(value != UINT64_MAX, value);
+}
+
+json_t *document_nonzero(uint64_t value) {
+    return document_number_if(value != 0, value);
 }
 
 json_t *document_bool(bool value) {
@@ -79,6 +94,16 @@ const char *document_region_name(const struct state *state, uint32_t region) {
 
 json_t *document_region(const struct state *state, uint32_t region) {
     return document_text(document_region_name(state, region));
+}
+
+void document_list_nodes(const struct state *state, uint32_t nodes, struct buffer *line) {
+    const char *between = "";
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if ((nodes >> n & 1) != 0) {
+            buffer_append_format(line, "%s%s", between, state->nodes[n].name);
+            between = ", ";
+        }
+    }
 }
 
 char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]) {
@@ -132,10 +157,8 @@ const struct policy_input *document_policy_input(const struct facts *facts,
     if (facts->policy != NULL) {
         return facts->policy;
     }
-    memset(own_input, 0, sizeof *own_input);
-    own_input->now_ms = facts->now_ms;
-    own_input->wall_ms = facts->wall_ms;
-    own_input->term = facts->term;
+    *own_input = (struct policy_input){
+        .now_ms = facts->now_ms, .wall_ms = facts->wall_ms, .term = facts->term};
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (text_equal(facts->state->nodes[n].name, facts->node)) {
             own_input->reports[n] = facts->own_report;
@@ -148,15 +171,26 @@ const struct policy_input *document_policy_input(const struct facts *facts,
 const struct report *document_node_report(const struct facts *facts, uint32_t node) {
     assert(node < NODE_MAX);
     const struct policy_input *policy = facts->policy;
-    const struct report *report = NULL;
-    bool is_self = text_equal(facts->state->nodes[node].name, facts->node);
     if (policy != NULL && policy->reports[node] != NULL &&
         policy->now_ms - policy->received_ms[node] <= REPORT_EXPIRE_MS) {
-        report = policy->reports[node];
-    } else if (is_self) {
-        report = facts->own_report;
+        return policy->reports[node];
     }
-    return report;
+    return text_equal(facts->state->nodes[node].name, facts->node) ? facts->own_report : NULL;
+}
+
+const struct report *document_current_report(const struct facts *facts, uint32_t node) {
+    const struct report *report = document_node_report(facts, node);
+    return report != NULL && report->spec_index == facts->state->spec_index ? report : NULL;
+}
+
+struct target_facts document_read_target(const struct facts *facts, uint32_t service,
+                                         const char *zone) {
+    struct target_facts target = {.result = TARGET_NOT_READ, .words = "only the leader reads it"};
+    if (facts->target != NULL) {
+        facts->target(facts->readings_context, facts->state->spec.services[service].name, zone,
+                      &target);
+    }
+    return target;
 }
 
 bool document_node_is_seen(const struct facts *facts, uint32_t node) {
@@ -201,6 +235,16 @@ uint64_t document_confirming_ms(const struct facts *facts, uint32_t service) {
     return knows ? own->windows[service].age_ms : UINT64_MAX;
 }
 
+char *document_confirming_text(const struct facts *facts, uint32_t service,
+                               char text[CONFIRMING_TEXT_SIZE]) {
+    char done[DURATION_TEXT_SIZE], whole[DURATION_TEXT_SIZE];
+    uint64_t confirming_ms = document_confirming_ms(facts, service);
+    (void)snprintf(text, CONFIRMING_TEXT_SIZE, "%s of %s",
+                   confirming_ms == UINT64_MAX ? "?" : document_duration(confirming_ms, done),
+                   document_duration(steady_confirm_ms(facts->state, service), whole));
+    return text;
+}
+
 bool document_is_moving(const struct service *service) {
     const struct execution *execution = &service->execution;
     return move_holds_failover(service, true) ||
@@ -228,11 +272,7 @@ uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
     if (confirming_ms == UINT64_MAX || preview->to == NONE_INDEX || held) {
         return UINT64_MAX;
     }
-    return window_ms > confirming_ms ? window_ms - confirming_ms : 0;
-}
-
-static void count_text(const char *word, uint64_t count, char text[GATE_TEXT_SIZE]) {
-    (void)snprintf(text, GATE_TEXT_SIZE, "%s%s%" PRIu64, word, word[0] == '\0' ? "" : " ", count);
+    return elapsed_ms(confirming_ms, window_ms);
 }
 
 /* Writes an amount in the gate's unit, which is a duration or a count. */
@@ -243,7 +283,7 @@ static void unit_text(enum gate gate, uint64_t amount, char text[GATE_TEXT_SIZE]
     } else if (gate_unit(gate) == GATE_UNIT_MS) {
         (void)text_copy(text, GATE_TEXT_SIZE, document_duration(amount, duration));
     } else {
-        count_text("", amount, text);
+        (void)snprintf(text, GATE_TEXT_SIZE, "%" PRIu64, amount);
     }
 }
 
@@ -262,146 +302,111 @@ static void aged_text(enum gate gate, uint64_t amount, uint64_t age_ms, const ch
                    GATE_TEXT_SIZE / 3, age, word);
 }
 
-void document_gate_value(enum gate gate, const struct gate_reading *reading,
-                         char text[GATE_TEXT_SIZE]) {
-    bool pass = reading->result == GATE_PASS;
-    const char *word = NULL;
+/* Returns the words that stand for a gate's value, or NULL if the value is shown as an amount. */
+static const char *gate_value_words(enum gate gate, uint64_t value, bool passes) {
     switch (gate) {
     case GATE_MODE:
-        word = reading->value == MODE_ADVISE && pass ? "advise, approved"
-                                                     : mode_text((enum service_mode)reading->value);
-        break;
+        return value == MODE_ADVISE && passes ? "advise, approved"
+                                              : mode_text((enum service_mode)value);
     case GATE_AUTOMATION:
-        word = reading->value == 0 ? "on" : "halted";
-        break;
+        return value == 0 ? "on" : "halted";
     case GATE_PAUSED:
     case GATE_VETOED:
-        word = reading->value == 0 ? "no" : "yes";
-        break;
+        return value == 0 ? "no" : "yes";
     case GATE_TARGET_MAINTENANCE:
-        word = pass ? "no" : "yes";
-        break;
+        return passes ? "no" : "yes";
     case GATE_IN_PROGRESS:
-        word = reading->value != 0 ? "one is open" : pass ? "none" : "half-moved";
-        break;
+        return value != 0 ? "one is open" : passes ? "none" : "half-moved";
     case GATE_TARGET_READY:
-        word = pass                                      ? "ready"
-               : reading->value == GATE_TARGET_IS_NEWER  ? "its fence is newer than the group"
-               : reading->value == GATE_TARGET_LACKS_DNS ? "DNS can't follow"
-                                                         : "no room, or no value in the spec";
-        break;
-    case GATE_VERDICT:
-        count_text(pass ? "down, votes" : "votes", reading->value, text);
-        return;
+        return passes                           ? "ready"
+               : value == GATE_TARGET_IS_NEWER  ? "its fence is newer than the group"
+               : value == GATE_TARGET_LACKS_DNS ? "DNS can't follow"
+                                                : "no room, or no value in the spec";
     case GATE_TARGET_HEALTHY:
-        if (reading->value == GATE_TARGET_WAS_DOWN) {
-            word = "up again for less than confirm";
-            break;
+        if (value == GATE_TARGET_WAS_DOWN) {
+            return "up again for less than confirm";
         }
-        if (reading->value == GATE_TARGET_IS_COLD) {
-            word = "cold: probed when it is raised";
-            break;
-        }
-        count_text(pass ? "up, votes" : "votes", reading->value, text);
-        return;
-    case GATE_REPLICATION_LAG:
-        aged_text(gate, reading->value, reading->age_ms, " old", text);
-        return;
+        return value == GATE_TARGET_IS_COLD ? "cold: probed when it is raised" : NULL;
     case GATE_MONGO_MEMBER:
-        word = pass ? "one" : "none";
-        break;
+        return passes ? "one" : "none";
     case GATE_MONGO_ELECTION:
-        word = reading->value == 0 ? "has a primary" : NULL;
-        break;
+        return value == 0 ? "has a primary" : NULL;
     case GATE_MONGO_CONFIG:
-        word = pass                                        ? "committed"
-               : reading->value == GATE_CONFIG_OF_OLD_SIDE ? "the old side is up"
-                                                           : "not committed";
-        break;
+        return passes                             ? "committed"
+               : value == GATE_CONFIG_OF_OLD_SIDE ? "the old side is up"
+                                                  : "not committed";
     case GATE_MONGO_VERSIONS:
-        word = pass ? "of one kind" : "some before 4.4, some not";
-        break;
+        return passes ? "of one kind" : "some before 4.4, some not";
     default:
-        break;
+        return NULL;
     }
-    if (word == NULL) {
-        unit_text(gate, reading->value, text);
+}
+
+void document_gate_value(enum gate gate, const struct gate_reading *reading,
+                         char text[GATE_TEXT_SIZE]) {
+    bool passes = reading->result == GATE_PASS;
+    const char *words = gate_value_words(gate, reading->value, passes);
+    if (words != NULL) {
+        (void)text_copy(text, GATE_TEXT_SIZE, words);
+    } else if (gate == GATE_VERDICT || gate == GATE_TARGET_HEALTHY) {
+        const char *verdict = gate == GATE_VERDICT ? "down, " : "up, ";
+        (void)snprintf(text, GATE_TEXT_SIZE, "%svotes %" PRIu64, passes ? verdict : "",
+                       reading->value);
+    } else if (gate == GATE_REPLICATION_LAG) {
+        aged_text(gate, reading->value, reading->age_ms, " old", text);
     } else {
-        (void)text_copy(text, GATE_TEXT_SIZE, word);
+        unit_text(gate, reading->value, text);
     }
 }
 
 void document_gate_limit(enum gate gate, const struct gate_reading *reading,
                          char text[GATE_TEXT_SIZE]) {
-    const char *word = NULL;
-    switch (gate) {
-    case GATE_MODE:
-        word = "auto, or approved";
-        break;
-    case GATE_AUTOMATION:
-        word = "on";
-        break;
-    case GATE_PAUSED:
-    case GATE_VETOED:
-    case GATE_TARGET_MAINTENANCE:
-        word = "no";
-        break;
-    case GATE_IN_PROGRESS:
-        word = "none";
-        break;
-    case GATE_TARGET_READY:
-        word = "ready";
-        break;
-    case GATE_REPLICATION_LAG:
+    static const char *const words[GATE_COUNT] = {
+        [GATE_MODE] = "auto, or approved",
+        [GATE_AUTOMATION] = "on",
+        [GATE_PAUSED] = "no",
+        [GATE_VETOED] = "no",
+        [GATE_TARGET_MAINTENANCE] = "no",
+        [GATE_IN_PROGRESS] = "none",
+        [GATE_TARGET_READY] = "ready",
+        [GATE_MONGO_MEMBER] = "one",
+        [GATE_MONGO_CONFIG] = "committed",
+        [GATE_MONGO_VERSIONS] = "of one kind",
+    };
+    if (words[gate] != NULL) {
+        (void)text_copy(text, GATE_TEXT_SIZE, words[gate]);
+    } else if (gate == GATE_REPLICATION_LAG) {
         aged_text(gate, reading->limit, reading->age_limit_ms, "", text);
-        return;
-    case GATE_MONGO_MEMBER:
-        word = "one";
-        break;
-    case GATE_MONGO_CONFIG:
-        word = "committed";
-        break;
-    case GATE_MONGO_VERSIONS:
-        word = "of one kind";
-        break;
-    default:
+    } else {
         unit_text(gate, reading->limit, text);
-        return;
     }
-    (void)text_copy(text, GATE_TEXT_SIZE, word);
 }
 
-/* Whether the gate is listed in the output. A gate about the replica set is left out if it doesn't
- * apply to the move. All other gates are always listed, and so is replication_lag. */
-static bool gate_is_shown(enum gate gate, const struct gate_reading *reading) {
-    return reading->result != GATE_NOT_APPLICABLE || !gate_is_of_set(gate) ||
-           gate == GATE_REPLICATION_LAG;
+struct gate_count document_count_gates(const struct gate_reading gates[GATE_COUNT]) {
+    struct gate_count count = {0};
+    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
+        count.passing += gates[gate].result == GATE_PASS;
+        count.total += gates[gate].result != GATE_NOT_APPLICABLE;
+    }
+    return count;
 }
 
-json_t *document_gates(const struct gate_reading gates[GATE_COUNT], uint32_t *ret_passing,
-                       uint32_t *ret_total) {
+json_t *document_gates(const struct gate_reading gates[GATE_COUNT]) {
     json_t *rows = json_array();
-    *ret_passing = 0;
-    *ret_total = 0;
-    for (unsigned i = 0; i < GATE_COUNT; i++) {
-        enum gate gate = (enum gate)i;
+    for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
         char value[GATE_TEXT_SIZE] = "-";
         char limit[GATE_TEXT_SIZE] = "-";
-        bool applies = gates[i].result != GATE_NOT_APPLICABLE;
-        if (!gate_is_shown(gate, &gates[i])) {
-            continue;
+        if (gates[gate].result != GATE_NOT_APPLICABLE) {
+            document_gate_value(gate, &gates[gate], value);
+            document_gate_limit(gate, &gates[gate], limit);
+        } else if (gate_is_of_set(gate) && gate != GATE_REPLICATION_LAG) {
+            continue; /* the other gates about the replica set are listed only if they apply */
         }
-        if (applies) {
-            document_gate_value(gate, &gates[i], value);
-            document_gate_limit(gate, &gates[i], limit);
-        }
-        *ret_total += applies;
-        *ret_passing += gates[i].result == GATE_PASS;
         json_t *row = json_object();
         document_set(row, "gate", document_text(gate_word(gate)));
         document_set(row, "value", document_text(value));
         document_set(row, "limit", document_text(limit));
-        document_set(row, "result", document_text(gate_result_text(gates[i].result)));
+        document_set(row, "result", document_text(gate_result_text(gates[gate].result)));
         document_set(row, "doc", document_text(gate_doc(gate)));
         document_append(rows, row);
     }
@@ -410,13 +415,12 @@ json_t *document_gates(const struct gate_reading gates[GATE_COUNT], uint32_t *re
 
 char *document_gate_list(uint32_t bits, char *text, size_t size) {
     assert(size > 0);
-    size_t used = 0;
     text[0] = '\0';
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         const char *word = gate_word((enum gate)gate);
         if ((bits & GATE_BIT(gate)) != 0 && gate_is_skippable((enum gate)gate) &&
-            used + strlen(word) + 2 < size) {
-            used += (size_t)snprintf(text + used, size - used, "%s%s", used == 0 ? "" : " ", word);
+            strlen(text) + strlen(word) + 2 < size) {
+            (void)text_append(text, size, "%s%s", text[0] == '\0' ? "" : " ", word);
         }
     }
     return text;

@@ -9,10 +9,7 @@
 #include "core/pace.h"
 #include "core/steady.h"
 #include "dns.h"
-#include "capacity.h"
-#include "forced.h"
-#include "explain/document_mongo.h"
-#include "explain/document_parts.h"
+#include "sections.h"
 
 /* Returns a short text for the state of the target of step `i` before the step runs, such as the
  * current region or number of copies. Returns NULL if there is nothing to show. */
@@ -129,12 +126,10 @@ json_t *document_plan(const struct facts *facts, const struct move_preview *prev
     assert(preview->service < SERVICE_MAX);
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[preview->service];
-    uint32_t passing = 0;
-    uint32_t total = 0;
+    struct gate_count count = document_count_gates(preview->gates);
     json_t *object = json_object();
-    json_t *epoch = json_object();
-    document_set(epoch, "old", document_number(preview->epoch - 1));
-    document_set(epoch, "new", document_number(preview->epoch));
+    json_t *epoch = json_pack("{s:o, s:o}", "old", document_number(preview->epoch - 1), "new",
+                              document_number(preview->epoch));
     document_set(object, "service", document_text(spec->name));
     document_set(object, "kind", document_text(execution_kind_text(preview->kind)));
     document_set(object, "from", document_region(state, preview->from));
@@ -143,11 +138,11 @@ json_t *document_plan(const struct facts *facts, const struct move_preview *prev
     document_set(object, "plan", document_text(preview->hash));
     document_set(object, "expected_ms", document_number(expected_ms(facts, preview)));
     document_set(object, "decision_ms", decision_ms(state, preview));
-    document_set(object, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
+    document_set(object, "rto_ms", document_nonzero(spec->rto_ms));
     document_set(object, "steps", plan_steps(facts, preview));
-    document_set(object, "gates", document_gates(preview->gates, &passing, &total));
-    document_set(object, "passing", document_number(passing));
-    document_set(object, "total", document_number(total));
+    document_set(object, "gates", document_gates(preview->gates));
+    document_set(object, "passing", document_number(count.passing));
+    document_set(object, "total", document_number(count.total));
     document_set(object, "failing", document_gate_words(preview->failing));
     document_set(object, "loss", document_loss(facts, preview));
     document_set(object, "skipped", document_gate_words(preview->skipped_gates));

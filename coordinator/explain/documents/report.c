@@ -20,11 +20,6 @@ static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
-/* Returns to_ms - from_ms, or 0 if that would be negative, as when two clocks disagree. */
-static uint64_t elapsed_ms(uint64_t from_ms, uint64_t to_ms) {
-    return later_of(from_ms, to_ms) - from_ms;
-}
-
 /* --- outages --- */
 
 /* Returns outage number `n`, or NULL if `n` is past the last outage. Callers count `n` up from 0 to
@@ -49,14 +44,15 @@ static uint64_t outage_end_ms(const struct facts *facts, const struct outage_rec
 
 static json_t *outage_row(const struct facts *facts, const struct outage_record *outage) {
     bool has_moved = outage->epoch != 0;
+    uint64_t lasted_ms = elapsed_ms(outage->began_wall_ms, outage_end_ms(facts, outage));
+    uint64_t writable_ms = elapsed_ms(outage->began_wall_ms, outage->writable_wall_ms);
     json_t *row = json_object();
     document_set(row, "service", document_text(outage->service));
     document_set(row, "region", document_text(outage->region));
     document_set(row, "cause", document_text(outage->of_errors ? "errors" : "down"));
     document_set(row, "began_at", document_time(outage->began_wall_ms));
     document_set(row, "ended_at", document_time(outage->ended_wall_ms));
-    document_set(row, "lasted_ms",
-                 document_number(elapsed_ms(outage->began_wall_ms, outage_end_ms(facts, outage))));
+    document_set(row, "lasted_ms", document_number(lasted_ms));
     document_set(row, "ttl_ms", has_moved ? document_number(outage->ttl_ms) : NULL);
     document_set(row, "ending",
                  document_text(outage->ended_wall_ms == 0 ? "lasts"
@@ -65,11 +61,8 @@ static json_t *outage_row(const struct facts *facts, const struct outage_record 
                                                           : "came back"));
     document_set(row, "to", has_moved ? document_text(outage->active) : NULL);
     document_set(row, "epoch", has_moved ? document_number(outage->epoch) : NULL);
-    document_set(
-        row, "writable_after_ms",
-        outage->writable_wall_ms == 0
-            ? NULL
-            : document_number(elapsed_ms(outage->began_wall_ms, outage->writable_wall_ms)));
+    document_set(row, "writable_after_ms",
+                 document_number_if(outage->writable_wall_ms != 0, writable_ms));
     return row;
 }
 
@@ -154,7 +147,7 @@ static json_t *objective_row(const char *what, uint64_t declared_ms, const struc
                                                  : NULL;
     json_t *row = json_object();
     document_set(row, "what", document_text(what));
-    document_set(row, "declared_ms", declared_ms == 0 ? NULL : document_number(declared_ms));
+    document_set(row, "declared_ms", document_nonzero(declared_ms));
     document_set(row, "real_ms", worst->has_any ? document_number(worst->ms) : NULL);
     document_set(row, "result", declared_ms == 0 ? NULL : document_text(result));
     return row;
@@ -209,10 +202,8 @@ static void fill_runs(const struct state *state, uint32_t service, uint64_t want
             add_tally(&drills, &day->drills);
         }
     }
-    document_set(row, "runs_from_at",
-                 s->watched_wall_ms == 0
-                     ? NULL
-                     : document_time(later_of(first_day * DAY_MS, s->watched_wall_ms)));
+    uint64_t from_ms = later_of(first_day * DAY_MS, s->watched_wall_ms);
+    document_set(row, "runs_from_at", s->watched_wall_ms == 0 ? NULL : document_time(from_ms));
     document_set(row, "backups", tally_object(&backups));
     document_set(row, "drills", tally_object(&drills));
 }
@@ -275,7 +266,7 @@ json_t *document_report_since(const struct facts *facts, const char *service, ui
     }
     json_t *document = document_runbooks(facts, service);
     document_set(document, "at", document_time(facts->wall_ms));
-    document_set(document, "since_ms", since_ms == 0 ? NULL : document_number(since_ms));
+    document_set(document, "since_ms", document_nonzero(since_ms));
     document_set(document, "services", services);
     document_set(document, "outages", outages);
     document_set(document, "backups", backups);
@@ -353,9 +344,8 @@ json_t *document_post_mortem(const struct facts *facts, uint32_t service, const 
                  json_incref(json_array_get(json_object_get(history, "moves"), 0)));
     json_decref(history);
     document_set(document, "outage", outage == NULL ? NULL : outage_row(facts, outage));
-    document_set(document, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
-    document_set(document, "rpo_ms",
-                 spec->database_rpo_ms == 0 ? NULL : document_number(spec->database_rpo_ms));
+    document_set(document, "rto_ms", document_nonzero(spec->rto_ms));
+    document_set(document, "rpo_ms", document_nonzero(spec->database_rpo_ms));
     fill_timeline(facts->state, move, elapsed_ms(LEAD_IN_MS, from_ms), to_ms, document);
     return document;
 }

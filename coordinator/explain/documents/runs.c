@@ -1,9 +1,11 @@
 /* The JSON output about runbooks: their runs (`noctuactl runs`), the preview of a run that hasn't
  * been started, and each runbook's schedule and results for `noctuactl report`. explain/documents.h
- * lists the keys. */
+ * lists the keys. The warnings about nodes that can't start a runbook's program, or may still be
+ * running one, are also made here. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "explain/documents.h"
 #include "base/advice.h"
@@ -12,6 +14,62 @@
 #include "core/run_nodes.h"
 #include "core/schedule.h"
 #include "explain/document_parts.h"
+
+const struct node *document_unsure_node(const struct facts *facts, const struct run *run) {
+    const struct run_step *step = &run->steps[run->step];
+    bool is_over = step->phase != RUN_STEP_STARTED &&
+                   facts->wall_ms >= step->started_wall_ms + step->what.timeout_ms + RUN_SILENT_MS;
+    return is_over ? NULL : run_silent_node(facts->state, run);
+}
+
+/* Returns why the step's program can't be started on some or all of the nodes that the step allows,
+ * or NULL if nothing is wrong. */
+static json_t *program_warning(const struct facts *facts, const struct run *run, uint32_t step) {
+    assert(step < run->step_count);
+    const struct state *state = facts->state;
+    const struct spec_run_step *what = &run->steps[step].what;
+    char lacking[NODE_MAX * (NAME_SIZE + 2)] = "";
+    uint32_t allowed_count = 0;
+    uint32_t living_count = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if (!run_may_use_node(state, run, step, n)) {
+            continue;
+        }
+        allowed_count++;
+        living_count += !state->nodes[n].expired;
+        if (run_program_is_lacking(state, document_node_report(facts, n), run, step)) {
+            (void)TEXT_APPEND(lacking, "%s%s", lacking[0] == '\0' ? "" : ", ",
+                              state->nodes[n].name);
+        }
+    }
+    if (living_count == 0 && run_is_before_switch(run)) {
+        return document_format(
+            "%s, step %" PRIu32 ": no node outside %s can run it in a failover%s%s", run->runbook,
+            step + 1, run->from, what->on[0] == '\0' ? "" : ", since `on` names ", what->on);
+    }
+    if (living_count == 0) {
+        return document_format(
+            "%s, step %" PRIu32 ": `on: %s` names %s", run->runbook, step + 1, what->on,
+            allowed_count == 0 ? "no node, and no region with a node" : "no node that is up");
+    }
+    return lacking[0] == '\0'
+               ? NULL
+               : document_format("%s, step %" PRIu32 ": %s can't start %.*s: install it in the "
+                                 "directory `programs`, with mode 755",
+                                 run->runbook, step + 1, lacking, (int)strcspn(what->text, " "),
+                                 what->text);
+}
+
+void document_append_program_warnings(const struct facts *facts, const struct run *run,
+                                      json_t *warnings) {
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        json_t *warning =
+            run->steps[i].what.kind == RUN_PROGRAM ? program_warning(facts, run, i) : NULL;
+        if (warning != NULL) {
+            document_append(warnings, warning);
+        }
+    }
+}
 
 /* Returns how long this step of the run usually takes. The time comes from the newest other run of
  * the same runbook in which the same step succeeded. Returns UINT64_MAX if the state has no such
@@ -33,17 +91,14 @@ static uint64_t usual_step_ms(const struct state *state, const struct run *run, 
     if (last == NULL) {
         return UINT64_MAX;
     }
-    const struct run_step *before = &last->steps[step];
-    return before->ended_wall_ms > before->started_wall_ms
-               ? before->ended_wall_ms - before->started_wall_ms
-               : 0;
+    return elapsed_ms(last->steps[step].started_wall_ms, last->steps[step].ended_wall_ms);
 }
 
 /* Returns how long a run or step took, or has taken so far. Returns UINT64_MAX if it hasn't
  * begun. */
 static uint64_t took_ms(const struct facts *facts, uint64_t begun_ms, uint64_t ended_ms) {
     uint64_t end_ms = ended_ms == 0 ? facts->wall_ms : ended_ms;
-    return begun_ms == 0 ? UINT64_MAX : end_ms > begun_ms ? end_ms - begun_ms : 0;
+    return begun_ms == 0 ? UINT64_MAX : elapsed_ms(begun_ms, end_ms);
 }
 
 static json_t *step_text(const struct run *run, uint32_t index) {
@@ -125,7 +180,7 @@ static json_t *run_row(const struct facts *facts, const struct run *run) {
     for (uint32_t i = 0; i < run->step_count; i++) {
         document_append(steps, run_step_row(facts, run, i));
     }
-    document_set(row, "number", run->number == 0 ? NULL : document_number(run->number));
+    document_set(row, "number", document_nonzero(run->number));
     document_set(row, "service", document_text(run->service));
     document_set(row, "runbook", document_text(run->runbook));
     document_set(row, "phase", document_text(run_phase_text(run->phase)));
@@ -159,36 +214,30 @@ json_t *document_runs(const struct facts *facts, const char *service, uint64_t n
         const struct run *run = &facts->state->runs[i];
         bool fits = run->number != 0 && (number == 0 || run->number == number) &&
                     (service[0] == '\0' || text_equal(run->service, service));
-        uint32_t slot = count;
-        while (fits && slot > 0 && comes_before(run, found[slot - 1])) {
+        if (!fits) {
+            continue;
+        }
+        uint32_t slot = count++;
+        for (; slot > 0 && comes_before(run, found[slot - 1]); slot--) {
             found[slot] = found[slot - 1];
-            slot--;
         }
-        if (fits) {
-            found[slot] = run;
-            count++;
-        }
+        found[slot] = run;
     }
     json_t *rows = json_array();
     for (uint32_t i = 0; i < count; i++) {
         document_append(rows, run_row(facts, found[i]));
     }
-    json_t *document = json_object();
-    document_set(document, "runs", rows);
-    return document;
+    return json_pack("{s:o}", "runs", rows);
 }
 
 /* Lists the kinds of the runbook's steps: "approve, scale, restart". */
 static json_t *runbook_outline(const struct spec_runbook *runbook) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     for (uint32_t i = 0; i < runbook->step_count; i++) {
         buffer_append_format(&text, "%s%s", i == 0 ? "" : ", ",
                              run_step_kind_text(runbook->steps[i].kind));
     }
-    json_t *line = document_line(&text);
-    buffer_finish(&text);
-    return line;
+    return document_take_line(&text);
 }
 
 static json_t *runbook_row(const struct facts *facts, uint32_t service, uint32_t runbook) {
@@ -196,6 +245,7 @@ static json_t *runbook_row(const struct facts *facts, uint32_t service, uint32_t
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct spec_runbook *wanted = &spec->runbooks[runbook];
     const struct runbook_record *record = &facts->state->services[service].records[runbook];
+    uint64_t next_ms = schedule_next_run_ms(facts->state, service, runbook, facts->wall_ms);
     char schedule[SCHEDULE_TEXT_SIZE];
     json_t *row = json_object();
     document_set(row, "service", document_text(spec->name));
@@ -204,9 +254,7 @@ static json_t *runbook_row(const struct facts *facts, uint32_t service, uint32_t
     document_set(row, "counts_as", document_text(purposes[wanted->counts_as]));
     document_set(row, "schedule", document_text(schedule_format(&wanted->schedule, schedule)));
     document_set(row, "starts", document_text(schedule_format_starts(wanted, schedule)));
-    document_set(
-        row, "next_at",
-        document_time(schedule_next_run_ms(facts->state, service, runbook, facts->wall_ms)));
+    document_set(row, "next_at", document_time(next_ms));
     document_set(row, "good_at", document_time(record->good_wall_ms));
     document_set(row, "good", document_number(record->good));
     document_set(row, "bad", document_number(record->bad));
@@ -224,9 +272,7 @@ json_t *document_runbooks(const struct facts *facts, const char *service) {
             document_append(rows, runbook_row(facts, s, i));
         }
     }
-    json_t *document = json_object();
-    document_set(document, "runbooks", rows);
-    return document;
+    return json_pack("{s:o}", "runbooks", rows);
 }
 
 json_t *document_runbook(const struct facts *facts, const struct run *run) {

@@ -14,16 +14,10 @@
 #include "core/pace.h"
 #include "core/standing.h"
 #include "core/steady.h"
-#include "capacity.h"
+#include "sections.h"
 #include "core/capacity.h"
-#include "checks.h"
-#include "errors.h"
-#include "forced.h"
 #include "explain/course.h"
-#include "explain/document_mongo.h"
-#include "explain/document_parts.h"
 #include "explain/ending.h"
-#include "summary.h"
 
 static json_t *opinions_row(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct state *state = facts->state;
@@ -46,14 +40,6 @@ static json_t *votes_object(const struct votes *votes) {
     document_set(object, "need", document_number(votes->need));
     document_set(object, "regions", document_number(votes->regions));
     return object;
-}
-
-static bool may_serve_in(const struct spec_service *spec, uint32_t region) {
-    bool found = spec->home == region;
-    for (uint32_t i = 0; i < spec->target_count; i++) {
-        found = found || spec->targets[i] == region;
-    }
-    return found;
 }
 
 static const char *standing_word(enum standing standing) {
@@ -88,8 +74,7 @@ static json_t *regions_of(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     json_t *rows = json_array();
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        if (may_serve_in(&state->spec.services[service], r) ||
-            state->services[service].active == r) {
+        if (spec_may_serve(&state->spec, service, r) || state->services[service].active == r) {
             document_append(rows, region_row(facts, service, r));
         }
     }
@@ -132,54 +117,39 @@ static json_t *suspect_object(const struct facts *facts, uint32_t service,
     return object;
 }
 
-static const char *first_failing_gate(uint32_t failing) {
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if ((failing & GATE_BIT(gate)) != 0) {
-            return gate_word((enum gate)gate);
-        }
-    }
-    return NULL;
-}
-
 static json_t *window_sentence(const struct facts *facts, uint32_t service,
                                const struct move_preview *preview) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
-    uint64_t confirming_ms = document_confirming_ms(facts, service);
-    char done[DURATION_TEXT_SIZE];
-    char whole[DURATION_TEXT_SIZE];
+    char passed[CONFIRMING_TEXT_SIZE];
     char at[CLOCK_TEXT_SIZE];
-    (void)document_duration(confirming_ms == UINT64_MAX ? 0 : confirming_ms, done);
-    (void)document_duration(steady_confirm_ms(facts->state, service), whole);
-    const char *known = confirming_ms == UINT64_MAX ? "?" : done;
+    (void)document_confirming_text(facts, service, passed);
     uint64_t moves_ms = moves_at_ms(facts, service, preview, steady_confirm_ms(state, service));
     uint64_t latest_ms = moves_at_ms(facts, service, preview, pace_window_ms(state, service));
     const char *to = document_region_name(state, preview->to);
     if (latest_ms / 1000 > moves_ms / 1000) {
         char latest[CLOCK_TEXT_SIZE];
-        return document_format("Confirming %s of %s. Moves to %s between %s and %s unless vetoed.",
-                               known, whole, to, document_clock(moves_ms, at),
+        return document_format("Confirming %s. Moves to %s between %s and %s unless vetoed.",
+                               passed, to, document_clock(moves_ms, at),
                                document_clock(latest_ms, latest));
     }
     if (moves_ms != 0) {
-        return document_format("Confirming %s of %s. Moves to %s at %s unless vetoed.", known,
-                               whole, to, document_clock(moves_ms, at));
+        return document_format("Confirming %s. Moves to %s at %s unless vetoed.", passed, to,
+                               document_clock(moves_ms, at));
     }
     if (spec->mode == MODE_OBSERVE) {
-        return document_format("Confirming %s of %s. Mode observe: the move is only recorded.",
-                               known, whole);
+        return document_format("Confirming %s. Mode observe: the move is only recorded.", passed);
     }
     if (document_waits_for_approval(facts, service, preview)) {
         return document_format("Confirmed. Waits for: %s", ADVICE(approve, spec->name, to));
     }
     if (preview->to == NONE_INDEX) {
-        return document_format("Confirming %s of %s. Stays: no region can take the service.", known,
-                               whole);
+        return document_format("Confirming %s. Stays: no region can take the service.", passed);
     }
     uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
-    const char *gate = first_failing_gate(preview->failing & ~evidence);
-    return document_format("Confirming %s of %s. Stays: gate %s fails.", known, whole,
-                           gate == NULL ? "a gate" : gate);
+    uint32_t failing = preview->failing & ~evidence;
+    return document_format("Confirming %s. Stays: gate %s fails.", passed,
+                           failing == 0 ? "a gate" : gate_word((enum gate)__builtin_ctz(failing)));
 }
 
 static json_t *half_moved_sentence(const struct state *state, uint32_t service) {
@@ -353,10 +323,8 @@ json_t *document_execution(const struct facts *facts, uint32_t service) {
     document_set(object, "kind", document_text(execution_kind_text(execution->kind)));
     document_set(object, "phase", document_text(execution_phase_text(execution->phase)));
     document_set(object, "result", document_text(execution_result_text(execution->result)));
-    document_set(
-        object, "ending",
-        document_text(ending_word(
-            ending_of_epoch(state, state->services[service].name, execution->epoch).kind)));
+    struct ending ending = ending_of_epoch(state, state->services[service].name, execution->epoch);
+    document_set(object, "ending", document_text(ending_word(ending.kind)));
     document_set(object, "turn", document_text(course_turn_word(execution->turn)));
     document_set(object, "course", course_document(facts, service));
     document_set(object, "open", document_bool(execution_is_open(execution)));
@@ -381,10 +349,8 @@ json_t *document_execution(const struct facts *facts, uint32_t service) {
 static json_t *node_names(const struct state *state) {
     json_t *rows = json_array();
     for (uint32_t n = 0; n < state->node_count; n++) {
-        json_t *row = json_object();
-        document_set(row, "name", document_text(state->nodes[n].name));
-        document_set(row, "region", document_text(state->nodes[n].region));
-        document_append(rows, row);
+        document_append(rows, json_pack("{s:o?, s:o?}", "name", document_text(state->nodes[n].name),
+                                        "region", document_text(state->nodes[n].region)));
     }
     return rows;
 }

@@ -10,11 +10,9 @@
 #include "core/pace.h"
 #include "core/steady.h"
 #include "concerns/target_advice.h"
-#include "errors.h"
+#include "sections.h"
 #include "explain/course.h"
-#include "explain/document_mongo.h"
 #include "explain/ending.h"
-#include "summary.h"
 #include "explain/outage.h"
 
 static const struct override *find_override(const struct facts *facts, enum override_kind kind,
@@ -198,17 +196,13 @@ static json_t *move_of_service(const struct facts *facts, uint32_t service) {
                                    ? "raising"
                                    : execution_phase_text(execution->phase)));
     document_set(move, "result", document_text(execution_result_text(execution->result)));
-    document_set(
-        move, "ending",
-        document_text(ending_word(
-            ending_of_epoch(state, state->services[service].name, execution->epoch).kind)));
+    struct ending ending = ending_of_epoch(state, state->services[service].name, execution->epoch);
+    document_set(move, "ending", document_text(ending_word(ending.kind)));
     document_set(move, "turn", document_text(course_turn_word(execution->turn)));
     document_set(move, "from", document_region(state, execution->from));
     document_set(move, "to", document_region(state, execution->to));
     document_set(move, "step", document_text(open ? current_step(execution) : ""));
-    document_set(
-        move, "took_ms",
-        document_number(end_ms > execution->start_wall_ms ? end_ms - execution->start_wall_ms : 0));
+    document_set(move, "took_ms", document_number(elapsed_ms(execution->start_wall_ms, end_ms)));
     return move;
 }
 
@@ -276,7 +270,7 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     document_set(row, "confirm_ms", document_number(steady_confirm_ms(facts->state, service)));
     document_set(row, "verdict", verdict_of_active(state, service));
     document_set(row, "errors", document_errors(facts, service));
-    document_set(row, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
+    document_set(row, "rto_ms", document_nonzero(spec->rto_ms));
     document_set(row, "course", course_document(facts, service));
     document_set(row, "move", move_of_service(facts, service));
     return row;
@@ -286,12 +280,9 @@ static json_t *regions_of(const struct state *state) {
     json_t *rows = json_array();
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const char *name = state->spec.regions[r].name;
-        json_t *row = json_object();
-        document_set(row, "name", document_text(name));
-        document_set(
-            row, "maintenance",
-            document_bool(state_override(state, OVERRIDE_MAINTENANCE, NULL, name) != NULL));
-        document_append(rows, row);
+        bool in_maintenance = state_override(state, OVERRIDE_MAINTENANCE, NULL, name) != NULL;
+        document_append(rows, json_pack("{s:o?, s:b}", "name", document_text(name), "maintenance",
+                                        in_maintenance));
     }
     return rows;
 }
@@ -325,10 +316,8 @@ static json_t *nodes_seen(const struct facts *facts) {
     for (uint32_t i = 0; i < facts->state->node_count; i++) {
         seen += document_node_is_seen(facts, i);
     }
-    json_t *nodes = json_object();
-    document_set(nodes, "seen", document_number(seen));
-    document_set(nodes, "total", document_number(facts->state->node_count));
-    return nodes;
+    return json_pack("{s:o, s:o}", "seen", document_number(seen), "total",
+                     document_number(facts->state->node_count));
 }
 
 json_t *document_status(const struct facts *facts) {

@@ -1,6 +1,6 @@
 /* Turns the concerns (explain/concerns.h) into the top of `status`: one sentence on what matters
- * most, for a person who has just been woken up, and the list of all concerns. See summary.h. */
-#include "summary.h"
+ * most, for a person who has just been woken up, and the list of all concerns. See sections.h. */
+#include "sections.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -49,12 +49,11 @@ static void add_concern_row(void *context, const struct concern *concern) {
         return;
     }
     note_concern(summary, concern);
+    bool of_service = concern->service != NONE_INDEX;
     json_t *row = json_object();
     document_set(row, "word", document_text(concern->word));
     document_set(row, "service",
-                 concern->service == NONE_INDEX
-                     ? NULL
-                     : document_text(state->services[concern->service].name));
+                 of_service ? document_text(state->services[concern->service].name) : NULL);
     document_set(row, "sentence", document_text(concern->sentence));
     document_set(row, "text", document_text(concern->text));
     document_set(row, "command", document_text(concern->command));

@@ -7,9 +7,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "capacity.h"
-#include "checks.h"
-#include "explain/document_mongo.h"
+#include "sections.h"
 #include "explain/outage.h"
 #include "withheld.h"
 
@@ -156,15 +154,14 @@ static json_t *service_region_rows(const struct facts *facts, uint32_t service) 
         struct votes votes;
         votes_count(state, service, r, &votes);
         const char *name = document_region_name(state, r);
+        bool in_maintenance = state_override(state, OVERRIDE_MAINTENANCE, s->name, name) != NULL;
         bool takes_writes =
             primary->is_watched && primary->region == r && facts->now_ms <= primary->until_ms;
         json_t *row = json_object();
         document_set(row, "region", document_text(name));
         document_set(row, "verdict", document_text(opinion_text(votes_verdict(&votes))));
         document_set(row, "looks_down", document_bool(outage_looks_down(facts, service, r)));
-        document_set(
-            row, "maintenance",
-            document_bool(state_override(state, OVERRIDE_MAINTENANCE, s->name, name) != NULL));
+        document_set(row, "maintenance", document_bool(in_maintenance));
         document_set(row, "worst", document_worst_check(facts, service, r));
         document_set(row, "copies", ready_copies_in(facts, service, r));
         document_set(row, "takes_writes", document_bool(takes_writes));
@@ -286,15 +283,9 @@ static json_t *explanation_of(const struct facts *facts, uint32_t service) {
         return explanation;
     }
     struct move_preview next;
-    uint32_t passing, total;
-    uint32_t laggard = preview_lagging_standby(facts, service);
-    if (laggard == NONE_INDEX) {
-        preview_automatic(facts, service, &next);
-    } else {
-        preview_automatic_to(facts, service, laggard, &next);
-    }
+    (void)preview_automatic_or_lagging(facts, service, &next);
     document_set(explanation, "to", document_region(facts->state, next.to));
-    document_set(explanation, "gates", document_gates(next.gates, &passing, &total));
+    document_set(explanation, "gates", document_gates(next.gates));
     document_set(explanation, "loss", document_loss(facts, &next));
     return explanation;
 }

@@ -36,11 +36,10 @@ bool document_append_unmet_concern(const struct mongo_facts *facts, const struct
 static void warn_of_write_concern(const struct mongo_view *view,
                                   const struct mongo_verdict *verdict,
                                   const struct mongo_count *count, json_t *warnings) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     buffer_append_text(&text, "After the move ");
     if (document_append_unmet_concern(&view->facts, count, &text)) {
-        document_append(warnings, document_line(&text));
+        document_append(warnings, document_take_line(&text));
     } else if (view->facts.default_w == MONGO_W_BY_TAGS &&
                (verdict->declared || verdict->silent > 0)) {
         document_append(warnings,

@@ -1,12 +1,12 @@
 /* Adds the rows about capacity to the output of `noctuactl ready`: how many replicas users would
- * find in the standby, by the leader's last readings (documents/capacity.h). A move goes on even if
+ * find in the standby, by the leader's last readings (documents/sections.h). A move goes on even if
  * replicas are missing, so these rows normally only warn. A row fails only if a cold standby (a
  * region scaled to zero) couldn't be scaled up, because it would then serve nobody. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "core/capacity.h"
-#include "documents/capacity.h"
+#include "documents/sections.h"
 #include "ready.h"
 
 /* With `replicas: match` in the spec, a move sizes the destination by the peak: the highest number
@@ -23,16 +23,17 @@ static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
         (copies.known && (peak != 0 || copies.ready == 0 || copies.asked == 0))) {
         return;
     }
-    ready_add(ready, what,
-              peak == 0
-                  ? document_format("the peak in %s was never recorded, so a move would ask for "
-                                    "only %" PRIu32 "%s%s",
-                                    active, capacity_wanted(state, ready->service, capacity),
-                                    copies.known ? "" : ": ", copies.known ? "" : copies.words)
-                  : document_format("the peak of %" PRIu32 " may be out of date, as %s can't be "
-                                    "read: %s",
-                                    peak, active, copies.words),
-              "the peak", READY_WARNING);
+    if (peak == 0) {
+        ready_warn(ready, what, "the peak",
+                   "the peak in %s was never recorded, so a move would ask for only %" PRIu32
+                   "%s%s",
+                   active, capacity_wanted(state, ready->service, capacity),
+                   copies.known ? "" : ": ", copies.known ? "" : copies.words);
+    } else {
+        ready_warn(ready, what, "the peak",
+                   "the peak of %" PRIu32 " may be out of date, as %s can't be read: %s", peak,
+                   active, copies.words);
+    }
 }
 
 /* Returns true if the destination is a cold standby (a region scaled to zero) that runs no replica
@@ -53,10 +54,8 @@ static void add_caution(struct ready *ready, uint32_t capacity, const char *what
     uint32_t to = ready->rehearsal->to;
     struct copies_facts copies = document_read_copies(ready->facts, ready->service, capacity, to);
     if (copies.caution != NULL) {
-        ready_add(ready, what,
-                  document_format("in %s, %s", document_region_name(ready->facts->state, to),
-                                  copies.caution),
-                  "no obstacle", READY_WARNING);
+        ready_warn(ready, what, "no obstacle", "in %s, %s",
+                   document_region_name(ready->facts->state, to), copies.caution);
     }
 }
 

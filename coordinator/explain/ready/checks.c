@@ -30,9 +30,8 @@ static const struct {
  * reported under the current spec. */
 static const struct report_checks *reported_checks(const struct ready *ready, uint32_t node,
                                                    uint32_t region) {
-    const struct report *report = document_node_report(ready->facts, node);
-    bool is_current = report != NULL && report->spec_index == ready->facts->state->spec_index;
-    return is_current ? &report->opinions[ready->service][region].checks : NULL;
+    const struct report *report = document_current_report(ready->facts, node);
+    return report == NULL ? NULL : &report->opinions[ready->service][region].checks;
 }
 
 /* Adds a warning to the output of `noctuactl ready` that names the nodes which leave this check out
@@ -41,24 +40,21 @@ static void add_silent_source(struct ready *ready, uint32_t check_index, uint32_
                               enum source_silence silence) {
     const struct state *state = ready->facts->state;
     const struct spec_check *check = &state->spec.services[ready->service].checks[check_index];
-    uint32_t count = 0;
-    struct buffer line;
-    buffer_init(&line, 0);
+    uint32_t nodes = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
         const struct report_checks *checks = reported_checks(ready, n, region);
-        if (checks != NULL && checks->silences[check_index] == silence) {
-            buffer_append_format(&line, "%s%s", count++ == 0 ? "" : ", ", state->nodes[n].name);
-        }
+        nodes |= (uint32_t)(checks != NULL && checks->silences[check_index] == silence) << n;
     }
-    if (count > 0 && !line.failed) {
-        ready_add(ready, "sources",
-                  document_format("check %s of %s is left out on %s: %s", check->name,
-                                  document_region_name(state, region), line.data,
-                                  check->type == CHECK_CLOUDWATCH ? reasons[silence].cloudwatch
-                                                                  : reasons[silence].prometheus),
-                  "every node", READY_WARNING);
+    if (nodes != 0) {
+        struct buffer line = {0};
+        buffer_append_format(&line, "check %s of %s is left out on ", check->name,
+                             document_region_name(state, region));
+        document_list_nodes(state, nodes, &line);
+        buffer_append_format(&line, ": %s",
+                             check->type == CHECK_CLOUDWATCH ? reasons[silence].cloudwatch
+                                                             : reasons[silence].prometheus);
+        ready_add(ready, "sources", document_take_line(&line), "every node", READY_WARNING);
     }
-    buffer_finish(&line);
 }
 
 /* Warns of nodes that leave this Prometheus or CloudWatch check out of their opinion of `region`.
@@ -95,15 +91,12 @@ static void add_check_certificate(struct ready *ready, uint32_t region) {
     }
     uint64_t end_ms = first->certificate_end_wall_ms;
     bool has_ended = end_ms <= facts->wall_ms;
-    ready_add(ready, "check certificate",
-              document_format(
-                  "check %s of %s: %s%s %s%s", spec->checks[first->certificate_check].name,
-                  document_region_name(facts->state, region),
-                  first->certificate_is_own ? "the client certificate on "
-                                            : "a certificate of the server",
-                  first->certificate_is_own ? node : "", has_ended ? "has expired" : "expires in ",
-                  has_ended ? "" : document_duration(end_ms - facts->wall_ms, time)),
-              "7 days", READY_WARNING);
+    ready_warn(
+        ready, "check certificate", "7 days", "check %s of %s: %s%s %s%s",
+        spec->checks[first->certificate_check].name, document_region_name(facts->state, region),
+        first->certificate_is_own ? "the client certificate on " : "a certificate of the server",
+        first->certificate_is_own ? node : "", has_ended ? "has expired" : "expires in ",
+        has_ended ? "" : document_duration(end_ms - facts->wall_ms, time));
 }
 
 static void add_same_url(struct ready *ready, uint32_t check_index) {
@@ -111,12 +104,10 @@ static void add_same_url(struct ready *ready, uint32_t check_index) {
     const struct spec_check *check = &spec->services[ready->service].checks[check_index];
     uint32_t regions[2];
     if (check->critical && spec_find_same_url(spec, ready->service, check_index, regions)) {
-        ready_add(ready, "check url",
-                  document_format("check %s has the same URL for %s and %s, so the service would "
-                                  "stay in a dead region: give each region its own",
-                                  check->name, spec->regions[regions[0]].name,
-                                  spec->regions[regions[1]].name),
-                  "one a region", READY_WARNING);
+        ready_warn(ready, "check url", "one a region",
+                   "check %s has the same URL for %s and %s, so the service would "
+                   "stay in a dead region: give each region its own",
+                   check->name, spec->regions[regions[0]].name, spec->regions[regions[1]].name);
     }
 }
 

@@ -18,9 +18,8 @@ static json_t *value_with_end(const struct facts *facts, const char *value, uint
     if (end_ms >= TIME_MAX_MS) {
         return document_text(value); /* the end is unknown until the next TICK log entry */
     }
-    uint64_t left_ms = end_ms > facts->wall_ms ? end_ms - facts->wall_ms : 0;
     return document_format("%s, until %s (in %s)", value, document_clock_or_date(facts, end_ms, at),
-                           document_duration(left_ms, left));
+                           document_duration(elapsed_ms(facts->wall_ms, end_ms), left));
 }
 
 static bool is_alive(enum opinion_value value) {
@@ -42,8 +41,8 @@ static void append_dissent(const struct ready *ready, uint32_t region, bool must
         buffer_append_format(line,
                              value == OPINION_DOWN ? "; %s sees %s down" : "; %s can't judge %s",
                              state->nodes[n].name, document_region_name(state, region));
-        const struct report *report = document_node_report(ready->facts, n);
-        if (report != NULL && report->spec_index == state->spec_index) {
+        const struct report *report = document_current_report(ready->facts, n);
+        if (report != NULL) {
             const struct report_opinion *opinion = &report->opinions[ready->service][region];
             if (opinion->worst_check[0] != '\0') {
                 buffer_append_format(line, " (check %s: %s)", opinion->worst_check,
@@ -90,8 +89,7 @@ static void append_cut_links(const struct ready *ready, struct buffer *line) {
  * is `value`, followed by the nodes or replica set members that would then be missing. */
 static json_t *value_without_region(const struct ready *ready, enum gate gate, const char *value) {
     const struct rehearsal *rehearsal = ready->rehearsal;
-    struct buffer line;
-    buffer_init(&line, 0);
+    struct buffer line = {0};
     buffer_append_format(&line, "%s without %s", value,
                          document_region_name(ready->facts->state, rehearsal->lost));
     if (gate == GATE_TARGET_HEALTHY) {
@@ -101,9 +99,7 @@ static json_t *value_without_region(const struct ready *ready, enum gate gate, c
     } else if (gate_is_of_set(gate)) {
         append_silent_voters(rehearsal, &line);
     }
-    json_t *shown = document_line(&line);
-    buffer_finish(&line);
-    return shown;
+    return document_take_line(&line);
 }
 
 /* Returns the text that `noctuactl ready` shows for a gate, assuming that the active region has
@@ -167,13 +163,12 @@ static void add_quorum(struct ready *ready) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     char limit[32];
     (void)snprintf(limit, sizeof limit, "%" PRIu32 " nodes", rehearsal->quorum);
-    struct buffer line;
-    buffer_init(&line, 0);
+    struct buffer line = {0};
     buffer_append_format(&line, "%d without %s", __builtin_popcount(rehearsal->heard),
                          document_region_name(ready->facts->state, rehearsal->lost));
     append_cut_links(ready, &line);
-    ready_add(ready, "quorum", document_line(&line), limit, ready_pass_if(rehearsal->leaders != 0));
-    buffer_finish(&line);
+    ready_add(ready, "quorum", document_take_line(&line), limit,
+              ready_pass_if(rehearsal->leaders != 0));
 }
 
 /* Returns how many more services a region can take before it reaches its `max_active`.
@@ -214,11 +209,10 @@ static void add_room(struct ready *ready) {
         }
     }
     if (room < leaving) {
-        ready_add(ready, "room",
-                  document_format("%" PRIu32 " services would leave %s, and the targets have room "
-                                  "for %" PRIu64 " (`max_active`)",
-                                  leaving, document_region_name(state, rehearsal->lost), room),
-                  "every service", READY_WARNING);
+        ready_warn(ready, "room", "every service",
+                   "%" PRIu32 " services would leave %s, and the targets have room "
+                   "for %" PRIu64 " (`max_active`)",
+                   leaving, document_region_name(state, rehearsal->lost), room);
     }
 }
 
@@ -243,12 +237,10 @@ static void add_voters_without_region(struct ready *ready) {
     mongo_judge(mongo, &view, rehearsal->to, &verdict);
     if (host != NULL &&
         (verdict.voters_alive < verdict.need || verdict.data_alive < verdict.data_need)) {
-        ready_add(ready, "mongo tags",
-                  document_format("the move needs %s, which may stand in %s: its tag `%s` names no "
-                                  "region of the spec",
-                                  host, document_region_name(state, rehearsal->lost),
-                                  mongo->region_tag),
-                  "a region", READY_WARNING);
+        ready_warn(ready, "mongo tags", "a region",
+                   "the move needs %s, which may stand in %s: its tag `%s` names no "
+                   "region of the spec",
+                   host, document_region_name(state, rehearsal->lost), mongo->region_tag);
     }
 }
 
@@ -269,11 +261,9 @@ static void add_member_links(struct ready *ready) {
             bool mutual = (set->members[b].unheard >> a & 1) != 0;
             if ((set->members[a].unheard >> b & 1) != 0 && member_survives(rehearsal, a) &&
                 member_survives(rehearsal, b) && (!mutual || a < b)) {
-                ready_add(ready, "mongo links",
-                          document_format(mutual ? "%s and %s don't reach each other"
-                                                 : "%s doesn't reach %s",
-                                          set->members[a].host, set->members[b].host),
-                          "every voter", READY_WARNING);
+                ready_warn(ready, "mongo links", "every voter",
+                           mutual ? "%s and %s don't reach each other" : "%s doesn't reach %s",
+                           set->members[a].host, set->members[b].host);
             }
         }
     }
@@ -287,12 +277,9 @@ static void add_maintenance(struct ready *ready) {
     const struct override *held = state_override(state, OVERRIDE_MAINTENANCE, s->name, region);
     char at[CLOCK_TEXT_SIZE];
     if (held != NULL) {
-        ready_add(ready, "maintenance",
-                  held->until_ms == 0
-                      ? document_format("%s, until it is taken back", region)
-                      : document_format("%s, until %s", region,
-                                        document_clock_or_date(ready->facts, held->until_ms, at)),
-                  "no", READY_WARNING);
+        ready_warn(ready, "maintenance", "no", "%s, until %s", region,
+                   held->until_ms == 0 ? "it is taken back"
+                                       : document_clock_or_date(ready->facts, held->until_ms, at));
     }
 }
 

@@ -4,32 +4,20 @@
  * surviving node could carry out the move; otherwise it warns. */
 #include <stdio.h>
 
+#include "explain/document_mongo.h"
 #include "explain/reach.h"
 #include "base/text.h"
 #include "ready.h"
-
-/* Appends the names of the nodes in the bit mask: "n2, n3". */
-static void append_names(struct buffer *line, const struct state *state, uint32_t nodes) {
-    const char *between = "";
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        if ((nodes >> n & 1) != 0) {
-            buffer_append_format(line, "%s%s", between, state->nodes[n].name);
-            between = ", ";
-        }
-    }
-}
 
 /* Adds a row to the output of `noctuactl ready`, such as "n2, n3 can't use zone Z1: no AWS
  * credentials". */
 static void add_reach_failure(struct ready *ready, const char *what, uint32_t nodes,
                               const char *verb, const char *name, const char *cause,
                               enum ready_result result) {
-    struct buffer line;
-    buffer_init(&line, 0);
-    append_names(&line, ready->facts->state, nodes);
+    struct buffer line = {0};
+    document_list_nodes(ready->facts->state, nodes, &line);
     buffer_append_format(&line, " can't %s%s%s: %s", verb, name[0] == '\0' ? "" : " ", name, cause);
-    ready_add(ready, what, document_line(&line), "every node", result);
-    buffer_finish(&line);
+    ready_add(ready, what, document_take_line(&line), "every node", result);
 }
 
 /* `nodes` are nodes that can't reach something which a leader needs to finish the move. Returns
@@ -46,11 +34,10 @@ static void add_cut_links(struct ready *ready) {
     for (uint32_t a = 0; a < state->node_count; a++) {
         for (uint32_t b = a + 1; b < state->node_count; b++) {
             if (reach_link_is_cut(ready->facts, a, b)) {
-                ready_add(ready, "links",
-                          document_format("%s and %s have no link: check `peers`, routes and "
-                                          "firewalls on both",
-                                          state->nodes[a].name, state->nodes[b].name),
-                          "every pair", READY_WARNING);
+                ready_warn(ready, "links", "every pair",
+                           "%s and %s have no link: check `peers`, routes and "
+                           "firewalls on both",
+                           state->nodes[a].name, state->nodes[b].name);
             }
         }
     }
@@ -146,10 +133,8 @@ void ready_add_reach(struct ready *ready) {
     const struct facts *facts = ready->facts;
     size_t rows_before = json_array_size(ready->rows);
     uint32_t reporting = 0;
-    struct policy_input nothing;
     struct mongo_view view;
-    policy_merge_set_view(facts->state, document_policy_input(facts, &nothing), ready->service,
-                          &view);
+    document_view_set(facts, ready->service, &view);
     add_cut_links(ready);
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         reporting |= reach_report(facts, n) != NULL ? 1U << n : 0;
@@ -158,11 +143,9 @@ void ready_add_reach(struct ready *ready) {
     }
     add_nodes_without_pager(ready);
     if (reporting != 0 && json_array_size(ready->rows) == rows_before) {
-        struct buffer line;
-        buffer_init(&line, 0);
+        struct buffer line = {0};
         buffer_append_text(&line, "no failure on ");
-        append_names(&line, facts->state, reporting);
-        ready_add(ready, "reach", document_line(&line), "every node", READY_PASS);
-        buffer_finish(&line);
+        document_list_nodes(facts->state, reporting, &line);
+        ready_add(ready, "reach", document_take_line(&line), "every node", READY_PASS);
     }
 }

@@ -4,17 +4,19 @@
  *
  * The output is a list of rows, each of which passes, warns or fails. The rows from the rehearsal
  * (a simulated death of the region) show whether the move would be decided. The other rows show
- * whether it could be carried out. This file adds the rows about nodes and runbooks, and the
- * summary. */
+ * whether it could be carried out. This file adds the rows about nodes, runbooks and backups, and
+ * the summary. */
 #include "ready.h"
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "documents/checks.h"
+#include "documents/sections.h"
+#include "explain/backups.h"
 
 #define CERTIFICATE_DAYS_MIN 7
 
@@ -30,21 +32,15 @@ void ready_add(struct ready *ready, const char *what, json_t *value, const char 
     document_append(ready->rows, row);
     ready->failures += result == READY_FAIL;
     if (result == READY_FAIL && !text_equal(what, gate_word(GATE_VETOED))) {
-        size_t used = strlen(ready->faults);
-        (void)snprintf(ready->faults + used, sizeof ready->faults - used, "%s%s",
-                       used == 0 ? "" : ", ", what);
+        (void)TEXT_APPEND(ready->faults, "%s%s", ready->faults[0] == '\0' ? "" : ", ", what);
     }
 }
 
-/* Warns of checks that some node can't make. */
-static void add_unmade_checks(struct ready *ready) {
-    json_t *sentences = json_array();
-    document_append_unmade_checks(ready->facts, ready->service, false, sentences);
-    for (size_t i = 0; i < json_array_size(sentences); i++) {
-        ready_add(ready, "checks", json_incref(json_array_get(sentences, i)), "every node",
-                  READY_WARNING);
-    }
-    json_decref(sentences);
+void ready_warn(struct ready *ready, const char *what, const char *limit, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    ready_add(ready, what, document_vformat(format, arguments), limit, READY_WARNING);
+    va_end(arguments);
 }
 
 /* Adds a row to the output of `noctuactl ready` for the node certificate that expires first. The
@@ -76,11 +72,9 @@ static void add_secrets(struct ready *ready) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report *report = document_node_report(facts, n);
         if (report != NULL && report->unread_secret[0] != '\0') {
-            ready_add(ready, "secrets",
-                      document_format(
-                          "%s can't use the secret of %s: `noctuad --check-config` there says why",
-                          facts->state->nodes[n].name, report->unread_secret),
-                      "every node", READY_WARNING);
+            ready_warn(ready, "secrets", "every node",
+                       "%s can't use the secret of %s: `noctuad --check-config` there says why",
+                       facts->state->nodes[n].name, report->unread_secret);
         }
     }
 }
@@ -93,18 +87,16 @@ static void add_survivor(struct ready *ready, uint32_t node, const struct report
     const struct state *state = ready->facts->state;
     uint32_t lost = ready->rehearsal->lost;
     if (report->disk_is_full) {
-        ready_add(ready, "disk",
-                  document_format("the disk of %s is full, and the node may stop during the move: "
-                                  "make room in its data directory",
-                                  state->nodes[node].name),
-                  "every node", READY_WARNING);
+        ready_warn(ready, "disk", "every node",
+                   "the disk of %s is full, and the node may stop during the move: "
+                   "make room in its data directory",
+                   state->nodes[node].name);
     }
     if (report->spec_index == state->spec_index && (report->abstains_without >> lost & 1) != 0) {
-        ready_add(ready, "control",
-                  document_format("%s would not vote: most of its `control` hosts are in %s. Name "
-                                  "hosts in regions where no service runs",
-                                  state->nodes[node].name, document_region_name(state, lost)),
-                  "every node", READY_WARNING);
+        ready_warn(ready, "control", "every node",
+                   "%s would not vote: most of its `control` hosts are in %s. Name "
+                   "hosts in regions where no service runs",
+                   state->nodes[node].name, document_region_name(state, lost));
     }
 }
 
@@ -117,13 +109,29 @@ static void add_survivors(struct ready *ready) {
     }
 }
 
+/* Adds a row for each backup that the service's spec tells Noctua to watch. A move needs no backup,
+ * so these rows can warn but never fail. */
+static void add_backups(struct ready *ready) {
+    for (uint32_t i = 0; i < ready->facts->state->spec.services[ready->service].backup_count; i++) {
+        struct backup_verdict verdict;
+        char text[BACKUP_TEXT_SIZE];
+        char limit[DURATION_TEXT_SIZE];
+        backup_judge(ready->facts, ready->service, i, &verdict);
+        bool is_well =
+            verdict.is_listed && !verdict.is_late && !verdict.is_small && !verdict.is_unread;
+        ready_add(ready, "backup",
+                  document_format("%s: %s", verdict.spec->name,
+                                  backup_describe(&verdict, ALARM_NONE, text)),
+                  document_duration(verdict.spec->every_ms + verdict.spec->grace_ms, limit),
+                  ready_warn_unless(is_well));
+    }
+}
+
 static void add_receivers(struct ready *ready) {
     const struct facts *facts = ready->facts;
     for (uint32_t i = 0; i < facts->trouble_count; i++) {
-        ready_add(ready, "messages",
-                  document_format("%s can't be told: %s", facts->troubles[i].receiver,
-                                  facts->troubles[i].words),
-                  "every receiver", READY_WARNING);
+        ready_warn(ready, "messages", "every receiver", "%s can't be told: %s",
+                   facts->troubles[i].receiver, facts->troubles[i].words);
     }
 }
 
@@ -243,15 +251,16 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
     ready_add_set(&ready);
     ready_add_capacity(&ready);
     ready_add_reach(&ready);
-    add_unmade_checks(&ready);
+    json_t *unmade_checks = json_array();
+    document_append_unmade_checks(facts, preview->service, false, unmade_checks);
+    add_warnings(&ready, "checks", unmade_checks, "every node");
     ready_add_check_warnings(&ready);
     add_certificates(&ready);
     add_secrets(&ready);
     add_runbooks(&ready);
     add_survivors(&ready);
     add_receivers(&ready);
-    ready_add_backups(&ready);
-    ready_add_records(&ready);
+    add_backups(&ready);
     ready_add_dns(&ready);
     ready_add(&ready, "mode", document_text(mode_text(spec->mode)), "auto",
               ready_warn_unless(spec->mode == MODE_AUTO));

@@ -34,6 +34,10 @@ struct ready {
 void ready_add(struct ready *ready, const char *what, json_t *value, const char *limit,
                enum ready_result result);
 
+/* Like ready_add, for a row that warns. The format and its arguments give the row's value. */
+__attribute__((format(printf, 4, 5))) void ready_warn(struct ready *ready, const char *what,
+                                                      const char *limit, const char *format, ...);
+
 static inline enum ready_result ready_pass_if(bool good) {
     return good ? READY_PASS : READY_FAIL;
 }
@@ -48,11 +52,9 @@ void ready_add_rehearsal(struct ready *ready, const struct move_preview *today);
 void ready_add_targets(struct ready *ready);
 void ready_add_reach(struct ready *ready);
 void ready_add_latch(struct ready *ready);
-void ready_add_records(struct ready *ready);
 void ready_add_dns(struct ready *ready);
 void ready_add_set(struct ready *ready);
 void ready_add_capacity(struct ready *ready);
-void ready_add_backups(struct ready *ready);
 void ready_add_check_warnings(struct ready *ready);
 
 #endif

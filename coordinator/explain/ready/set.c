@@ -53,18 +53,14 @@ static void add_member_layout(struct ready *ready, const struct mongo_facts *set
     }
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         if (document_set_depends_on(set, r)) {
-            ready_add(ready, "mongo majority",
-                      document_format(
-                          "without %s the replica set has no majority, and %s. Use 2+2+1",
-                          document_region_name(state, r), describe_majority_loss(&spec->mongo)),
-                      "any region may go", READY_WARNING);
+            ready_warn(ready, "mongo majority", "any region may go",
+                       "without %s the replica set has no majority, and %s. Use 2+2+1",
+                       document_region_name(state, r), describe_majority_loss(&spec->mongo));
         } else if (document_set_stalls_without(set, r)) {
-            ready_add(ready, "mongo majority",
-                      document_format("without %s too few members with data are left for majority "
-                                      "writes, and a person must approve the move. %s",
-                                      document_region_name(state, r),
-                                      advice_for_stalled_writes(set)),
-                      "any region may go", READY_WARNING);
+            ready_warn(ready, "mongo majority", "any region may go",
+                       "without %s too few members with data are left for majority "
+                       "writes, and a person must approve the move. %s",
+                       document_region_name(state, r), advice_for_stalled_writes(set));
         }
     }
 }
@@ -79,40 +75,24 @@ static void add_kept_out(struct ready *ready, const struct mongo_view *view) {
     for (uint32_t i = 0; i < s->left_out_count; i++) {
         bool is_out = document_is_left_out(set, s->left_out[i].host);
         if (is_out) {
-            ready_add(ready, "mongo members",
-                      document_format("%s is out since a forced reconfiguration: %s",
-                                      s->left_out[i].host,
-                                      ADVICE(mongo_readmit, service, s->left_out[i].host)),
-                      "every member", READY_WARNING);
+            ready_warn(ready, "mongo members", "every member",
+                       "%s is out since a forced reconfiguration: %s", s->left_out[i].host,
+                       ADVICE(mongo_readmit, service, s->left_out[i].host));
         }
         if (is_out && document_would_impose(&s->left_out[i], view)) {
-            ready_add(ready, "mongo old side",
-                      document_format("%s knew of term %" PRIu64
-                                      ", newer than the set's: its config "
-                                      "would win. Start it only with an empty data directory",
-                                      s->left_out[i].host, s->left_out[i].known_term),
-                      "no newer term", READY_WARNING);
+            ready_warn(ready, "mongo old side", "no newer term",
+                       "%s knew of term %" PRIu64 ", newer than the set's: its config "
+                       "would win. Start it only with an empty data directory",
+                       s->left_out[i].host, s->left_out[i].known_term);
         }
     }
     for (uint32_t i = 0; i < set->member_count; i++) {
         if (set->members[i].kept_out) {
-            ready_add(ready, "mongo votes",
-                      document_format("%s has no vote since a forced reconfiguration: %s",
-                                      set->members[i].host,
-                                      ADVICE(mongo_readmit, service, set->members[i].host)),
-                      "every member", READY_WARNING);
+            ready_warn(ready, "mongo votes", "every member",
+                       "%s has no vote since a forced reconfiguration: %s", set->members[i].host,
+                       ADVICE(mongo_readmit, service, set->members[i].host));
         }
     }
-}
-
-/* Writes the mongosh command that sets the replica set's default write concern explicitly. The
- * command names the write concern that MongoDB already uses implicitly for this set, so the
- * application's writes behave as before. */
-static void write_set_concern_command(const struct mongo_facts *set, char *command, size_t size) {
-    struct mongo_count count = mongo_count(set, (struct mongo_premise){0});
-    (void)snprintf(command, size,
-                   "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: %s}})",
-                   mongo_implies_majority(&count) ? "\"majority\"" : "1");
 }
 
 /* Adds a row on whether the replica set's default write concern has been set explicitly. If it
@@ -123,26 +103,24 @@ static void add_write_concern(struct ready *ready, const struct mongo_facts *set
     const struct facts *facts = ready->facts;
     const struct service *s = &facts->state->services[ready->service];
     const struct spec_mongo *mongo = &facts->state->spec.services[ready->service].mongo;
-    struct target_facts target = {.write_concern = MONGO_CONCERN_UNNEEDED};
-    char command[128];
-    if (facts->target != NULL) {
-        facts->target(facts->readings_context, s->name, NULL, &target);
-    }
-    write_set_concern_command(set, command, sizeof command);
+    struct mongo_count count = mongo_count(set, (struct mongo_premise){0});
     bool would_force =
         mongo->on_majority_lost != MONGO_LOST_NEVER && document_set_depends_on(set, s->active);
-    switch (target.write_concern) {
+    switch (document_read_target(facts, ready->service, NULL).write_concern) {
     case MONGO_CONCERN_UNNEEDED:
         break;
     case MONGO_CONCERN_SET:
         ready_add(ready, "mongo write concern", document_text("set"), "set", READY_PASS);
         break;
     case MONGO_CONCERN_UNSET:
+        /* The command names the write concern that MongoDB already uses implicitly for this set, so
+         * the application's writes behave as before. */
         ready_add(
             ready, "mongo write concern",
             document_format("none: the set may refuse a forced config, as it has an arbiter. In "
-                            "mongosh, now: %s",
-                            command),
+                            "mongosh, now: db.adminCommand({setDefaultRWConcern: 1, "
+                            "defaultWriteConcern: {w: %s}})",
+                            mongo_implies_majority(&count) ? "\"majority\"" : "1"),
             "set", would_force ? READY_FAIL : READY_WARNING);
         break;
     case MONGO_CONCERN_UNKNOWN:
@@ -162,12 +140,11 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
     for (uint32_t i = 0; i <= state->spec.region_count && !warned; i++) {
         uint32_t lost = i == 0 ? state->services[ready->service].active : i - 1;
         struct mongo_count count = document_count_without(set, lost);
-        struct buffer text;
-        buffer_init(&text, 0);
+        struct buffer text = {0};
         buffer_append_format(&text, "without %s ", document_region_name(state, lost));
         warned = count.copies > 0 && document_append_unmet_concern(set, &count, &text);
         if (warned) {
-            ready_add(ready, "mongo default writes", document_line(&text), "any region may go",
+            ready_add(ready, "mongo default writes", document_take_line(&text), "any region may go",
                       READY_WARNING);
         }
         buffer_finish(&text);
@@ -186,12 +163,11 @@ static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
     if (verdict.member != NONE_INDEX && verdict.lag_ms != UINT64_MAX &&
         verdict.lag_ms > UINT64_C(1000) * hold_s) {
         char limit[DURATION_TEXT_SIZE];
-        ready_add(ready, "mongo lag",
-                  document_format("%s lags by %s, so a primary that takes writes doesn't step down "
-                                  "for it, and the move would wait",
-                                  view->facts.members[verdict.member].host,
-                                  document_duration(verdict.lag_ms, lag)),
-                  document_duration(UINT64_C(1000) * hold_s, limit), READY_WARNING);
+        ready_warn(ready, "mongo lag", document_duration(UINT64_C(1000) * hold_s, limit),
+                   "%s lags by %s, so a primary that takes writes doesn't step down "
+                   "for it, and the move would wait",
+                   view->facts.members[verdict.member].host,
+                   document_duration(verdict.lag_ms, lag));
     }
 }
 
@@ -221,11 +197,10 @@ static void add_shared_set(struct ready *ready) {
         if (other != ready->service && spec_promotes(&state->spec.services[other].mongo) &&
             service_is_managed(&state->services[other]) &&
             mongo_is_shared(state, ready->service, other)) {
-            ready_add(ready, "mongo steer",
-                      document_format("%s steers the same replica set: write `steer: none` in "
-                                      "`mongo` of one of the two services",
-                                      state->services[other].name),
-                      "one service", READY_WARNING);
+            ready_warn(ready, "mongo steer", "one service",
+                       "%s steers the same replica set: write `steer: none` in "
+                       "`mongo` of one of the two services",
+                       state->services[other].name);
             return;
         }
     }
@@ -294,14 +269,12 @@ void ready_add_set(struct ready *ready) {
         char age[DURATION_TEXT_SIZE];
         bool has_written = view.facts.write_age_ms != MONGO_AGE_NEVER;
         bool is_fresh = has_written && view.facts.write_age_ms <= mongo->max_lag_age_ms;
+        const char *trouble = view.facts.write_trouble;
         ready_add(
             ready, "mongo write_check",
-            has_written
-                ? document_format("%s ago%s%s", document_duration(view.facts.write_age_ms, age),
-                                  view.facts.write_trouble[0] == '\0' ? "" : ", ",
-                                  view.facts.write_trouble)
-                : document_format("never%s%s", view.facts.write_trouble[0] == '\0' ? "" : ", ",
-                                  view.facts.write_trouble),
+            document_format("%s%s%s%s",
+                            has_written ? document_duration(view.facts.write_age_ms, age) : "never",
+                            has_written ? " ago" : "", trouble[0] == '\0' ? "" : ", ", trouble),
             "w:majority", ready_warn_unless(is_fresh));
     }
 }

@@ -1,6 +1,7 @@
 /* Adds the rows to the output of `noctuactl ready` about the targets that a move changes: the zones
- * with their records and TTLs, the latch, and the replica set's fence. The rows show the leader's
- * last readings; this file sends no requests. */
+ * with their records and TTLs, the latch, and the replica set's fence. Further rows say whether
+ * Route 53's health checks would let it send users to the standby, and whether name servers answer
+ * with the active region. The rows show the leader's last readings; this file sends no requests. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -15,8 +16,7 @@
  * `zone` is NULL, the latch if `zone` is LATCH_NAME, and otherwise the zone with this ID. */
 static void add_target(struct ready *ready, const char *zone, const char *limit) {
     const struct facts *facts = ready->facts;
-    const char *service = facts->state->spec.services[ready->service].name;
-    struct target_facts target = {.result = TARGET_NOT_READ, .words = "only the leader reads it"};
+    struct target_facts target = document_read_target(facts, ready->service, zone);
     char wrong[TARGET_LINE_SIZE];
     char what[NAME_SIZE + 8] = "mongo fence";
     char age[DURATION_TEXT_SIZE];
@@ -24,9 +24,6 @@ static void add_target(struct ready *ready, const char *zone, const char *limit)
         (void)TEXT_COPY(what, "latch object");
     } else if (zone != NULL) {
         (void)snprintf(what, sizeof what, "zone %s", zone);
-    }
-    if (facts->target != NULL) {
-        facts->target(facts->readings_context, service, zone, &target);
     }
     bool right = target.result == TARGET_RIGHT;
     document_target_line(facts, ready->service, &target, wrong, sizeof wrong);
@@ -70,9 +67,8 @@ static void add_latch_rights(struct ready *ready, const struct latch_facts *latc
     const struct state *state = ready->facts->state;
     uint32_t n = 0;
     for (; n < state->node_count; n++) {
-        const struct report *report = document_node_report(ready->facts, n);
-        if (report != NULL && report->spec_index == state->spec_index &&
-            (report->unwritable_latches >> ready->service & 1) != 0) {
+        const struct report *report = document_current_report(ready->facts, n);
+        if (report != NULL && (report->unwritable_latches >> ready->service & 1) != 0) {
             break;
         }
     }
@@ -124,9 +120,8 @@ void ready_add_latch(struct ready *ready) {
 static void add_record_sets(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
-    for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
-        struct target_facts target;
-        facts->target(facts->readings_context, spec->name, spec->zones[z].id, &target);
+    for (uint32_t z = 0; z < spec->zone_count; z++) {
+        struct target_facts target = document_read_target(facts, ready->service, spec->zones[z].id);
         if (target.sets != NULL && target.sets[0] != '\0') {
             ready_add(ready, "record sets", document_text(target.sets), "the spec's",
                       READY_WARNING);
@@ -141,9 +136,8 @@ static bool add_ttl_of_zones(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
     bool any = false;
-    for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
-        struct target_facts target;
-        facts->target(facts->readings_context, spec->name, spec->zones[z].id, &target);
+    for (uint32_t z = 0; z < spec->zone_count; z++) {
+        struct target_facts target = document_read_target(facts, ready->service, spec->zones[z].id);
         if (target.ttl != NULL && target.ttl[0] != '\0') {
             ready_add(ready, "ttl", document_text(target.ttl), "60s", READY_WARNING);
             any = true;
@@ -173,7 +167,40 @@ static void add_ttl(struct ready *ready) {
     }
 }
 
-void ready_add_records(struct ready *ready) {
+static void add_record_health(struct ready *ready, const struct set_checks *checks,
+                              uint32_t region) {
+    const struct facts *facts = ready->facts;
+    const struct set_check *check = &checks->regions[region];
+    char age[DURATION_TEXT_SIZE];
+    if (check->result == SET_CHECK_NONE) {
+        return;
+    }
+    bool fails = dns_find_failing_check(facts, ready->service, region) != NULL;
+    const char *meaning =
+        fails ? ". Route 53 sends no users there while another region's record set is healthy"
+        : check->result == SET_CHECK_FAILS ? ". The region is a cold standby"
+                                           : "";
+    ready_add(ready, "record health",
+              document_format("%s, %s, read %s ago%s", document_region_name(facts->state, region),
+                              check->words, document_duration(facts->now_ms - checks->read_ms, age),
+                              meaning),
+              "passes", ready_warn_unless(!fails && check->result != SET_CHECK_UNREAD));
+}
+
+void ready_add_dns(struct ready *ready) {
+    const struct dns_facts dns = dns_find_facts(ready->facts, ready->service);
+    enum answers_result result = dns.answers.result;
     add_record_sets(ready);
     add_ttl(ready);
+    if (dns.checks != NULL && dns.checks->read_ms == 0) {
+        ready_add(ready, "record health", document_text("not read yet"), "passes", READY_WARNING);
+    } else if (dns.checks != NULL) {
+        add_record_health(ready, dns.checks, ready->rehearsal->to);
+        add_record_health(ready, dns.checks, ready->rehearsal->lost);
+    }
+    if (result != ANSWERS_OFF) {
+        ready_add(ready, "dns answers", dns_describe_answers(ready->facts, ready->service),
+                  "the active region",
+                  ready_warn_unless(result == ANSWERS_RIGHT || result == ANSWERS_PRIVATE));
+    }
 }

@@ -70,6 +70,7 @@ if get_option('b_sanitize') == 'none'
     'api': {
       'sources': [],
       'link_with': [endpoints_client, explain_scene],
+      'link_args': '-Wl,--wrap=allocate_zeroed',
       'dependencies': [endpoints_test_deps, openssl_dep],
     },
     'session': {

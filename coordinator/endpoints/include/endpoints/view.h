@@ -43,7 +43,7 @@ struct view {
     bool leads, caught_up;
     bool has_state;    /* there is a spec, and facts_give_routes: words may be shown */
     bool is_from_disk; /* the routing answers are those from before the start */
-    uint64_t applied_index, term;
+    uint64_t applied_index;
     uint64_t routes_index;      /* the applied index that the routing answers go by */
     uint64_t age_ms;            /* facts_age_ms when it was built */
     uint64_t quorum_contact_ms; /* CLOCK_BOOTTIME; 0: never */

@@ -5,6 +5,7 @@
 #define EXPLAIN_DOCUMENT_PARTS_H
 
 #include <jansson.h>
+#include <stdarg.h>
 
 #include "explain/documents.h"
 #include "base/buffer.h"
@@ -16,12 +17,19 @@ void document_append(json_t *array, json_t *value);
 /* Returns a JSON string, or null for NULL and "". Bytes that aren't valid UTF-8, such as a
  * character that was cut in half, become '?'. */
 json_t *document_text(const char *text);
-/* Returns the buffer's text as a JSON string, or NULL if the buffer ran out of memory. */
-json_t *document_line(const struct buffer *line);
+/* Returns the buffer's text as a JSON string, or NULL if the buffer ran out of memory. Frees the
+ * buffer's memory, and leaves the buffer empty and ready for the next text. */
+json_t *document_take_line(struct buffer *line);
 json_t *document_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
+json_t *document_vformat(const char *format, va_list arguments)
+    __attribute__((format(printf, 1, 0)));
 json_t *document_number(uint64_t value);
 /* Like document_number, but UINT64_MAX means "unknown" and becomes null. */
 json_t *document_known(uint64_t value);
+/* Like document_number, but 0 means "none" and becomes null. */
+json_t *document_nonzero(uint64_t value);
+/* Like document_number if `is_known` is true. Otherwise returns null. */
+json_t *document_number_if(bool is_known, uint64_t value);
 json_t *document_bool(bool value);
 /* Returns the time as ISO 8601 text, or null for 0. */
 json_t *document_time(uint64_t wall_ms);
@@ -29,6 +37,21 @@ json_t *document_time(uint64_t wall_ms);
 json_t *document_region(const struct state *state, uint32_t region);
 /* Returns the region's name, or "" for NONE_INDEX. */
 const char *document_region_name(const struct state *state, uint32_t region);
+
+/* Appends the names of the nodes in the bit mask `nodes` to `line`: "n2, n3". */
+void document_list_nodes(const struct state *state, uint32_t nodes, struct buffer *line);
+
+/* Returns to_ms - from_ms, or 0 if that would be negative, as when two clocks disagree. */
+static inline uint64_t elapsed_ms(uint64_t from_ms, uint64_t to_ms) {
+    return to_ms > from_ms ? to_ms - from_ms : 0;
+}
+
+/* Returns whether less than `within_ms` has passed since `wall_ms`, a time taken from a leader's
+ * clock. Returns false if `wall_ms` is far ahead of this node's clock. One of the two clocks is
+ * then wrong, and the event may have happened long ago. */
+static inline bool is_recent(const struct facts *facts, uint64_t wall_ms, uint64_t within_ms) {
+    return facts->wall_ms < wall_ms + within_ms && wall_ms <= facts->wall_ms + CLOCK_SPREAD_MAX_MS;
+}
 
 /* Formats a duration for people, rounded down: "420ms", "1.8s", "44s", "3m20s", "2h5m", "3d". */
 #define DURATION_TEXT_SIZE 32
@@ -62,6 +85,14 @@ struct quorum document_quorum(const struct facts *facts, uint32_t without);
 bool document_lacks_quorum(const struct facts *facts);
 /* Returns the last report of `node`, or NULL if this node has none or it has expired. */
 const struct report *document_node_report(const struct facts *facts, uint32_t node);
+/* Like document_node_report, but also returns NULL if the report was made under another spec than
+ * the current one. Its indexes of services and regions would then mean something else. */
+const struct report *document_current_report(const struct facts *facts, uint32_t node);
+
+/* Returns the leader's last reading of a zone, of the latch if `zone` is LATCH_NAME, or of the
+ * replica set if `zone` is NULL. On other nodes, its `result` is TARGET_NOT_READ. */
+struct target_facts document_read_target(const struct facts *facts, uint32_t service,
+                                         const char *zone);
 
 /* Returns the node that was told to run the program of the run's current step, if that node has
  * fallen silent and may still be running the program. Returns NULL if there is no such node, or if
@@ -97,10 +128,19 @@ bool document_waits_for_approval(const struct facts *facts, uint32_t service,
  * time that it has measured itself. */
 uint64_t document_confirming_ms(const struct facts *facts, uint32_t service);
 
-/* Returns the gates as the JSON array [{gate, value, limit, result, doc}]. Sets *ret_passing to the
- * number of gates that pass, and *ret_total to the number of gates that apply. */
-json_t *document_gates(const struct gate_reading gates[GATE_COUNT], uint32_t *ret_passing,
-                       uint32_t *ret_total);
+/* Writes how much of the service's confirm window has passed: "12s of 40s", or "? of 40s" if that
+ * is unknown. Returns `text`. */
+#define CONFIRMING_TEXT_SIZE (2 * DURATION_TEXT_SIZE + 4)
+char *document_confirming_text(const struct facts *facts, uint32_t service,
+                               char text[CONFIRMING_TEXT_SIZE]);
+
+/* How many gates pass, and how many apply to the move. */
+struct gate_count {
+    uint32_t passing, total;
+};
+struct gate_count document_count_gates(const struct gate_reading gates[GATE_COUNT]);
+/* Returns the gates as the JSON array [{gate, value, limit, result, doc}]. */
+json_t *document_gates(const struct gate_reading gates[GATE_COUNT]);
 /* Writes the names of those gates in the mask `bits` that a person may skip, separated by spaces:
  * "vetoed cooldown". The macro ADVICE needs this form to build a suggested command. Returns
  * `text`. */

@@ -66,11 +66,9 @@ bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t 
                           char command[CONCERN_TEXT_SIZE]);
 
 /* Returns how many more regions could lose their nodes, with enough observers left to vote the
- * service's active region down. Returns -1 if there are too few observers already. A node that is
- * still making its first probes counts as able to vote. */
-int outage_spare_observers(const struct facts *facts, uint32_t service);
-/* Returns the minimum of outage_spare_observers over all managed services, or INT_MAX if there is
- * none. `automatic_only` leaves out the services in mode observe. */
+ * active region of every managed service down. A node that is still making its first probes counts
+ * as able to vote. Returns -1 if there are too few observers already, and INT_MAX if no service is
+ * managed. `automatic_only` leaves out the services in mode observe. */
 int outage_least_spare_observers(const struct facts *facts, bool automatic_only);
 
 #endif

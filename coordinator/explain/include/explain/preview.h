@@ -19,28 +19,17 @@
 struct move_preview {
     uint32_t service, from, to; /* indexes in the spec; a region may be NONE_INDEX */
     enum execution_kind kind;
-    bool automatic; /* the gates were read for an automatic move, not for an operator's */
     uint32_t skipped_gates;
     uint64_t epoch; /* the epoch that the move would get */
     struct plan plan;
     struct gate_reading gates[GATE_COUNT];
     struct mongo_view mongo; /* what the nodes know of the service's replica set */
-    /* If a person has declared members dead, `pinned` is the member to which the forced
+    /* If a person has declared members dead, `forced_member` is the member to which the forced
      * reconfiguration would be sent, as an index in `mongo`. Otherwise it is NONE_INDEX. */
-    uint32_t pinned;
+    uint32_t forced_member;
     uint32_t failing; /* the failing gates, as bits; never 0 if there is no plan */
     char hash[PLAN_HASH_SIZE];
 };
-
-/* Evaluates the gates like policy_read_gates, and returns the failing ones as bits. For an
- * automatic move it makes two adjustments, so that the result agrees with `noctuactl status`.
- *
- * First, the gate `verdict` passes as long as the committed votes say that the region is down, even
- * while the leader waits for fresh reports as evidence. Second, a node that doesn't lead ignores
- * the gate `clock`, and judges the gate `confirmed` by the time that it has measured itself. */
-uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_t to,
-                            bool automatic, uint32_t skip, const struct mongo_view *view,
-                            struct gate_reading gates[GATE_COUNT]);
 
 /* Returns the destination that the policy would choose, for a move that names none. Returns
  * NONE_INDEX if no region is fit. */
@@ -70,10 +59,6 @@ void preview_to_command(const struct state *state, const struct move_preview *pr
 bool preview_run_move(const struct facts *facts, const struct run *run, struct command_move *ret,
                       char why[REASON_SIZE]);
 
-/* If the policy finds no destination, returns a standby that it refuses because of replication lag:
- * a person may want to move there all the same. Otherwise returns NONE_INDEX. */
-uint32_t preview_lagging_standby(const struct facts *facts, uint32_t service);
-
 /* Previews an automatic failover to region `to`, whether or not the policy would choose it. */
 void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t to,
                           struct move_preview *ret);
@@ -81,5 +66,11 @@ void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t 
 /* Previews the automatic failover that the policy would choose now. If it finds no destination,
  * ret->to is NONE_INDEX and there is no plan. */
 void preview_automatic(const struct facts *facts, uint32_t service, struct move_preview *ret);
+
+/* Like preview_automatic, with one exception. If the policy finds no destination, but refuses some
+ * standby because of its replication lag, previews the failover to that standby and returns true. A
+ * person wants to see that lag, and may want to move there all the same. */
+bool preview_automatic_or_lagging(const struct facts *facts, uint32_t service,
+                                  struct move_preview *ret);
 
 #endif
