@@ -1,8 +1,7 @@
-/* One client's connection: read a request, answer it, read the next. One answer is under way at a
- * time and nothing is read meanwhile, so that a client costs at most one answer and one buffer. */
-#include <assert.h>
+/* Serves one client's connection to the HTTP endpoints: reads a request, answers it, and reads the
+ * next. Nothing is read while an answer is being sent. A client therefore never takes more memory
+ * than one answer and one input buffer. */
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 #include "base/allocate.h"
@@ -61,7 +60,8 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buf) {
         return;
     }
     if (connection->phase != HTTP_READING) {
-        return; /* thrown away: a stream's or a last answer's client has nothing more to say */
+        /* Discard what a client sends during a stream of events, or after its last answer. */
+        return;
     }
     if (!buffer_append(&connection->input, buf->base, (size_t)size)) {
         http_connection_close(connection);
@@ -133,8 +133,8 @@ static void on_written(uv_write_t *write, int status) {
     }
 }
 
-/* Sends all buffers; true when it is done at once. What is left goes on in the background, from
- * memory that stays until on_written. */
+/* Sends the buffers. Returns true if the socket took all bytes at once. Otherwise the rest is sent
+ * in the background, and the buffers' memory must stay valid until on_written is called. */
 static bool send_buffers(struct http_connection *connection, uv_buf_t *buffers, unsigned count) {
     uv_stream_t *stream = (uv_stream_t *)&connection->tcp;
     int sent = uv_try_write(stream, buffers, count);
@@ -160,7 +160,8 @@ static bool send_buffers(struct http_connection *connection, uv_buf_t *buffers, 
     return false;
 }
 
-/* An answer's head is written without printf, which is slow beside the rest of an answer. */
+/* Appends a decimal number. The headers of an answer are written without printf, because printf
+ * would take a large share of the time that an answer needs. */
 static void append_number(struct buffer *head, uint64_t number) {
     char digits[sizeof "18446744073709551615"];
     size_t first = sizeof digits;
@@ -225,7 +226,7 @@ static void append_head(struct http_connection *connection, const struct http_sc
                                                      : "Connection: keep-alive\r\n\r\n");
 }
 
-/* Sends an answer to a request whose verb decides about the body. */
+/* Sends an answer. Its body is left out if the request's method (`verb`) is HEAD or OPTIONS. */
 static void answer_request(struct http_connection *connection, const struct http_scene *scene,
                            const struct http_answer *answer, enum http_verb verb) {
     struct http_endpoints *endpoints = connection->listener->endpoints;
@@ -244,7 +245,8 @@ static void answer_request(struct http_connection *connection, const struct http
         document = (const char *)answer->file->bytes;
         document_bytes = answer->file->size_bytes;
     }
-    /* The Content-Length of OPTIONS is that of its own, empty body; HEAD's is GET's. */
+    /* For OPTIONS, Content-Length is 0. For HEAD, it is the length of the body that GET would send.
+     */
     size_t body_bytes = verb == HTTP_VERB_OPTIONS ? 0 : document_bytes + tail->size_bytes;
     append_head(connection, scene, answer, body_bytes);
     if (connection->output.failed || tail->failed) {
@@ -285,7 +287,7 @@ static void begin_stream(struct http_connection *connection, const struct http_s
         return;
     }
     http_endpoints_count(endpoints, answer->route, answer->status);
-    connection->close_after = true; /* its end is the end of the connection */
+    connection->close_after = true; /* a stream of events ends only with its connection */
     append_head(connection, scene, answer, 0);
     struct buffer head = connection->output;
     buffer_init(&connection->output, HTTP_OUTPUT_MAX_BYTES);
@@ -305,7 +307,7 @@ void http_connection_push(struct http_connection *connection, const char *bytes,
     }
     struct buffer *to = connection->write_under_way ? &connection->waiting : &connection->output;
     if (size_bytes > 0 && !buffer_append(to, bytes, size_bytes)) {
-        http_connection_close(connection); /* it reads too slowly */
+        http_connection_close(connection); /* the client reads too slowly */
         return;
     }
     if (connection->write_under_way || connection->output.size_bytes == 0) {
@@ -335,7 +337,8 @@ static void answer_complete(struct http_connection *connection) {
     }
 }
 
-/* Answers what has come in, until it is all used up or an answer can't be sent at once. */
+/* Answers the requests in the input buffer, until the buffer is empty or an answer can't be sent at
+ * once. */
 static void process(struct http_connection *connection) {
     struct buffer *input = &connection->input;
     while (connection->phase == HTTP_READING && input->size_bytes > 0) {
@@ -399,7 +402,8 @@ void http_connection_sweep(struct http_connection *connection) {
     }
 }
 
-/* A full listener makes room by dropping the connection that has been idle longest. */
+/* Closes the listener's connection that has been idle longest, to make room for a new one. Returns
+ * false if no connection is idle. */
 static bool make_room(struct http_listener *listener) {
     struct http_connection *idlest = NULL;
     for (struct http_connection *c = listener->endpoints->connections; c != NULL; c = c->next) {
@@ -443,6 +447,7 @@ void http_connection_accept(struct http_listener *listener) {
     }
     endpoints->refused_connections++;
     refuse(connection, HTTP_STATUS_SERVICE_UNAVAILABLE);
-    /* No lingering here: it would let a storm hold more than the limit. */
+    /* Close at once, without the phase HTTP_LINGERING. Otherwise a flood of refused clients could
+     * keep more connections open than the limit allows. */
     http_connection_close(connection);
 }

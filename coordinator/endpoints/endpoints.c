@@ -1,4 +1,5 @@
-/* The endpoint thread: its loop and its listeners. */
+/* Starts and stops the thread that serves the HTTP endpoints, with its event loop and its two
+ * listeners (see endpoints/endpoints.h). Also counts the thread's answers for /metrics. */
 #include "endpoints/endpoints.h"
 
 #include <assert.h>
@@ -6,7 +7,6 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/allocate.h"
 #include "base/log.h"
@@ -17,7 +17,8 @@
 #define BACKLOG 511
 #define SWEEP_MAX_MS 500
 
-/* Statuses that are counted apart; the last place takes the rest. */
+/* The HTTP statuses that have a counter of their own. The last counter is for all other statuses.
+ */
 static const unsigned counted_codes[HTTP_CODE_MAX] = {200, 400, 404, 405, 408, 413,
                                                       414, 431, 503, 505, 500, 0};
 
@@ -138,7 +139,8 @@ static void thread_main(void *argument) {
     (void)uv_run(&endpoints->loop, UV_RUN_DEFAULT);
 }
 
-/* Signals are the main loop's; a peer that has gone must not raise SIGPIPE here. */
+/* Starts the thread with all signals blocked. The main loop handles signals, and a write to a
+ * client that has gone must not raise SIGPIPE on this thread. */
 static int start_thread(struct http_endpoints *endpoints) {
     sigset_t all;
     sigset_t before;

@@ -7,7 +7,6 @@
 
 #include "base/allocate.h"
 #include "explain/documents.h"
-#include "base/buffer.h"
 #include "explain/document_memory.h"
 #include "explain/page.h"
 #include "endpoints_private.h"
@@ -30,7 +29,8 @@ static struct http_event *render_event(const struct state *state, const struct e
     return rendered;
 }
 
-/* The main loop's side: a stack that the endpoint thread takes whole. */
+/* Called on the main loop. Pushes the event onto a lock-free stack, which the endpoint thread later
+ * takes as a whole. */
 static void push_event(struct http_endpoints *endpoints, struct http_event *event) {
     struct http_event *head = atomic_load_explicit(&endpoints->next_events, memory_order_relaxed);
     do {
@@ -95,7 +95,8 @@ void http_events_take(struct http_endpoints *endpoints) {
 void http_events_begin(struct http_connection *connection, uint64_t last) {
     const struct http_endpoints *endpoints = connection->listener->endpoints;
     uint64_t newest = endpoints->last_event;
-    /* Without an id it begins now; with one, behind it. */
+    /* A client without a usable Last-Event-ID gets only future events. Any other client also gets
+     * the stored events that follow that ID. */
     uint64_t first = last == 0 || last > newest ? newest + 1 : last + 1;
     if (newest >= HTTP_EVENT_KEPT_MAX && first <= newest - HTTP_EVENT_KEPT_MAX) {
         first = newest - HTTP_EVENT_KEPT_MAX + 1;

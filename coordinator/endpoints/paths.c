@@ -1,3 +1,5 @@
+/* Maps a request's path to the function that answers it, and builds the answer from the current
+ * view (see paths.h). endpoints/endpoints.h lists the paths. */
 #include "paths.h"
 
 #include <inttypes.h>
@@ -11,8 +13,8 @@
 #define SEGMENT_MAX 5
 #define TEXT_PLAIN "text/plain; charset=utf-8"
 
-/* The page loads its own files and documents, and nothing else. Trusted Types make the browser
- * refuse to parse a text as HTML. */
+/* These headers let the web page load only its own files and documents. The directives about
+ * Trusted Types make the browser refuse to parse any string as HTML. */
 #define PAGE_HEADERS                                                                               \
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "           \
     "img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "                    \
@@ -122,8 +124,9 @@ static void answer_leader(const struct http_scene *scene, const struct segments 
     }
 }
 
-/* The service and, unless `region_name` is NULL, its region; or an answer why not. Before a first
- * state nothing is "unknown": a load balancer may take 404 for good. */
+/* Finds the service in the view. Unless `region_name` is NULL, also stores that region's index in
+ * *ret_region. On failure, writes the error into `answer` and returns NULL. While the node has no
+ * state yet, the error is 503 and never 404, because a load balancer may treat 404 as permanent. */
 static const struct view_service *find_service(const struct http_scene *scene, const char *name,
                                                const char *region_name, uint32_t *ret_region,
                                                struct http_answer *answer) {
@@ -144,7 +147,8 @@ static const struct view_service *find_service(const struct http_scene *scene, c
             return NULL;
         }
     }
-    /* Where a set takes writes is observed, whoever may move it. */
+    /* The primary of a replica set is known from observation, so /primary can answer even for a
+     * service that hasn't been adopted. */
     bool observed = answer->route == HTTP_ROUTE_PRIMARY && service->primary.is_watched;
     if (!observed && (!service->adopted || service->active >= view->region_count)) {
         say(answer, HTTP_STATUS_SERVICE_UNAVAILABLE, "the service has not been adopted\n");
@@ -169,8 +173,8 @@ static void answer_active(const struct http_scene *scene, const struct segments 
     }
 }
 
-/* Only a lease that this node holds counts, whatever the committed state says: the region that it
- * was granted for is the only one that may write until it ends. */
+/* Answers only from the lease that this node holds, whatever the committed state says. Until that
+ * lease ends, the region for which it was granted is the only one that may write. */
 static void answer_lease(const struct http_scene *scene, const struct segments *segments,
                          struct http_answer *answer) {
     uint32_t region = NONE_INDEX;
@@ -191,7 +195,9 @@ static void answer_lease(const struct http_scene *scene, const struct segments *
     }
 }
 
-/* With a replica set it is what this node saw, whatever is committed; else where it is active. */
+/* Answers with the region that takes the service's writes. If the service has a replica set, that
+ * is where this node last saw the primary, whatever the committed state says. Otherwise it is the
+ * active region. */
 static void answer_primary(const struct http_scene *scene, const struct segments *segments,
                            struct http_answer *answer) {
     const struct view_service *service = find_service(scene, segments->at[1], NULL, NULL, answer);
@@ -208,7 +214,8 @@ static void answer_primary(const struct http_scene *scene, const struct segments
     }
 }
 
-/* Exactly one region of a service is active, so never all are told to go. */
+/* Answers KEEP for the active region, and EVICT for any other. Exactly one region of a service is
+ * active, so the regions are never all evicted at once. */
 static void answer_switch(const struct http_scene *scene, const struct segments *segments,
                           struct http_answer *answer) {
     uint32_t region = NONE_INDEX;
@@ -251,8 +258,9 @@ static void answer_page_file(const struct http_scene *scene, const struct segmen
     say(answer, HTTP_STATUS_NOT_FOUND, "not found\n");
 }
 
-/* 202 tells the page to ask again: the main loop makes a document only while it is asked for. An
- * old document is never served, so that the page notices a main loop that hangs. */
+/* Serves a JSON document of the web page. The main loop makes such a document only while a browser
+ * asks for it, so the first answer is 202, which tells the browser to ask again. An old document is
+ * never served, so that the web page notices if the main loop hangs. */
 static void answer_page_document(const struct http_scene *scene, const struct segments *segments,
                                  struct http_answer *answer) {
     const struct view *view = scene->view;
@@ -351,7 +359,7 @@ void http_route_request(const struct http_scene *scene, const struct http_reques
     } else {
         path->answer(scene, &segments, ret);
     }
-    /* HAProxy's checks ask by OPTIONS unless told otherwise: the status is GET's. */
+    /* HAProxy's health checks use OPTIONS by default, so OPTIONS gets the same status as GET. */
     ret->allow = request->verb == HTTP_VERB_OPTIONS;
 }
 

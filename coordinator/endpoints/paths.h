@@ -1,4 +1,5 @@
-/* From a request and the current view to an answer. Pure: no socket, no clock. */
+/* Builds the answer to an HTTP request from the current view. The functions are pure: they use no
+ * socket and no clock. */
 #ifndef ENDPOINTS_PATHS_H
 #define ENDPOINTS_PATHS_H
 
@@ -9,7 +10,8 @@
 #include "base/buffer.h"
 #include "request.h"
 
-/* What is counted and shown as `path` in noctua_http_requests_total. */
+/* The kinds of request. Their words are the values of the label `path` in
+ * noctua_http_requests_total. */
 enum http_route {
 #define HTTP_ROUTE_TABLE(X)                                                                        \
     X(LIVEZ, "livez")                                                                              \
@@ -30,7 +32,7 @@ enum http_route {
         HTTP_ROUTE_COUNT
 };
 
-/* What the route depends on beside the request. */
+/* What an answer depends on, apart from the request. */
 struct http_scene {
     const struct view *view; /* NULL: none published yet */
     bool is_public;          /* asked on the public listener */
@@ -53,21 +55,23 @@ struct http_answer {
     unsigned status;
     const char *content_type;
     char body[HTTP_SMALL_MAX];    /* text of most answers */
-    struct view_text *document;   /* not NULL: the body instead, held by the view */
-    const struct page_file *file; /* likewise */
+    struct view_text *document;   /* if not NULL, replaces `body`; the view owns it */
+    const struct page_file *file; /* if not NULL, replaces `body` */
     const char *headers;          /* more lines of the header, each with its CRLF; NULL: none */
     bool polls_page;              /* a browser wants view.pages[page] */
-    bool allow;                   /* say which methods there are */
-    bool stream;                  /* /events: goes on after the header */
-    uint64_t lease_ask_ms;    /* /lease: it is asked for so often while it is polled; 0: it isn't */
-    uint32_t service, region; /* whose, by place in the view */
+    bool allow;                   /* send the header Allow */
+    bool stream;                  /* events follow the headers (/events) */
+    /* For /lease, the time between two renewals of the lease while it is polled. It is 0 for other
+     * paths, and if the lease isn't to be renewed. */
+    uint64_t lease_ask_ms;
+    uint32_t service, region; /* of the polled lease, as indexes in the view */
     uint32_t page;
 };
 
 void http_route_request(const struct http_scene *scene, const struct http_request *request,
                         struct http_answer *ret);
-/* The answer to a request that was refused while it was parsed, or that came too late or too many.
- */
+/* Builds the answer to a request that is malformed, too large or too slow, or that would exceed a
+ * limit on connections. */
 void http_route_refusal(unsigned status, struct http_answer *ret);
 
 const char *http_route_text(enum http_route route);

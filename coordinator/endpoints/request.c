@@ -1,3 +1,5 @@
+/* Parses one HTTP request with the library http-parser (see request.h). The library calls the
+ * functions `on_*`, and may pass them a URL or a header in several pieces. */
 #include "request.h"
 
 #include <assert.h>
@@ -25,14 +27,14 @@ static int on_url(http_parser *parser, const char *at, size_t length) {
 static int on_header_field(http_parser *parser, const char *at, size_t length) {
     struct http_request *request = parser->data;
     if (request->value_size > 0 || request->in_last_event_id) {
-        request->field_size = 0; /* a new one begins */
+        request->field_size = 0; /* a new header begins */
         request->in_last_event_id = false;
     }
     if (request->field_size + length < sizeof request->field) {
         memcpy(request->field + request->field_size, at, length);
         request->field_size += length;
     } else {
-        request->field_size = sizeof request->field; /* none of ours is so long */
+        request->field_size = sizeof request->field; /* too long to be Last-Event-ID */
     }
     request->value_size = 0;
     return 0;
@@ -48,7 +50,8 @@ static int on_header_value(http_parser *parser, const char *at, size_t length) {
         return 0;
     }
     if (request->value_size + length >= sizeof request->value) {
-        /* No id is so long. What came of it before, in another piece, is no id either. */
+        /* The value is too long to be an event ID. Also forget the number that was read from its
+         * earlier pieces. */
         request->value_size = sizeof request->value;
         request->last_event_id = 0;
         return 0;
@@ -102,7 +105,8 @@ static int on_body(http_parser *parser, const char *at, size_t length) {
     return 0;
 }
 
-/* An absolute target ("GET http://host/livez") has its path taken out. */
+/* Splits the request's target into its path and its query. Of an absolute target ("GET
+ * http://host/livez"), the scheme and host are dropped. Returns false if there is no path. */
 static bool split_target(struct http_request *request) {
     const char *path = request->target;
     if (path[0] != '/' && !text_equal(path, "*")) {
@@ -174,7 +178,8 @@ static unsigned refusal_of(const struct http_request *request) {
     case HPE_HEADER_OVERFLOW:
         return HTTP_STATUS_REQUEST_HEADER_FIELDS_TOO_LARGE;
     case HPE_INVALID_METHOD:
-        /* A word that is no method, or no HTTP at all (a TLS hello, say). */
+        /* An upper-case first byte is taken for an unknown method. Anything else isn't HTTP at all;
+         * it may be a TLS handshake, for example. */
         return isupper((unsigned char)request->first_byte) ? HTTP_STATUS_METHOD_NOT_ALLOWED
                                                            : HTTP_STATUS_BAD_REQUEST;
     case HPE_INVALID_VERSION:

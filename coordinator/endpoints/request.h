@@ -1,5 +1,5 @@
-/* One HTTP/1.x request, parsed as its bytes come in. Everything that the endpoints need from
- * http-parser is behind this file; it sees only bytes, so that it can be fuzzed alone. */
+/* Parses one HTTP/1.x request as its bytes arrive, with the library http-parser. The functions see
+ * only bytes and no socket, so they can be fuzzed on their own. */
 #ifndef ENDPOINTS_REQUEST_H
 #define ENDPOINTS_REQUEST_H
 
@@ -21,7 +21,8 @@ struct http_request {
     char query[HTTP_TARGET_MAX];
     bool keep_alive;
     uint64_t last_event_id; /* 0: none */
-    /* 0, or the status of the refusal; the connection ends with it. */
+    /* If the request is refused, the HTTP status to answer with before the connection is closed.
+     * Otherwise 0. */
     unsigned refusal;
 
     bool started; /* a first byte came */
@@ -29,18 +30,18 @@ struct http_request {
     http_parser parser;
     size_t target_size, body_size;
     bool in_last_event_id;
-    char field[32]; /* the header's name so far, as long as it may be one that matters */
+    char field[32]; /* the part of the header's name read so far, if it fits */
     size_t field_size;
     char value[24];
     size_t value_size;
 };
 
-/* Once in the process, before any thread parses: the parser's own header limit. */
+/* Sets http-parser's limit on the size of headers. Call this before any thread parses. */
 void http_request_configure(void);
 void http_request_init(struct http_request *request);
 
-/* Feeds bytes; returns how many were taken. It stops behind the request's last byte (the next one
- * of a pipeline begins there) or where it is refused. */
+/* Parses the bytes, and returns how many were used. Parsing stops when the request is refused, or
+ * after the request's last byte. The remaining bytes then belong to the next request. */
 size_t http_request_feed(struct http_request *request, const char *bytes, size_t size_bytes);
 
 #endif

@@ -1,3 +1,6 @@
+/* Writes and reads the file in which a node stores its routing answers (which region is active for
+ * each service), and decides whether the node may repeat them after a restart. See
+ * endpoints/routes.h. */
 #include "endpoints/routes.h"
 
 #include <inttypes.h>
@@ -24,7 +27,7 @@ static void append_service(const struct state *state, uint32_t place, struct buf
 }
 
 void routes_append_answers(const struct state *state, struct buffer *out) {
-    buffer_append_text(out, ""); /* a text, also without services */
+    buffer_append_text(out, ""); /* so that out->data isn't NULL if there are no services */
     for (uint32_t i = 0; i < state->spec.service_count; i++) {
         append_service(state, i, out);
     }
@@ -37,7 +40,7 @@ void routes_encode(const struct routes_record *record, struct buffer *out) {
     buffer_append_text(out, record->answers);
 }
 
-/* Reads the key and a number of milliseconds at *at, and goes behind them. */
+/* Reads `key` and a number of milliseconds from the text at *at, and advances *at past them. */
 static bool take_time(const char **at, const char *key, uint64_t *ret_ms) {
     char digits[DIGITS_MAX + 1] = "";
     if (!text_starts_with(*at, key)) {

@@ -1,6 +1,6 @@
-/* What an answer is made from, and what it tells the main loop: the newest view on the way there,
- * polls of leases and pages on the way back. No socket and no thread, so that simulated nodes
- * answer by it as well. */
+/* Passes data between the main loop and the endpoint thread. The newest view goes to that thread,
+ * and the polls of leases and web pages go back to the main loop. This file opens no socket and
+ * starts no thread, so the simulator's nodes can use it too. */
 #include "endpoints_private.h"
 
 struct http_scene http_endpoints_scene(struct http_endpoints *endpoints, bool is_public) {
@@ -14,7 +14,8 @@ struct http_scene http_endpoints_scene(struct http_endpoints *endpoints, bool is
                                .now_ms = clock_boottime_ms(&endpoints->clock)};
 }
 
-/* Wakes the main loop, which asks for the lease, but not for every poll. */
+/* Records that an application has polled a lease, and wakes the main loop so that it asks the
+ * leader for the lease. The main loop is woken at most once in answer->lease_ask_ms. */
 static void note_lease_poll(struct http_endpoints *endpoints, const struct http_answer *answer,
                             uint64_t now_ms) {
     uint64_t *woken_ms = &endpoints->lease_woken_ms[answer->service][answer->region];
@@ -56,6 +57,6 @@ uint64_t http_endpoints_lease_polled_ms(const struct http_endpoints *endpoints, 
 }
 
 void http_endpoints_publish(struct http_endpoints *endpoints, struct view *view) {
-    /* What was not fetched yet is out of date, and the caller's again. */
+    /* If the endpoint thread hasn't fetched the previous view yet, that view is released here. */
     view_release(atomic_exchange(&endpoints->next_view, view));
 }

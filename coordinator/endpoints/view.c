@@ -1,3 +1,5 @@
+/* Builds the views from which the HTTP endpoints answer, and counts the references to them (see
+ * endpoints/view.h). */
 #include "endpoints/view.h"
 
 #include <stdatomic.h>
@@ -48,7 +50,7 @@ static struct view_text *render_status(const struct facts *facts) {
     struct view_text *text = NULL;
     if (json != NULL) {
         size_t size_bytes = strlen(json);
-        json[size_bytes] = '\n'; /* in the NUL's place; view_text_create takes a size */
+        json[size_bytes] = '\n'; /* replaces the NUL, which view_text_create doesn't need */
         text = view_text_create(json, size_bytes + 1);
     }
     free(json);
@@ -87,7 +89,7 @@ static void take_service(struct view_service *to, const struct state *state, uin
 static void take_lease(struct view_service *to, const struct facts *facts) {
     to->lease_region = NONE_INDEX;
     if (facts->is_from_disk) {
-        to->lease_ms = 0; /* nor is one asked for */
+        to->lease_ms = 0; /* so that no lease is requested from the leader */
         return;
     }
     for (uint32_t i = 0; facts->leases != NULL && i < SERVICE_MAX; i++) {

@@ -13,7 +13,6 @@
 #include "concerns/rows.h"
 #include "core/errors.h"
 #include "core/move.h"
-#include "core/steady.h"
 #include "documents/sections.h"
 #include "explain/document_parts.h"
 

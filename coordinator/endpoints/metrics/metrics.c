@@ -1,10 +1,10 @@
-/* The text of /metrics. Every family has its HELP and TYPE once, then its samples; what has no
- * sample at all is left out. */
+/* Counts probes and events, and writes the text of /metrics (see endpoints/metrics.h). Each metric
+ * has its lines HELP and TYPE once, followed by its samples. Most metrics are left out if they have
+ * no sample. */
 #include "endpoints/metrics.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/allocate.h"
 #include "explain/documents.h"
@@ -46,7 +46,7 @@ struct metrics {
     uint64_t results[8]; /* ended executions by enum execution_result */
     struct histogram moves;
     bool counting;
-    uint64_t event_count, move_count; /* counted up to here */
+    uint64_t event_count, move_count; /* the state's counts when they were last read */
 };
 
 struct metrics *metrics_create(void) {
@@ -131,7 +131,7 @@ void metrics_count_events(struct metrics *metrics, const struct state *state) {
     for (uint64_t number = metrics->event_count + 1; number <= state->event_count; number++) {
         const struct event *event = document_find_event(state, number);
         if (event == NULL) {
-            continue; /* more came in one snapshot than are kept */
+            continue; /* a snapshot brought more events than the state keeps */
         }
         metrics->events[event->kind]++;
         bool ended = event->kind == EVENT_MOVE_ENDED;
@@ -244,7 +244,8 @@ static void render_node(const struct facts *facts, struct buffer *out) {
     }
 }
 
-/* Each alarm has a sample without `service`, and one more for each service that it holds for. */
+/* Each alarm has a sample without the label `service`, and one more sample for each service for
+ * which the alarm is open. */
 static void render_alarms(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
     metrics_family(out, "noctua_alarm", "gauge", "Whether this alarm holds on this node.");
@@ -265,7 +266,7 @@ static void render_alarms(const struct facts *facts, struct buffer *out) {
         facts->alarms_told);
 }
 
-/* One family with a sample for each (service, region). */
+/* Calls `sample` for each service, and each region in which that service may run. */
 static void render_by_region(const struct facts *facts, struct buffer *out,
                              void (*sample)(const struct state *, uint32_t, uint32_t,
                                             struct buffer *)) {
@@ -503,7 +504,7 @@ static void render_checks(const struct facts *facts, struct buffer *out) {
         const struct probe_facts *probe = &facts->probes[i];
         if (probe->service >= state->spec.service_count ||
             probe->region >= state->spec.region_count) {
-            continue; /* of an older spec */
+            continue; /* the probe belongs to an older spec */
         }
         if (!headed) {
             metrics_family(

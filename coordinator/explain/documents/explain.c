@@ -7,13 +7,11 @@
  * all made from the resulting `struct story`. */
 #include <assert.h>
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/advice.h"
 #include "base/text.h"
 #include "concerns/rows.h"
 #include "core/errors.h"
-#include "core/steady.h"
 #include "sections.h"
 #include "explain/course.h"
 #include "explain/ending.h"

@@ -2,8 +2,6 @@
  * and the revisions of its spec. explain/documents.h lists the JSON keys. This file also says in
  * words which nodes' clocks are wrong. */
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "core/clocks.h"

@@ -2,8 +2,6 @@
  * the move would do step by step, its gates, how long it should take, and its warnings. The plan
  * itself comes from explain/preview.h. */
 #include <assert.h>
-#include <inttypes.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "core/pace.h"

@@ -4,7 +4,6 @@
  * keys. */
 #include <assert.h>
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/advice.h"
 #include "base/clock.h"

@@ -2,10 +2,8 @@
  * anything is wrong. It has a row for each service, with its state and what would happen if its
  * active region died. summary.c adds the concerns. explain/documents.h lists the keys. */
 #include <limits.h>
-#include <string.h>
 
 #include "explain/rehearsal.h"
-#include "base/text.h"
 #include "core/errors.h"
 #include "core/pace.h"
 #include "core/steady.h"

@@ -6,7 +6,6 @@
 #include <limits.h>
 
 #include "base/advice.h"
-#include "base/text.h"
 #include "concerns/rows.h"
 #include "explain/outage.h"
 

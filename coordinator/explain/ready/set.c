@@ -2,7 +2,6 @@
  * members are spread over the regions, and how the set is configured. The facts come from the
  * nodes' reports. The rows for the gates about the replica set are added by gates.c. */
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "base/advice.h"
 #include "base/text.h"

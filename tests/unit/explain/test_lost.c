@@ -6,7 +6,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "documents/forced.h"
+#include "documents/sections.h"
 #include "shown.h"
 
 static void behind(uint32_t i, uint32_t seconds) {

@@ -1,6 +1,7 @@
-/* The HTTP endpoints that load balancers, health checkers and people poll (docs/topics/http.md), on
- * a thread and a loop of their own: answered from the last published view, with no disk, no lock
- * and no name lookup, so that a storm of pollers and a stalled disk can't touch each other.
+/* The HTTP endpoints that load balancers, health checkers and people poll (docs/topics/http.md).
+ * They have their own thread and event loop. They answer from the last published view, and use no
+ * disk, lock or name lookup. So a flood of requests can't slow the main loop down, and a stalled
+ * disk can't delay the answers.
  *
  *   /livez /readyz [?verbose]         200/503
  *   /leader                           200 on the leader, else 503
@@ -11,9 +12,10 @@
  *   /status /metrics /events          JSON, Prometheus text, server-sent events
  *   / /page/...                       the web page, its files and its documents
  *
- * GET, HEAD and OPTIONS; never a redirect. Losing quorum changes no answer but /readyz and /lease:
- * the last committed one goes on, its age in Noctua-Age-Ms (absent while there never was a quorum).
- * The `public` listener serves /switch, /lease and /livez only. */
+ * The methods are GET, HEAD and OPTIONS, and no answer is a redirect. Losing the quorum changes
+ * only the answers of /readyz and /lease. The other paths keep their last committed answer, and
+ * give its age in the header Noctua-Age-Ms. That header is absent if there never was a quorum. The
+ * `public` listener serves /switch, /lease and /livez only. */
 #ifndef ENDPOINTS_ENDPOINTS_H
 #define ENDPOINTS_ENDPOINTS_H
 
@@ -31,11 +33,11 @@
 #define HTTP_CONNECTION_DEFAULT 512
 #define HTTP_EVENT_CLIENT_MAX 16 /* streams of /events at once; over it: 503 */
 #define HTTP_EVENT_KEPT_MAX 256  /* events that a new stream can be given (Last-Event-ID) */
-#define HTTP_OUTPUT_MAX_BYTES (1024 * 1024) /* unread by a client; over it: closed */
+#define HTTP_OUTPUT_MAX_BYTES (1024 * 1024) /* a client with more unread bytes is closed */
 #define HTTP_IDLE_MS 30000                  /* between requests */
 #define HTTP_HEADER_MS 5000                 /* from a request's first byte to its last */
-#define HTTP_WRITE_MS 10000                 /* nothing of an answer taken for so long: closed */
-#define HTTP_LIVE_MS 60000                  /* no view published for so long: the main loop hangs */
+#define HTTP_WRITE_MS 10000     /* a client that reads nothing for this long is closed */
+#define HTTP_LIVE_MS 60000      /* /livez fails if the newest view is older */
 #define HTTP_PAGE_OPEN_MS 10000 /* a page's document is renewed for so long after a request */
 #define HTTP_PAGE_FRESH_MS 4000 /* an older document isn't served */
 
@@ -47,40 +49,44 @@ struct http_endpoints_options {
     uint16_t http_port;      /* 0: any free one */
     const char *public_host; /* NULL: no public listener */
     uint16_t public_port;
-    uint32_t max_connections; /* a listener; 0: HTTP_CONNECTION_DEFAULT. A full one drops the
-                                 connection that has been idle longest, or answers 503 */
-    uint32_t idle_ms, header_ms, write_ms; /* 0: as above; tests shorten them */
-    uv_async_t *lease_polled; /* sent, from the thread, when a lease is polled that should be asked
-                                 for; the caller's, for longer than the endpoints. NULL: none */
-    uv_async_t *page_opened;  /* likewise, when a browser begins to ask for a document */
+    /* The limit for each listener, or 0 for HTTP_CONNECTION_DEFAULT. A full listener closes the
+     * connection that has been idle longest. If none is idle, it answers 503. */
+    uint32_t max_connections;
+    uint32_t idle_ms, header_ms, write_ms; /* 0 for the defaults above; tests shorten them */
+    /* The endpoint thread signals `lease_polled` when an application polls a lease that is due to
+     * be requested from the leader. It signals `page_opened` when a browser begins to ask for a
+     * document of the web page. Both may be NULL. The caller owns them, and they must outlive the
+     * endpoints. */
+    uv_async_t *lease_polled;
+    uv_async_t *page_opened;
 };
 
-/* Listens and starts the thread. ERROR_INVALID: an address; ERROR_IO: can't listen; both say where.
- */
+/* Opens the listeners and starts the thread. Returns ERROR_INVALID for a bad address, and ERROR_IO
+ * if it can't listen. The error's message names the address in both cases. */
 enum error_code http_endpoints_create(const struct http_endpoints_options *options,
                                       struct http_endpoints **ret_endpoints, struct error *error);
 
 /* The port of the `http` listener (as chosen, when 0 was asked for); 0: no such listener. */
 uint16_t http_endpoints_port(const struct http_endpoints *endpoints);
 
-/* Replaces what is answered. Takes the caller's reference over. Never blocks. Call it after each
- * apply, and at least each second while nothing is applied. */
+/* Makes the endpoints answer from `view`, and takes over the caller's reference to it. Never
+ * blocks. Call this after each log entry is applied, and at least once a second. */
 void http_endpoints_publish(struct http_endpoints *endpoints, struct view *view);
 
-/* Gives /events what state->events has gained since the last call (the first call: the newest
- * HTTP_EVENT_KEPT_MAX). Never blocks. */
+/* Passes the events that are new in state->events since the last call to /events, but at most the
+ * newest HTTP_EVENT_KEPT_MAX. Never blocks. */
 void http_endpoints_publish_events(struct http_endpoints *endpoints, const struct state *state);
 
-/* CLOCK_BOOTTIME when /lease of a service in a region (places in the view's spec) was last polled;
- * 0: never. From any thread. */
+/* Returns the CLOCK_BOOTTIME at which /lease was last polled for this service and region (indexes
+ * in the view), or 0 if it never was. Any thread may call this. */
 uint64_t http_endpoints_lease_polled_ms(const struct http_endpoints *endpoints, uint32_t service,
                                         uint32_t region);
 
-/* Whether a browser asks for the document at that place of view.pages. From any thread. */
+/* Returns whether a browser has lately asked for view.pages[page]. Any thread may call this. */
 bool http_endpoints_page_is_open(const struct http_endpoints *endpoints, uint32_t page,
                                  uint64_t now_ms);
 
-/* Closes everything, joins the thread, frees. NULL: nothing. */
+/* Closes all connections, joins the thread and frees the endpoints. Accepts NULL. */
 void http_endpoints_destroy(struct http_endpoints *endpoints);
 
 #endif

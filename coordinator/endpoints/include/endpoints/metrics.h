@@ -8,12 +8,11 @@
 #include "explain/facts.h"
 #include "base/buffer.h"
 
-#define METRICS_CODE_MAX 32 /* different result codes a (service, region) */
+#define METRICS_CODE_MAX 32 /* how many result codes are counted for a service in a region */
 #define METRICS_TEXT_MAX_BYTES (8 * 1024 * 1024)
 
 struct metrics;
 
-/* NULL: no memory. */
 struct metrics *metrics_create(void);
 void metrics_destroy(struct metrics *metrics); /* NULL: nothing */
 
@@ -26,7 +25,7 @@ void metrics_count_probe(struct metrics *metrics, const char *service, const cha
  * remembers where they end. Call it after each apply. */
 void metrics_count_events(struct metrics *metrics, const struct state *state);
 
-/* Appends everything but the endpoint thread's own counters. HELP and TYPE stand once a name. */
+/* Appends the text of /metrics, except for the endpoint thread's own counters. */
 void metrics_render(const struct metrics *metrics, const struct facts *facts, struct buffer *out);
 
 #endif

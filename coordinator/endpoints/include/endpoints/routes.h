@@ -1,4 +1,5 @@
-/* The routing answers of the endpoints, as a node stores them for its next start. Pure.
+/* The file in which a node stores its routing answers (which region is active for each service) for
+ * its next start. The functions are pure. An example of the file:
  *
  *   noctua-routes 1 wall_ms=1795403261204 boottime_ms=86400123 age_ms=40
  *   nocturnal epoch=2 active=us-west-2 regions=us-east-1,us-west-2
@@ -16,8 +17,8 @@
 
 #define ROUTES_FILE "routes"
 #define ROUTES_FILE_MAX_BYTES (128 * 1024)
-#define ROUTES_AWAY_MAX_MS 60000 /* a node that was away so long repeats nothing */
-#define ROUTES_ALONE_MS 5000     /* after a start, a node looks for a quorum so long */
+#define ROUTES_AWAY_MAX_MS 60000 /* after this long an absence, a node repeats no answers */
+#define ROUTES_ALONE_MS 5000     /* how long a starting node first waits for a quorum */
 
 struct routes_time {
     uint64_t wall_ms, boottime_ms;
@@ -33,15 +34,17 @@ struct routes_record {
 void routes_append_answers(const struct state *state, struct buffer *out);
 
 void routes_encode(const struct routes_record *record, struct buffer *out);
-/* `text` has a NUL behind its size_bytes; ret->answers points into it. False: it is no record. */
+/* Parses the file. `text` must be followed by a NUL, and ret->answers points into it. Returns false
+ * if the text isn't such a file. */
 bool routes_decode(const char *text, size_t size_bytes, struct routes_record *ret);
 
-/* How long the node was away: the longer of what the two clocks say. The stopwatch is exact unless
- * the machine has rebooted, and never says too much. */
+/* Returns how long the node was away: the longer of the times by the wall clock and by
+ * CLOCK_BOOTTIME. The time by CLOCK_BOOTTIME is exact unless the machine has rebooted, and is never
+ * too long. */
 uint64_t routes_away_ms(const struct routes_record *record, const struct routes_time *started);
 
-/* Why a node that has found no quorum must not repeat the record's answers; NULL: it may. `logged`:
- * the answers that follow from the whole log on its disk. */
+/* Returns why a node that has found no quorum must not repeat the record's answers, or NULL if it
+ * may. `logged` holds the answers that follow from the whole log on the node's disk. */
 const char *routes_why_withheld(const struct routes_record *record,
                                 const struct routes_time *started, const char *logged);
 
