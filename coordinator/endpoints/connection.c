@@ -245,8 +245,7 @@ static void answer_request(struct http_connection *connection, const struct http
         document = (const char *)answer->file->bytes;
         document_bytes = answer->file->size_bytes;
     }
-    /* For OPTIONS, Content-Length is 0. For HEAD, it is the length of the body that GET would send.
-     */
+    /* For OPTIONS, Content-Length is 0. For HEAD, it is the same as for GET. */
     size_t body_bytes = verb == HTTP_VERB_OPTIONS ? 0 : document_bytes + tail->size_bytes;
     append_head(connection, scene, answer, body_bytes);
     if (connection->output.failed || tail->failed) {

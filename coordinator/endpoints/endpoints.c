@@ -17,8 +17,7 @@
 #define BACKLOG 511
 #define SWEEP_MAX_MS 500
 
-/* The HTTP statuses that have a counter of their own. The last counter is for all other statuses.
- */
+/* The HTTP statuses that have a counter of their own. The last counter is for all others. */
 static const unsigned counted_codes[HTTP_CODE_MAX] = {200, 400, 404, 405, 408, 413,
                                                       414, 431, 503, 505, 500, 0};
 

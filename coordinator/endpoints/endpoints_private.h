@@ -31,7 +31,7 @@ enum http_phase {
     HTTP_WRITING,   /* one answer is under way; nothing more is read */
     HTTP_STREAMING, /* /events */
     /* The last answer has been sent, and further input is read and discarded. Closing a socket with
-       unread input would send a TCP reset, and the client might then lose the answer. */
+     * unread input would send a TCP reset, and the client might then lose the answer. */
     HTTP_LINGERING,
     HTTP_CLOSING
 };

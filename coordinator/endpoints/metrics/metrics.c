@@ -183,8 +183,7 @@ static void append_histogram(struct buffer *out, const char *name, const char *l
 }
 
 /* Appends `before`, which ends with a label's key, and then the label's value in quotes and with
- * escapes. Only a version may need escapes, so labels whose values are names are written directly.
- */
+ * escapes. A version may need escapes; names never do. */
 static void append_label(struct buffer *out, const char *before, const char *value) {
     buffer_append_format(out, "%s=\"", before);
     for (; *value != '\0'; value++) {

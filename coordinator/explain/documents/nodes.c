@@ -108,11 +108,12 @@ static json_t *node_row(const struct facts *facts, uint32_t node) {
     document_set(row, "role", document_text(node_role(facts, node)));
     document_set(row, "applied_index", last == NULL ? NULL : document_number(last->applied_index));
     document_set(row, "behind_ms", behind_ms(facts, node, report));
-    document_set(row, "control",
-                 report == NULL ? NULL
-                                : json_pack("{s:o, s:o}", "reachable",
-                                            document_number(report->control_reachable), "total",
-                                            document_number(report->control_total)));
+    json_t *control = report == NULL ? NULL : json_object();
+    if (report != NULL) {
+        document_set(control, "reachable", document_number(report->control_reachable));
+        document_set(control, "total", document_number(report->control_total));
+    }
+    document_set(row, "control", control);
     document_set(row, "certificate_days",
                  last == NULL ? NULL : document_number(last->certificate_days));
     document_set(row, "version", last == NULL ? NULL : document_text(last->version));

@@ -73,7 +73,7 @@ uint16_t http_endpoints_port(const struct http_endpoints *endpoints);
  * blocks. Call this after each log entry is applied, and at least once a second. */
 void http_endpoints_publish(struct http_endpoints *endpoints, struct view *view);
 
-/* Passes the events that are new in state->events since the last call to /events, but at most the
+/* Sends /events the events that were added to state->events since the last call, but at most the
  * newest HTTP_EVENT_KEPT_MAX. Never blocks. */
 void http_endpoints_publish_events(struct http_endpoints *endpoints, const struct state *state);
 
