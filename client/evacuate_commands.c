@@ -105,6 +105,8 @@ static bool ask_evacuee(struct run *run, struct evacuee *evacuee, bool dry_run, 
     json_t *document = json_loads(reply->document, JSON_DECODE_ANY, &problem);
     struct evacuation_answer answer = {.exit_code = (int)reply->exit_code,
                                        .message = text_make_line(reply->message),
+                                       .reason = text_make_line(reply->reason),
+                                       .command = text_make_line(reply->command),
                                        .document = document,
                                        .status = run->status,
                                        .dry_run = dry_run};

@@ -46,14 +46,14 @@ static void skip(struct evacuee *evacuee, const char *why, const char *command) 
     explain(evacuee, why, command);
 }
 
-/* Its own move, with what it must skip, as `explain` offers it. */
+/* Returns the first failover or adoption among the commands that `explain` offers, or NULL. The
+ * command already has the --skip options that it needs. */
 static const char *offered_move(const json_t *explained) {
-    static const char program[] = "noctuactl ";
-    const json_t *choices = json_object_get(explained, "choices");
+    const json_t *choices = json_object_get(explained, "choice_parts");
     for (size_t i = 0; i < json_array_size(choices); i++) {
-        const char *command = strstr(line_of(json_array_get(choices, i)), program);
-        const char *verb = command == NULL ? "" : command + strlen(program);
-        if (text_starts_with(verb, "failover") || text_starts_with(verb, "adopt")) {
+        const char *command = field_text(json_array_get(choices, i), "command");
+        if (text_starts_with(command, "noctuactl failover ") ||
+            text_starts_with(command, "noctuactl adopt ")) {
             return command;
         }
     }
@@ -64,12 +64,8 @@ static void skip_refused(struct evacuee *evacuee, const struct evacuation_answer
     const json_t *failing = json_object_get(answer->document, "failing");
     char why[REASON_SIZE];
     if (json_array_size(failing) == 0) {
-        /* A sentence, and mostly what to do: "the service isn't adopted. First: ..." */
-        const char *command = strstr(answer->message, "noctuactl ");
-        const char *end = strstr(answer->message, ". ");
-        size_t length = end == NULL ? strlen(answer->message) : (size_t)(end - answer->message);
-        (void)snprintf(why, sizeof why, "%.*s", (int)length, answer->message);
-        skip(evacuee, why, command == NULL ? ADVICE(explain, evacuee->name) : command);
+        skip(evacuee, answer->reason[0] == '\0' ? answer->message : answer->reason,
+             answer->command[0] == '\0' ? ADVICE(explain, evacuee->name) : answer->command);
         return;
     }
     join_lines(failing, ", ", why, sizeof why);

@@ -58,6 +58,7 @@ bool evacuation_take_status(struct evacuation *evacuation, const json_t *status)
 struct evacuation_answer {
     int exit_code;
     const char *message;
+    const char *reason, *command; /* parts of the message; "" if the node sends none */
     const json_t *document, *status;
     bool dry_run;
 };

@@ -182,6 +182,7 @@ static const struct bind_row step_command_rows[] = {
     ROW_MESSAGE(struct command_step, after, blob_table),
     ROW_COUNTED(struct command_step, left_out, left_out_count, left_out_table),
     ROW_INDEX(struct command_step, forced_version),
+    ROW_ENUM(struct command_step, cause, STEP_CAUSE_COUNT),
 };
 static const struct bind_table step_command_table =
     BIND_TABLE(struct command_step, noctua__step_command__descriptor, step_command_rows);

@@ -80,6 +80,7 @@ static const struct bind_row step_rows[] = {
     ROW_TIME(struct step, ended_wall_ms),
     ROW_NUMBER(struct step, number, COPIES_MAX),
     ROW_INDEX(struct step, start_index),
+    ROW_ENUM(struct step, cause, STEP_CAUSE_COUNT),
 };
 const struct bind_table step_table = BIND_TABLE(struct step, noctua__step__descriptor, step_rows);
 

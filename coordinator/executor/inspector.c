@@ -142,7 +142,7 @@ static bool fence_is_right(const struct state *state, const struct service *serv
                 text_equal(fence.service, service->name);
     if (ours && fence.incarnation == state->incarnation && fence.epoch > service->epoch) {
         finding->is_newer = true;
-        finding->remedy = "adopt";
+        finding->remedy = TARGET_REMEDY_ADOPT;
         (void)snprintf(finding->words, sizeof finding->words,
                        "the fence is newer than the group (epoch %" PRIu64 ", here %" PRIu64
                        "): the nodes' disks were restored from older copies",
@@ -153,7 +153,7 @@ static bool fence_is_right(const struct state *state, const struct service *serv
         (void)snprintf(finding->words, sizeof finding->words,
                        "the fence is %.150s, not this service's",
                        reading->fence_present ? reading->fence : "gone");
-        finding->remedy = "adopt";
+        finding->remedy = TARGET_REMEDY_ADOPT;
         return false;
     }
     if (of_set && fence_is_of_old_side(&fence, service->forced_epoch)) {
@@ -163,7 +163,7 @@ static bool fence_is_right(const struct state *state, const struct service *serv
         /* The members that answered are those that the forced config left out (the old side). Don't
          * advise `noctuactl adopt`: their data would then win, and the writes that were
          * acknowledged since the forced config would be lost. */
-        finding->remedy = "ready";
+        finding->remedy = TARGET_REMEDY_INVESTIGATE;
         finding->of_old_side = true;
         return false;
     }
@@ -205,7 +205,7 @@ static void judge_records(const struct zone_view *view, uint32_t active,
     enum error_code code = zone_compare(view, active, diff, sizeof diff, &error);
     if (code != ERROR_OK || diff[0] != '\0') {
         finding->result = INSPECTION_FOREIGN;
-        finding->remedy = code == ERROR_OK ? "repair" : "edit";
+        finding->remedy = code == ERROR_OK ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_EDIT;
         (void)snprintf(finding->words, sizeof finding->words, "%s%.220s",
                        code == ERROR_OK ? "is and should be: " : "",
                        code == ERROR_OK ? diff : error.message);
@@ -247,7 +247,7 @@ static void judge_latch(const struct inspector *inspector, uint32_t s,
     latch_desired(&inspector->target.latch, &reading->state, &desired, diff, sizeof diff);
     if (diff[0] != '\0') {
         finding->result = INSPECTION_FOREIGN;
-        finding->remedy = "repair";
+        finding->remedy = TARGET_REMEDY_REPAIR;
         (void)snprintf(finding->words, sizeof finding->words, "is and should be: %s", diff);
         return;
     }
@@ -263,11 +263,11 @@ static void blame_neighbour(const struct state *state, uint32_t s,
                             const struct driver_reading *reading, struct inspection *finding) {
     uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
     if (keeper != NONE_INDEX) {
-        finding->remedy = "spec";
+        finding->remedy = TARGET_REMEDY_SPEC;
         (void)snprintf(finding->words, sizeof finding->words, SET_IS_SHARED,
                        state->services[keeper].name, state->services[s].name);
     } else if (!reading->fence_present && state->services[s].set_fence_restored) {
-        finding->remedy = "spec";
+        finding->remedy = TARGET_REMEDY_SPEC;
         (void)TEXT_COPY(
             finding->words,
             "the fence is gone again. If a person removed it, adopt the service again. If an "
@@ -297,7 +297,7 @@ static void judge_reading(const struct inspector *inspector, uint32_t s, uint32_
     }
     if (reading->obstacle[0] != '\0') {
         finding->result = INSPECTION_FOREIGN;
-        finding->remedy = "edit";
+        finding->remedy = TARGET_REMEDY_EDIT;
         (void)snprintf(finding->words, sizeof finding->words, "%s", reading->obstacle);
         return;
     }
@@ -319,7 +319,7 @@ static void judge_reading(const struct inspector *inspector, uint32_t s, uint32_
         }
         describe_elsewhere(inspector, records, finding);
         finding->result = fenced ? INSPECTION_ELSEWHERE : INSPECTION_FOREIGN;
-        finding->remedy = fenced ? "repair" : "adopt";
+        finding->remedy = fenced ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_ADOPT;
         uint32_t only = zone_points_only_to(&view);
         finding->stray_to = fenced && only != NONE_INDEX ? (uint16_t)(1u << only) : 0;
         return;
@@ -366,7 +366,7 @@ static void judge_unreadable_target(const struct inspector *inspector, uint32_t 
     /* If a zone is missing, somebody has deleted it, which is a foreign change. Other errors only
      * mean that this node can't read the target. */
     finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_UNREADABLE;
-    finding->remedy = of_set ? "ready" : "edit";
+    finding->remedy = of_set ? TARGET_REMEDY_INVESTIGATE : TARGET_REMEDY_EDIT;
     if (!of_set && target_index < state->spec.services[s].zone_count &&
         dns_step_is_unproved(state, s, target_index)) {
         bool is_known = execution->from != execution->to && execution->from != NONE_INDEX;
@@ -376,7 +376,7 @@ static void judge_unreadable_target(const struct inspector *inspector, uint32_t 
                        "records may still point to %s (%.150s)", finding->points_to,
                        error->message);
         finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_ELSEWHERE;
-        finding->remedy = is_missing ? "edit" : "repair";
+        finding->remedy = is_missing ? TARGET_REMEDY_EDIT : TARGET_REMEDY_REPAIR;
     }
 }
 
@@ -455,6 +455,7 @@ static void read_target(struct inspector *inspector, const struct state *state) 
     memset(pending, 0, sizeof *pending);
     memcpy(pending->service, service->name, sizeof pending->service);
     (void)TEXT_COPY(pending->zone, target_name_at(spec, inspector->target_index));
+    pending->kind = kind;
     pending->epoch = service->epoch;
     pending->is_early = inspection_is_early(service);
     if (kind == KIND_MONGO) {

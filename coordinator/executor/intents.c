@@ -121,11 +121,12 @@ static bool repair_still_applies(const struct zone_view *view) {
 }
 
 /* Checks the reading, and fills in the fields of INTENT. Returns an error if the reading shows that
- * the step must not begin. */
+ * the step must not begin. If the obstacle is a missing or foreign fence, also sets *ret_cause. */
 static enum error_code prepare_intent(struct task *task, uint32_t service,
                                       const struct driver_target *target,
                                       const struct driver_reading *reading,
-                                      struct command_step *fields, struct error *error) {
+                                      struct command_step *fields, enum step_cause *ret_cause,
+                                      struct error *error) {
     const struct state *state = executor_state(task->executor);
     const struct execution *execution = &state->services[service].execution;
     const struct step *step = &execution->steps[task->step];
@@ -138,6 +139,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
         (there.incarnation > state->incarnation ||
          (text_equal(there.service, state->services[service].name) &&
           !fence_is_before(&there, state->incarnation, execution->epoch)))) {
+        *ret_cause = STEP_CAUSE_WRONG_FENCE;
         return error_set(error, ERROR_CONFLICT,
                          "the fence is of a later epoch than this move: %.150s", reading->fence);
     }
@@ -161,12 +163,14 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
                                                                               : error->code;
     }
     if (!reading->fence_present) {
+        *ret_cause = STEP_CAUSE_NO_FENCE;
         return error_set(
             error, ERROR_NOT_FOUND, "there is no fence %s: run %s first", target_fence_name(target),
             step->zone == TARGET_NUMBER_OF_LATCH ? ADVICE(dns_prepare, name) : ADVICE(adopt, name));
     }
     bool ours = fence_parse(reading->fence, state->cluster, &there);
     if (!ours || !text_equal(there.service, name)) {
+        *ret_cause = STEP_CAUSE_WRONG_FENCE;
         return error_set(error, ERROR_CONFLICT, "the fence is another %s: %.150s",
                          ours ? "service's" : "group's", reading->fence);
     }
@@ -247,9 +251,10 @@ static void on_read_for_intent(void *context, const struct error *read_error,
         task_propose(task, COMMAND_CLOSING, &fields, task_on_proposed);
         return;
     }
-    enum error_code code = error.code != ERROR_OK
-                               ? error.code
-                               : prepare_intent(task, service, &target, reading, &fields, &error);
+    enum step_cause cause = error.code == ERROR_NOT_FOUND ? STEP_CAUSE_NO_TARGET : STEP_CAUSE_OTHER;
+    enum error_code code = error.code != ERROR_OK ? error.code
+                                                  : prepare_intent(task, service, &target, reading,
+                                                                   &fields, &cause, &error);
     if (code == ERROR_NO_MEMORY) {
         task_end_in_trouble(task, error.message);
         return;
@@ -257,7 +262,7 @@ static void on_read_for_intent(void *context, const struct error *read_error,
     if (code != ERROR_OK) {
         /* No change was sent to the target, so the step can end as refused, with the error's
          * message as the reason. */
-        task_propose_outcome(task, service, STEP_REFUSED, error.message);
+        task_propose_refusal(task, service, cause, error.message);
         return;
     }
     if (task_keeps_records(task, service, &fields.before)) {
@@ -269,11 +274,13 @@ static void on_read_for_intent(void *context, const struct error *read_error,
 
 void task_intend_again(struct task *task, uint32_t service, const struct driver_reading *reading) {
     struct error error = {ERROR_OK, ""};
+    enum step_cause cause = STEP_CAUSE_OTHER;
     struct driver_target target;
     struct command_step fields = task_fields(task, service);
     if (!target_of_step(executor_state(task->executor), service, task->step, &target)) {
         task_end(task, 0);
-    } else if (prepare_intent(task, service, &target, reading, &fields, &error) != ERROR_OK) {
+    } else if (prepare_intent(task, service, &target, reading, &fields, &cause, &error) !=
+               ERROR_OK) {
         task_end_in_trouble(task, error.message);
     } else {
         task_propose(task, COMMAND_INTENT, &fields, task_on_proposed);

@@ -252,7 +252,7 @@ static void carry_out_action(struct task *task, uint32_t service,
         }
         break;
     case ACTION_REFUSED:
-        task_propose_outcome(task, service, STEP_REFUSED, why_refused(task, service, why));
+        task_propose_refusal(task, service, STEP_CAUSE_OTHER, why_refused(task, service, why));
         break;
     case ACTION_UNKNOWN:
         /* If the request failed, the target's reply explains more than `why`. */

@@ -145,9 +145,10 @@ struct driver *task_driver(const struct task *task, uint32_t service) {
     return executor->options.drivers[kind];
 }
 
-void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
-                          const char *detail) {
+static void propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
+                            enum step_cause cause, const char *detail) {
     struct command_step fields = task_fields(task, service);
+    fields.cause = cause;
     fields.outcome = outcome;
     if (task->fence_present) {
         memcpy(fields.fence, task->fence_read, sizeof fields.fence);
@@ -155,6 +156,18 @@ void task_propose_outcome(struct task *task, uint32_t service, enum step_phase o
     (void)snprintf(fields.detail, sizeof fields.detail, "%s", detail);
     TEST_POINT("before-outcome");
     task_propose(task, COMMAND_OUTCOME, &fields, task_on_proposed);
+}
+
+void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
+                          const char *detail) {
+    propose_outcome(task, service, outcome, STEP_CAUSE_UNRECORDED, detail);
+}
+
+void task_propose_refusal(struct task *task, uint32_t service, enum step_cause cause,
+                          const char *detail) {
+    bool is_recorded = executor_state(task->executor)->feature_level >= 4;
+    propose_outcome(task, service, STEP_REFUSED, is_recorded ? cause : STEP_CAUSE_UNRECORDED,
+                    detail);
 }
 
 void task_keep_fence(struct task *task, const struct driver_reading *reading) {

@@ -193,6 +193,10 @@ struct driver *task_driver(const struct task *task, uint32_t service);
 void task_on_proposed(void *context, enum error_code error, enum core_error answer, uint64_t index);
 void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
                           const char *detail);
+/* Proposes the outcome REFUSED with its cause. Steps with a fence use this function, because the
+ * advice for people depends on the cause. */
+void task_propose_refusal(struct task *task, uint32_t service, enum step_cause cause,
+                          const char *detail);
 /* Stores the fence from `reading` in the task. The task's next change of the target, or its OUTCOME
  * entry, names that fence. */
 void task_keep_fence(struct task *task, const struct driver_reading *reading);

@@ -71,8 +71,8 @@ static bool zone_is_unchangeable(const struct facts *facts, const struct spec_se
         return false;
     }
     facts->target(facts->readings_context, spec->name, spec->zones[zone].id, ret);
-    bool needs_person =
-        ret->result == TARGET_FOREIGN && ret->remedy != NULL && !text_equal(ret->remedy, "repair");
+    bool needs_person = ret->result == TARGET_FOREIGN && ret->remedy != TARGET_REMEDY_NONE &&
+                        ret->remedy != TARGET_REMEDY_REPAIR;
     return needs_person || ret->result == TARGET_UNREADABLE || ret->result == TARGET_IMMOVABLE;
 }
 

@@ -180,7 +180,6 @@ static void say_no_target(const struct facts *facts, uint32_t service, char *tex
             before = ", ";
         }
     }
-    (void)text_append(text, size, ". Name one with --to REGION; --skip GATE accepts a risk");
 }
 
 static void refuse_move(struct operator_request *request, const struct facts *facts,
@@ -202,6 +201,9 @@ static void refuse_move(struct operator_request *request, const struct facts *fa
     } else if (error == CORE_NO_REGION && wanted->to == NONE_INDEX) {
         answer.exit_code = EXIT_CODE_REFUSED;
         say_no_target(facts, wanted->service, answer.message, sizeof answer.message);
+        (void)TEXT_COPY(answer.parts.reason, answer.message);
+        (void)TEXT_APPEND(answer.message,
+                          ". Name one with --to REGION; --skip GATE accepts a risk");
     } else if (error == CORE_PLAN && wanted->kind == EXECUTION_REPAIR) {
         answer.exit_code = EXIT_CODE_REFUSED;
         (void)snprintf(answer.message, sizeof answer.message,
@@ -211,6 +213,7 @@ static void refuse_move(struct operator_request *request, const struct facts *fa
                        state->spec.regions[s->active].name);
     } else {
         outcome_sentence(error, s->name, answer.message, sizeof answer.message);
+        answer.parts = outcome_parts(error, s->name);
     }
     request_answer(request, &answer);
 }

@@ -79,12 +79,20 @@ enum exit_code outcome_exit_code(enum core_error error) {
     return outcomes[error].exit_code;
 }
 
-void outcome_sentence(enum core_error error, const char *service, char *text, size_t size) {
+struct refusal_parts outcome_parts(enum core_error error, const char *service) {
     assert((unsigned)error < CORE_ERROR_COUNT && outcomes[error].next != NULL);
     const char *advice = outcomes[error].advice;
-    /* What it takes is a file, or nothing. */
+    /* The other commands take a file or no argument, so they must not get the service's name. */
     bool of_service = advice != NULL && strstr(advice, "SERVICE") != NULL;
-    (void)snprintf(text, size, "%s. %s%s%s", core_error_text(error), outcomes[error].next,
-                   advice == NULL ? "" : ADVICE_ROW(advice, of_service ? service : ""),
+    struct refusal_parts parts;
+    (void)TEXT_COPY(parts.reason, core_error_text(error));
+    (void)TEXT_COPY(parts.command,
+                    advice == NULL ? "" : ADVICE_ROW(advice, of_service ? service : ""));
+    return parts;
+}
+
+void outcome_sentence(enum core_error error, const char *service, char *text, size_t size) {
+    const struct refusal_parts parts = outcome_parts(error, service);
+    (void)snprintf(text, size, "%s. %s%s%s", parts.reason, outcomes[error].next, parts.command,
                    outcomes[error].behind);
 }

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/advice.h"
 #include "core/command.h"
 
 /* noctuactl's exit codes. */
@@ -21,5 +22,13 @@ enum exit_code {
 enum exit_code outcome_exit_code(enum core_error error);
 /* "<what it is>. <what to do next>". service: which one it is about; "": none is known. */
 void outcome_sentence(enum core_error error, const char *service, char *text, size_t size);
+
+/* Two parts of a refusal's message, which `noctuactl evacuate` shows separately. Each may be "". */
+struct refusal_parts {
+    char reason[REASON_SIZE];
+    char command[ADVICE_SIZE];
+};
+/* Returns the parts of the message that outcome_sentence writes. */
+struct refusal_parts outcome_parts(enum core_error error, const char *service);
 
 #endif

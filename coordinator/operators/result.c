@@ -347,8 +347,9 @@ static void say_refused(const struct operator_request *request, const struct fac
     uint32_t service = service_of(request->message, facts);
     answer->exit_code = outcome_exit_code(result);
     answer->error_code = core_error_name(result);
-    outcome_sentence(result, service == NONE_INDEX ? "" : facts->state->services[service].name,
-                     answer->message, sizeof answer->message);
+    const char *name = service == NONE_INDEX ? "" : facts->state->services[service].name;
+    outcome_sentence(result, name, answer->message, sizeof answer->message);
+    answer->parts = outcome_parts(result, name);
     if (answer->exit_code == EXIT_CODE_REFUSED && service != NONE_INDEX) {
         answer->document = document_explain(facts, service, NULL);
     }

@@ -90,6 +90,7 @@ struct answer {
     uint32_t exit_code;
     const char *error_code; /* "": none */
     char message[ANSWER_MESSAGE_SIZE];
+    struct refusal_parts parts;
     json_t *document; /* taken over */
     uint64_t index;
     bool more, stale;

@@ -116,6 +116,8 @@ void session_send(struct operator_client *client, uint64_t sequence, struct answ
     reply.exit_code = answer->exit_code;
     reply.error_code = (char *)(answer->error_code == NULL ? "" : answer->error_code);
     reply.message = answer->message;
+    reply.reason = answer->parts.reason;
+    reply.command = answer->parts.command;
     reply.document = document == NULL ? (char *)"" : document;
     reply.index = answer->index;
     reply.more = answer->more;

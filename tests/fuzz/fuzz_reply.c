@@ -109,9 +109,9 @@ static int run_evacuation(const struct options *options) {
     json_t *status = NULL;
     (void)ask_document(options, "status", &status);
     struct evacuation_answer answers[] = {
-        {EXIT_DONE, "", status, status, true},
-        {EXIT_REFUSED, "First: noctuactl x", status, status, false},
-        {EXIT_DONE, "", status, status, false}};
+        {EXIT_DONE, "", "", "", status, status, true},
+        {EXIT_REFUSED, "First: noctuactl x", "", "noctuactl x", status, status, false},
+        {EXIT_DONE, "", "", "", status, status, false}};
     evacuation_init(&evacuation, "us-east-1");
     for (size_t i = 0; i < ARRAY_LENGTH(answers); i++) {
         (void)evacuation_take_status(&evacuation, status);

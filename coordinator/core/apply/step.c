@@ -554,6 +554,9 @@ enum core_error apply_outcome(struct apply *a) {
         /* This step takes no OUTCOME entry. It ends when the run of its runbook ends. */
         return CORE_PHASE;
     }
+    if (c->cause != STEP_CAUSE_UNRECORDED && a->state->feature_level < 4) {
+        return CORE_NOT_SUPPORTED;
+    }
     if (!outcome_is_proved(a->state, c->service, c->step, c)) {
         return CORE_EVIDENCE;
     }
@@ -565,6 +568,7 @@ enum core_error apply_outcome(struct apply *a) {
         note_step_start(a, service, step);
     }
     step_end(a, step, row->to);
+    step->cause = c->cause;
     memcpy(step->detail, c->detail, sizeof step->detail);
     step_event(a,
                c->outcome == STEP_DONE      ? EVENT_STEP_DONE

@@ -2,7 +2,7 @@
 // shows by its word, level, text and command.
 
 import { commandLine, element, fold, marked, serviceLink, tag, unbroken } from "./dom.js";
-import { listed, splitCommand, wholeDuration } from "./words.js";
+import { listed, wholeDuration } from "./words.js";
 
 const SHOWN_MAX = 2; // concerns of one kind; the others are folded
 
@@ -17,8 +17,8 @@ export function concernTitle(concern) {
 
 /** The command in the sentence decides; the concern's own may only explain. @param {Concern} concern */
 export function concernCommand(concern) {
-    const { purpose, command } = splitCommand(concern.sentence ?? "");
-    return command === "" ? { purpose: "", command: concern.command ?? "" } : { purpose, command };
+    const parts = concern.sentence_parts;
+    return parts?.command ? parts : { purpose: null, command: concern.command };
 }
 
 /** @param {Service} service */
@@ -41,7 +41,7 @@ function concernRow(concern, group) {
     return element("li", { "data-key": concern.service ?? "" },
         tag("p", concern.service !== null && [serviceLink(concern.service), ": "], unbroken(concern.text ?? "")),
         concern.alarm === "suspect" && service && countdown(service),
-        command && commandLine(purpose, command));
+        command && commandLine(purpose ?? "", command));
 }
 
 /** @param {Concern[]} concerns of one word and level @param {Concern} first @param {Group} group */

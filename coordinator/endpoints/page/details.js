@@ -5,7 +5,7 @@ import { operationChart, operationOrigin, operationTitle } from "./operation.js"
 import { runbooksSection, runsSection } from "./runs.js";
 import { isInTrouble } from "./services.js";
 import { timelineSection } from "./timeline.js";
-import { checkWords, count, duration, isMove, joined, moment, resultWords, splitCommand, took } from "./words.js";
+import { checkWords, count, duration, isMove, joined, moment, resultWords, took } from "./words.js";
 
 /** @typedef {import("./dom.js").Tone} Tone */
 
@@ -101,12 +101,11 @@ function moveRow(move, now) {
                 move.lost !== null && `acknowledged writes lost: ${move.lost}`]))));
 }
 
-/** @param {string[]} choices */
-function choicesSection(choices) {
-    const rows = choices.map((choice) => {
-        const { statement, purpose, command } = splitCommand(choice);
-        const words = joined([statement, purpose], " ").replace(/\.$/, "");
-        return tag("li", command ? commandLine(words, command) : statement);
+/** An older leader sends each choice only as a line of text. @param {Explanation} explanation */
+function choicesSection({ choices, choice_parts: parts }) {
+    const rows = choices.map((line, i) => {
+        const choice = parts?.[i];
+        return tag("li", choice?.command ? commandLine(choice.words ?? "", choice.command) : line);
     });
     return rows.length > 0 && section("Your choices", rowList(rows));
 }
@@ -125,7 +124,7 @@ export function detailSections(details, service, group) {
     const movesWell = service.operation !== null &&
         !group.concerns.some((concern) => concern.service === service.name && concern.level === "now");
     return [
-        !movesWell && choicesSection(details.explain.choices),
+        !movesWell && choicesSection(details.explain),
         lastMoveSection(details.operation, now),
         element("div.columns", { "data-key": "details" },
             tag("div",

@@ -1,4 +1,5 @@
 // The documents that explain/documents/web_page.c makes. Times (`*_at`) are ISO 8601 in UTC.
+// A key with "?" is missing while the leader runs an older version.
 
 type Level = "now" | "soon" | "know";
 
@@ -14,6 +15,7 @@ interface Group {
     wall_at: string;
     automation: "on" | "off" | "halted";
     summary: string;
+    summary_parts?: SentenceParts;
     level: Level | null;
     outlook: string | null;
     concerns: Concern[];
@@ -27,11 +29,19 @@ interface Group {
     events: TimelineEvent[];
 }
 
+/** "shop is moving.", "To stop it" and "noctuactl cancel shop". */
+interface SentenceParts {
+    statement: string;
+    purpose: string | null;
+    command: string | null;
+}
+
 interface Concern {
     word: string;
     level: Level;
     service: string | null;
     sentence: string | null;
+    sentence_parts?: SentenceParts;
     text: string | null;
     command: string | null;
     alarm: string | null;
@@ -53,6 +63,7 @@ interface Service {
     active: string | null;
     target: string | null;
     if_active_died: string | null;
+    next?: { action: "move" | "ask" | "wait" | "stay" | null; obstacle: string | null; in_ms: number | null };
     confirming_ms: number | null;
     confirm_ms: number;
     rto_ms: number | null;
@@ -208,6 +219,7 @@ interface Explanation {
     gates: Gate[];
     loss: { text: string } | null;
     choices: string[];
+    choice_parts?: { words: string | null; command: string | null }[];
     unmade_checks: string[];
 }
 

@@ -8,7 +8,7 @@ import { runbooksSection } from "./runs.js";
 import { latelyLine, nodesSection, servicesSection, serviceTable } from "./services.js";
 import { Source } from "./source.js";
 import { timelineSection } from "./timeline.js";
-import { clock, joined, splitCommand, wholeDuration } from "./words.js";
+import { clock, joined, wholeDuration } from "./words.js";
 
 const OLD_MS = 4000;
 const COPIED_MS = 2000;
@@ -44,15 +44,20 @@ function oldBanner(group) {
             "Open another node's page, or run noctuactl status."], " "));
 }
 
+/** An older leader sends no parts. Its whole summary is shown as the statement. @param {Group} group */
+function summaryParts(group) {
+    return group.summary_parts ?? { statement: group.summary, purpose: null, command: null };
+}
+
 /** The group's sentence. Its command stands with its concern, if it has one. @param {Group} group */
 function headline(group) {
-    const { statement, purpose, command } = splitCommand(group.summary);
+    const { statement, purpose, command } = summaryParts(group);
     const isBelow = group.concerns.some((concern) => concernCommand(concern).command === command);
     const lacksLeader = group.has_quorum && group.node !== group.leader;
     return [
         element("h1", { tabindex: "-1" }, unbroken(statement)),
         latelyLine(group),
-        command && !isBelow && commandLine(purpose, command),
+        command && !isBelow && commandLine(purpose ?? "", command),
         lacksLeader && tag("p.empty", `The leader has sent no page, so this is only what ${group.node} knows. ` +
             "Concerns about DNS records, copies and backups may be missing."),
     ];
@@ -122,7 +127,7 @@ function draw() {
         update(page, [isOld && tag("main", tag("h1", "The node has sent nothing."), tag("p", groupSource.trouble))]);
         return;
     }
-    const sentence = isOld ? `No news from ${group.shown_by}.` : splitCommand(group.summary).statement;
+    const sentence = isOld ? `No news from ${group.shown_by}.` : summaryParts(group).statement;
     page.className = isOld ? "is-old" : `is-${toneOf(group)}`;
     document.title = `${sentence} – ${group.cluster ?? "Noctua"}`;
     announce(sentence);

@@ -11,16 +11,21 @@ const SHOWN_MIN = 8; // services; with more there is a filter, and the quiet one
 const COLUMN_PX = 150;
 const BESIDE_COLUMNS_PX = 400;
 
-/** Why a service would stay, by the gate or the word in `if_active_died`. @type {Record<string, string>} */
+/** Why a service would stay, by the code in `next.obstacle`. @type {Record<string, string>} */
 const OBSTACLES = {
     "automation": "automation is halted",
     "clock": "the nodes' clocks differ",
     "cooldown": "it has moved too recently",
     "flapping": "it has moved too often",
     "in_progress": "another operation is open",
+    "maintenance": "in maintenance",
     "mongo_data": "too few database members answer",
     "mongo_majority": "the database would have no majority",
     "mongo_member": "no database member can take over",
+    "no_check": "no check would notice",
+    "no_quorum": "no quorum",
+    "no_target": "no region can take over",
+    "not_adopted": "not adopted",
     "observe": "mode observe only watches",
     "observers": "too few regions vote",
     "paused": "it is paused",
@@ -32,7 +37,6 @@ const OBSTACLES = {
     "target_ready": "the next region is not ready",
     "verdict": "too few regions vote",
     "vetoed": "it is vetoed",
-    "no target is fit": "no region can take over",
 };
 
 /** @param {Service} service @param {Place} place */
@@ -63,7 +67,7 @@ function activeWord(service, place, group) {
 /** @param {Service} service @param {Place} place @param {Group} group @returns {[Tone, string]} */
 function standbyWord(service, place, group) {
     const isNext = service.target === place.region && group.has_quorum;
-    const wouldMove = /^(moves|asks|waits)/.test(service.if_active_died ?? "");
+    const wouldMove = ["move", "ask", "wait"].includes(service.next?.action ?? "");
     if (place.verdict === "down" || place.looks_down) {
         return ["bad", place.verdict === "down" ? "standby, down" : "standby, looks down"];
     }
@@ -115,15 +119,15 @@ function nextWords(service, now) {
         return (isMove(operation.kind) ? moving : `${operation.kind} runs`) + since +
             (operation.course?.held ? ", but held" : "");
     }
-    const words = service.if_active_died ?? "";
+    const { action = null, obstacle = null, in_ms: inMs = null } = service.next ?? {};
     const isDown = isInTrouble(service);
-    const [, verb, seconds] = /^(moves|asks for approval) in ~(\d+)s$/.exec(words) ?? [];
-    if (verb !== undefined) {
-        const action = isDown ? verb : `would ${verb === "moves" ? "move" : "ask for approval"}`;
-        return `${action} in ${service.state === "confirming" ? "" : "about "}${duration(1000 * Number(seconds))}`;
+    if (inMs !== null) {
+        const [does, wouldDo] =
+            action === "move" ? ["moves", "would move"] : ["asks for approval", "would ask for approval"];
+        return `${isDown ? does : wouldDo} in ${service.state === "confirming" ? "" : "about "}${duration(inMs)}`;
     }
-    const [, why] = /^(?:blocked|nothing|stays|would only watch): (.*)$/.exec(words) ?? [];
-    return why === undefined ? words : `${isDown ? "stays" : "would stay"}: ${OBSTACLES[why] ?? why}`;
+    return obstacle === null ? service.if_active_died ?? ""
+        : `${isDown ? "stays" : "would stay"}: ${OBSTACLES[obstacle] ?? obstacle}`;
 }
 
 /** When the service moved, if that was in this night. @param {Service} service @param {number} now */

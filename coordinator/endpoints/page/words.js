@@ -82,16 +82,3 @@ export function resultWords({ result, ending }) {
     const words = { "ended": "ended by Noctua", "gave-way": "gave way to the next operation" };
     return Object.entries(words).find(([word]) => word === ending)?.[1] ?? ending ?? result;
 }
-
-/**
- * Takes the command off the end of a sentence: "shop is moving. To stop it: noctuactl cancel shop".
- * @param {string} sentence
- */
-export function splitCommand(sentence) {
-    const [, words = sentence, command = ""] = /^(?:(.*): )?(noctuactl .*)$/.exec(sentence) ?? [];
-    if (command === "") {
-        return { statement: sentence, purpose: "", command };
-    }
-    const [, statement, purpose = ""] = /^(.*\.) ([^.]{1,20})$/.exec(words) ?? [];
-    return { statement: statement ?? (words === sentence ? "" : `${words}.`), purpose, command };
-}

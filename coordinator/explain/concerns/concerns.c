@@ -325,23 +325,21 @@ void concern_advise(struct concern *concern, const char *command) {
     (void)TEXT_COPY(concern->command, command);
 }
 
+void concern_offer(struct concern *concern, const char *purpose, const char *command) {
+    concern->statement_length = strlen(concern->sentence);
+    concern->purpose = purpose;
+    concern_say(concern->sentence, "%s%s: ", purpose[0] == '\0' ? "" : ". ", purpose);
+    concern->command_offset = strlen(concern->sentence);
+    concern_say(concern->sentence, "%s", command);
+}
+
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose) {
     /* If the sentence would be too long, shorten `words` so that the whole command still fits. A
      * truncated command would be useless. */
     size_t taken = strlen(concern->sentence) + strlen(purpose) + strlen(concern->command) + 5;
-    concern_say(concern->sentence, "%.*s. %s: %s",
-                taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words, purpose,
-                concern->command);
-}
-
-void concern_set_from_line(struct concern *concern, const char *line) {
-    const char *command = strstr(line, "noctuactl ");
-    size_t length = command == NULL ? strlen(line) : (size_t)(command - line);
-    while (length > 0 && strchr(" :;", line[length - 1]) != NULL) {
-        length--;
-    }
-    concern_say(concern->text, "%.*s", (int)length, line);
-    concern_advise(concern, command == NULL ? "" : command);
+    concern_say(concern->sentence, "%.*s",
+                taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words);
+    concern_offer(concern, purpose, concern->command);
 }
 
 void concern_line(const struct facts *facts, const struct concern *concern, char *line,

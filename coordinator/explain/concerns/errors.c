@@ -104,8 +104,8 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
             (void)outage_find_failover(facts, service, to, concern->command);
         }
     }
-    concern_say(concern->sentence, "%s has errors: %.300s. Next: %s", s->name, concern->text,
-                concern->command);
+    concern_say(concern->sentence, "%s has errors: %.300s", s->name, concern->text);
+    concern_offer(concern, "Next", concern->command);
     return true;
 }
 

@@ -15,8 +15,9 @@
 #include "explain/document_parts.h"
 #include "explain/ending.h"
 
-/* After Route 53 has accepted a change, it may take this long to report that the change has reached
- * all its name servers before the step counts as late. It usually needs less than 60 s. */
+/* After a DNS zone has accepted a change, it may take this long to report that the change has
+ * reached all its name servers before the step counts as late. Route 53 usually needs less than 60
+ * s. */
 #define SYNC_LATE_MS 180000
 /* Followers wait this much longer than the leader before they report a step that makes no progress.
  * The leader should report it first, because only the leader knows why the step waits. */
@@ -218,9 +219,10 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
 
 bool concern_capacity(const struct facts *facts, uint32_t service, struct concern *concern) {
     char line[TARGET_LINE_SIZE];
-    if (facts->copies == NULL || !document_short_of_capacity(facts, service, line, sizeof line)) {
+    if (facts->copies == NULL ||
+        !document_short_of_capacity(facts, service, line, sizeof line, concern->command)) {
         return false;
     }
-    concern_set_from_line(concern, line);
+    concern_say(concern->text, "%s", line);
     return true;
 }

@@ -64,15 +64,15 @@ static void begin_outage_texts(const struct facts *facts, const struct outage *o
 static bool say_lost_majority(const struct facts *facts, const struct outage *outage,
                               struct concern *concern) {
     char line[CONCERN_TEXT_SIZE];
-    if (outage->is_alone || !document_majority_line(facts, outage->service, line, sizeof line)) {
+    const char *name = outage_service_name(facts, outage);
+    if (outage->is_alone ||
+        !document_majority_line(facts, outage->service, line, sizeof line, concern->command)) {
         return false;
     }
-    concern_say(concern->text, ", and ");
-    concern_set_from_line(concern, line);
-    concern_say(concern->sentence,
-                ". %s does not move by itself: its replica set has no majority. The choices: %s",
-                outage_service_name(facts, outage),
-                ADVICE(explain, outage_service_name(facts, outage)));
+    concern_say(concern->text, ", and %s", line);
+    concern_say(concern->sentence, ". %s does not move by itself: its replica set has no majority",
+                name);
+    concern_offer(concern, "The choices", ADVICE(explain, name));
     return true;
 }
 
@@ -111,7 +111,8 @@ static void say_approval(const struct facts *facts, const struct outage *outage,
         document_region_name(facts->state, preview_choose_destination(facts, outage->service));
     concern_advise(concern, ADVICE(approve, name, to));
     concern_say(concern->text, ", move%s%s", to[0] == '\0' ? "" : " to ", to);
-    concern_say(concern->sentence, ". %s moves when you approve: %s", name, concern->command);
+    concern_say(concern->sentence, ". %s moves when you approve", name);
+    concern_offer(concern, "", concern->command);
 }
 
 /* Returns the time that is left of the window, rounded up to whole seconds. */
@@ -166,9 +167,9 @@ static void say_what_comes_next(const struct facts *facts, const struct outage *
                         next);
     concern_say(concern->text, "; the service %s", next);
     concern_advise(concern, ADVICE(explain, s->name));
-    concern_say(concern->sentence, ". %s %s.", s->name, next);
+    concern_say(concern->sentence, ". %s %s%s", s->name, next, asks ? "." : "");
     if (!asks) {
-        concern_say(concern->sentence, " To stop it: %s", ADVICE(veto, s->name));
+        concern_offer(concern, "To stop it", ADVICE(veto, s->name));
     }
 }
 

@@ -8,7 +8,10 @@
 #ifndef EXPLAIN_CONCERNS_ROWS_H
 #define EXPLAIN_CONCERNS_ROWS_H
 
+#include "base/advice.h"
 #include "explain/concerns.h"
+
+_Static_assert(ADVICE_SIZE <= CONCERN_TEXT_SIZE, "a concern has room for every command");
 
 /* How long a step of an operation may wait for its target to accept a request. After that, a
  * concern reports the step as late. */
@@ -50,11 +53,12 @@ void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Sets the concern's command. Make `command` with the macro ADVICE (base/advice.h). */
 void concern_advise(struct concern *concern, const char *command);
-/* Appends "WORDS. PURPOSE: COMMAND" to the concern's sentence. */
+/* Ends the concern's sentence with ". PURPOSE: COMMAND", or with ": COMMAND" if `purpose` is "".
+ * Records where these parts are, so that nobody has to search the sentence for them. `purpose` must
+ * be a string constant. */
+void concern_offer(struct concern *concern, const char *purpose, const char *command);
+/* Appends `words` to the concern's sentence, and ends the sentence with the concern's command. */
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
-/* Splits a line that ends with a command, such as "epoch 8 stopped; noctuactl ...". Appends the
- * first part to the concern's text, and makes the rest the concern's command. */
-void concern_set_from_line(struct concern *concern, const char *line);
 
 /* Writes the concern's text, sentence and command for an outage of the active region. All concerns
  * about outages call this function, and so does `noctuactl explain`. */

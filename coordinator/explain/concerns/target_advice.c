@@ -10,7 +10,7 @@
 #include "rows.h"
 #include "explain/document_parts.h"
 
-#define BY_HAND ". Correct that first, in Route 53 or in the spec"
+#define BY_HAND ". Correct that first, in %s or in the spec"
 
 /* Appends the command for an adoption or a repair, with --skip for the gates that would refuse it.
  * Returns false, and appends nothing, if the command would be refused even with --skip. */
@@ -45,59 +45,80 @@ static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, 
     }
 }
 
-static bool has_remedy(const struct target_facts *target, const char *remedy) {
-    return target->remedy != NULL && text_equal(target->remedy, remedy);
-}
-
 void concern_advise_on_target(const struct facts *facts, uint32_t service,
                               const struct target_facts *target, struct concern *concern) {
     concern_say(concern->text, "%s", target->words);
     if (target->is_newer) {
         concern_advise(concern,
                        ADVICE(adopt, facts->state->services[service].name, target->points_to));
-    } else if (has_remedy(target, "spec")) {
+    } else if (target->remedy == TARGET_REMEDY_SPEC) {
         concern_advise(concern, ADVICE(spec_apply));
-    } else if (has_remedy(target, "edit")) {
-        concern_say(concern->text, BY_HAND);
+    } else if (target->remedy == TARGET_REMEDY_EDIT) {
+        concern_say(concern->text, BY_HAND, target_kinds[target->kind].provider);
     } else {
-        advise_adopt_or_repair(facts, service, has_remedy(target, "adopt"),
-                               has_remedy(target, "repair") || target_points_elsewhere(target),
-                               concern);
+        advise_adopt_or_repair(
+            facts, service, target->remedy == TARGET_REMEDY_ADOPT,
+            target->remedy == TARGET_REMEDY_REPAIR || target_points_elsewhere(target), concern);
     }
+}
+
+/* Returns why the step was refused. Log entries from below feature level 4 carry no cause, so for
+ * those entries the cause is recognised from the sentence. These three fragments are frozen: they
+ * describe what released versions have stored, and must not follow a rewording of the messages. */
+static enum step_cause cause_of_refusal(const struct step *step) {
+    if (step->cause != STEP_CAUSE_UNRECORDED) {
+        return step->cause;
+    }
+    if (text_starts_with(step->detail, "there is no fence ")) {
+        return STEP_CAUSE_NO_FENCE;
+    }
+    if (strstr(step->detail, "fence") != NULL) {
+        return STEP_CAUSE_WRONG_FENCE;
+    }
+    return strstr(step->detail, "NoSuchHostedZone") != NULL ? STEP_CAUSE_NO_TARGET
+                                                            : STEP_CAUSE_OTHER;
 }
 
 void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
                                    const struct step *step, struct concern *concern) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct execution *execution = &facts->state->services[service].execution;
+    bool of_zone = step->zone < spec->zone_count;
+    const struct spec_zone *zone = of_zone ? &spec->zones[step->zone] : &spec->latch.bucket;
+    enum step_cause cause = cause_of_refusal(step);
     struct target_facts target = {.result = TARGET_NOT_READ};
-    if (facts->target != NULL && step->zone < spec->zone_count) {
-        facts->target(facts->readings_context, spec->name, spec->zones[step->zone].id, &target);
+    if (facts->target != NULL && of_zone) {
+        facts->target(facts->readings_context, spec->name, zone->id, &target);
     }
     /* In two cases a plain repair would only fail again. Either the step was refused before it had
-     * recorded the zone's fence (in its INTENT log entry), or the step that Route 53 refused was
-     * itself part of a repair. The step's `detail` then says what the obstacle was. A wrong fence
-     * needs an adoption, and wrong records need a correction by hand. */
+     * recorded the zone's fence (in its INTENT log entry), or the step that the zone refused was
+     * itself part of a repair. Then a missing or wrong fence needs an adoption, and wrong records
+     * need a correction by hand. */
     bool was_hopeless = step->phase == STEP_REFUSED && !execution->cancelled &&
                         (step->fence_before[0] == '\0' || execution->kind == EXECUTION_REPAIR);
-    bool adopts =
-        step->phase == STEP_UNKNOWN || (was_hopeless && strstr(step->detail, "fence") != NULL);
+    bool of_fence = cause == STEP_CAUSE_NO_FENCE || cause == STEP_CAUSE_WRONG_FENCE;
+    bool adopts = step->phase == STEP_UNKNOWN || (was_hopeless && of_fence);
     bool by_hand = was_hopeless && !adopts && step->zone != TARGET_NUMBER_OF_LATCH;
     if (target.result == TARGET_RIGHT || target.result == TARGET_FOREIGN) {
         /* The leader has read the zone since the step failed. Choose the advice from that reading,
          * which is newer than the step's error. */
-        adopts = has_remedy(&target, "adopt") || step->phase == STEP_UNKNOWN;
-        by_hand = has_remedy(&target, "edit") || (by_hand && step->fence_before[0] != '\0');
+        adopts = target.remedy == TARGET_REMEDY_ADOPT || step->phase == STEP_UNKNOWN;
+        by_hand = target.remedy == TARGET_REMEDY_EDIT || (by_hand && step->fence_before[0] != '\0');
     }
     /* If the zone no longer exists, a person must make a new one. The new zone has no fence, so it
      * needs an adoption. */
-    adopts = adopts || (by_hand && strstr(step->detail, "NoSuchHostedZone") != NULL);
-    /* The step's detail may end with advice of its own (": run noctuactl ..."). Cut that advice
-     * off, because advise_adopt_or_repair below gives the complete command. */
-    const char *advice = strstr(step->detail, ": run noctuactl");
-    int length = (int)(advice != NULL ? (size_t)(advice - step->detail) : strlen(step->detail));
-    concern_say(concern->text, "%s%.*s%s", length == 0 ? "" : ": ", length, step->detail,
-                by_hand ? BY_HAND ", then go on" : "");
+    adopts = adopts || (by_hand && cause == STEP_CAUSE_NO_TARGET);
+    if (cause == STEP_CAUSE_NO_FENCE) {
+        /* Don't quote the step's detail here. It ends with advice of its own, and
+         * advise_adopt_or_repair below gives the complete command. */
+        concern_say(concern->text, ": there is no fence %s", zone->fence_name);
+    } else if (step->detail[0] != '\0') {
+        concern_say(concern->text, ": %s", step->detail);
+    }
+    if (by_hand) {
+        concern_say(concern->text, BY_HAND ", then go on",
+                    target_kinds[spec_zone_kind(zone)].provider);
+    }
     advise_adopt_or_repair(facts, service, adopts, true, concern);
 }
 

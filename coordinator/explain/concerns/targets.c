@@ -15,7 +15,8 @@
 #include "recent.h"
 
 /* Name servers must answer with the wrong region for this long before the alarm is sent. Their
- * answers depend on Route 53's health checks, which may need this long to change their result. */
+ * answers depend on the provider's health checks, which may need this long to change their result.
+ */
 #define ANSWERS_PAGE_AFTER_MS 30000
 #define REPAIR_TOLD_MS 300000 /* how long the alarm about an automatic repair stays open */
 #define UNWATCHED_PAGE_AFTER_MS 45000
@@ -116,7 +117,7 @@ bool concern_records_repaired(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* Whether Route 53's name servers send users to a region that isn't active, although the records
+/* Whether a zone's name servers send users to a region that isn't active, although the records
  * aren't known to be wrong: they name the active region, or the leader hasn't read them yet. */
 bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {

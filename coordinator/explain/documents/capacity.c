@@ -213,7 +213,7 @@ static bool raise_was_set_back(const struct facts *facts, uint32_t service, uint
 }
 
 bool document_short_of_capacity(const struct facts *facts, uint32_t service, char *text,
-                                size_t size) {
+                                size_t size, char command[ADVICE_SIZE]) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const struct spec_service *spec = &state->spec.services[service];
@@ -222,15 +222,17 @@ bool document_short_of_capacity(const struct facts *facts, uint32_t service, cha
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         if (raise_is_unmet(facts, service, c, &raise, why) ||
             raise_was_set_back(facts, service, c, &raise, why)) {
-            (void)snprintf(text, size, "%s has too little of %s%s%.150s; %s",
+            (void)snprintf(text, size, "%s has too little of %s%s%.150s",
                            document_region_name(state, s->active), spec->capacity[c].name,
-                           why[0] == '\0' ? "" : ": ", why, ADVICE(capacity, s->name));
+                           why[0] == '\0' ? "" : ": ", why);
+            (void)text_copy(command, ADVICE_SIZE, ADVICE(capacity, s->name));
             return true;
         }
     }
     if (has_not_warmed_up(state, service)) {
-        (void)snprintf(text, size, "%s took over as a cold standby, and its checks don't pass; %s",
-                       document_region_name(state, s->active), ADVICE(status, s->name));
+        (void)snprintf(text, size, "%s took over as a cold standby, and its checks don't pass",
+                       document_region_name(state, s->active));
+        (void)text_copy(command, ADVICE_SIZE, ADVICE(status, s->name));
         return true;
     }
     return false;

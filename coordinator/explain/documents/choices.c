@@ -6,10 +6,12 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/advice.h"
 #include "base/text.h"
 #include "forced.h"
+#include "explain/document_memory.h"
 #include "explain/document_mongo.h"
 
 /* What is known about a replica set that may keep its service from moving, and the list of choices
@@ -58,6 +60,16 @@ static void init_stuck(struct stuck *stuck, const struct facts *facts, uint32_t 
 static void end_line(json_t *choices, struct buffer *line) {
     document_append(choices, document_line(line));
     buffer_clear(line);
+}
+
+/* Appends the choice whose command is in the buffer, and empties the buffer for the next line. */
+static void end_offer(json_t *choices, const char *words, struct buffer *command) {
+    if (command->failed) {
+        document_memory_lack();
+    } else {
+        document_offer(choices, words, command->data);
+    }
+    buffer_clear(command);
 }
 
 /* Appends a failover command to paste. `dead` has the members to declare dead, as bits of their
@@ -209,11 +221,12 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
             &line,
             "%s: wait for more members to answer: those that answer can't elect a primary there",
             document_region_name(state, region));
+        end_line(stuck->choices, &line);
     } else {
         append_failover(state, stuck->service, region, &stuck->view.facts, lost ? stuck->silent : 0,
                         reading.failing, &line);
+        end_offer(stuck->choices, "", &line);
     }
-    end_line(stuck->choices, &line);
     if (reading.early_ms > 0) {
         buffer_append_format(&line,
                              "  but wait another %s: until then the set may elect a primary itself",
@@ -294,8 +307,8 @@ bool document_append_set_choices(const struct facts *facts, const struct move_pr
         return false;
     }
     if (stuck.view.facts.member_total == 0) {
-        document_append(choices, document_format("no node has read the replica set's config: %s",
-                                                 ADVICE(ready, stuck.spec->name)));
+        document_offer(choices, "no node has read the replica set's config",
+                       ADVICE(ready, stuck.spec->name));
         return true;
     }
     if (lost) {
@@ -339,13 +352,11 @@ bool document_append_choices_after_force(const struct facts *facts, uint32_t ser
         "\"%s\"",
         verdict.member == NONE_INDEX ? "each survivor" : set->members[verdict.member].host, fence);
     end_line(choices, &line);
-    buffer_append_text(&line, "it took effect, continue: ");
     append_failover(state, service, execution->to, set, 0, 0, &line);
-    end_line(choices, &line);
-    buffer_append_text(&line, "it didn't, declare the members dead again and retry: ");
+    end_offer(choices, "it took effect, continue", &line);
     append_failover(state, service, execution->to, set, execution->mongo.dead,
                     execution->skipped_gates, &line);
-    end_line(choices, &line);
+    end_offer(choices, "it didn't, declare the members dead again and retry", &line);
     buffer_append_text(&line, "the member can't be started: declare it dead, too, and never start "
                               "it again with its data: it may form a set of its own");
     end_line(choices, &line);
@@ -368,7 +379,8 @@ static uint32_t find_region_to_force(const struct stuck *stuck, struct reading *
     return NONE_INDEX;
 }
 
-bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size) {
+bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size,
+                            char command[ADVICE_SIZE]) {
     const struct state *state = facts->state;
     const char *name = state->services[service].name;
     struct stuck stuck;
@@ -381,28 +393,25 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
     if (!majority_is_lost(&stuck)) {
         return false;
     }
-    int used = snprintf(text, size, "%s of %s has no majority (%" PRIu32 " of %" PRIu32 "); ",
-                        stuck.view.facts.set_name, name, stuck.voters_alive, stuck.voters);
-    size_t left = used > 0 && (size_t)used < size ? size - (size_t)used : 0;
+    static const char question[] = "; are the others dead?";
+    (void)snprintf(text, size, "%s of %s has no majority (%" PRIu32 " of %" PRIu32 ")",
+                   stuck.view.facts.set_name, name, stuck.voters_alive, stuck.voters);
     buffer_init(&line, 0);
     uint32_t to = find_region_to_force(&stuck, &way_out);
     if (to != NONE_INDEX) {
-        buffer_append_text(&line, "are the others dead? ");
         append_failover(state, service, to, &stuck.view.facts, stuck.silent, way_out.failing,
                         &line);
     }
-    /* Give the failover command only if all of it fits into `text`, because a truncated command is
-     * useless. Otherwise point to `noctuactl explain`. */
-    bool fits = to != NONE_INDEX && !line.failed && line.size_bytes < left;
-    if (left > 0 && fits) {
-        (void)text_copy(text + used, left, line.data);
-    } else if (left > 0) {
-        (void)snprintf(text + used, left, "%s%s",
-                       spec_forbids_force(&stuck.spec->mongo) != NULL
-                           ? "the spec forbids a forced reconfiguration; "
-                           : "",
-                       ADVICE(explain, name));
+    /* Give the failover command only if all of it fits into one line with the text, because a
+     * truncated command is useless. Otherwise point to `noctuactl explain`. */
+    bool fits =
+        to != NONE_INDEX && !line.failed && strlen(text) + sizeof question + line.size_bytes < size;
+    if (fits) {
+        (void)text_append(text, size, "%s", question);
+    } else if (spec_forbids_force(&stuck.spec->mongo) != NULL) {
+        (void)text_append(text, size, "; the spec forbids a forced reconfiguration");
     }
+    (void)text_copy(command, ADVICE_SIZE, fits ? line.data : ADVICE(explain, name));
     buffer_finish(&line);
     return true;
 }

@@ -264,13 +264,6 @@ static json_t *headline(const struct story *story) {
                            document_region_name(state, s->active));
 }
 
-/* Appends a choice. `words` says what the command is for, or is "" if the command needs no
- * explanation. */
-static void offer(json_t *choices, const char *words, const char *command) {
-    document_append(choices,
-                    document_format("%s%s%s", words, words[0] == '\0' ? "" : ": ", command));
-}
-
 /* If Noctua wants to undo or redirect the open move, but is held back by the mode, a veto or
  * maintenance, offers the command that lets Noctua go ahead. If a pause holds it back, nothing is
  * offered here, because choices_of_open offers `noctuactl resume` anyway. */
@@ -278,8 +271,9 @@ static void offer_turn(const struct story *story, const struct course *course, j
     bool undoes = course->turn_to == story->facts->state->services[story->service].active;
     if (course->turn_gate == GATE_MODE || course->turn_gate == GATE_VETOED ||
         course->turn_gate == GATE_TARGET_MAINTENANCE) {
-        offer(choices, undoes ? "let Noctua undo the move" : "let Noctua redirect the move",
-              course->command);
+        document_offer(choices,
+                       undoes ? "let Noctua undo the move" : "let Noctua redirect the move",
+                       course->command);
     }
 }
 
@@ -291,24 +285,24 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     if (course_judge(story->facts, story->service, &course) && course.wait >= COURSE_GATE) {
         offer_turn(story, &course, choices);
     }
-    offer(choices, "wait", ADVICE(watch, name));
+    document_offer(choices, "wait", ADVICE(watch, name));
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool may_be_released = step_transition_find(step, ON_RELEASE) != NULL;
         if (may_be_released && step->attempts > 0 && execution->begun_index != 0) {
-            offer(choices, "its target is dead, and is settled later",
-                  ADVICE(release_step, name, step->name));
+            document_offer(choices, "its target is dead, and is settled later",
+                           ADVICE(release_step, name, step->name));
         }
     }
     if (execution->phase == EXECUTION_CANCELLING) {
         return;
     }
-    offer(choices, "", ADVICE(cancel, name));
+    document_offer(choices, "", ADVICE(cancel, name));
     const struct override *pause = state_override(state, OVERRIDE_PAUSE, name, NULL);
-    offer(choices, "",
-          pause == NULL               ? ADVICE(pause, name)
-          : pause->service[0] == '\0' ? ADVICE(resume_all)
-                                      : ADVICE(resume, name));
+    document_offer(choices, "",
+                   pause == NULL               ? ADVICE(pause, name)
+                   : pause->service[0] == '\0' ? ADVICE(resume_all)
+                                               : ADVICE(resume, name));
 }
 
 /* Appends to `choices` the command for a failover to the region `to`, with --skip for the gates
@@ -331,10 +325,10 @@ static bool offer_failover(const struct story *story, uint32_t to, const char *w
     if (error != CORE_OK || move.failing != 0) {
         return false;
     }
-    offer(choices, words,
-          ADVICE(failover, story->facts->state->services[story->service].name,
-                 document_region_name(story->facts->state, to), "",
-                 document_gate_list(skip, skips, sizeof skips)));
+    document_offer(choices, words,
+                   ADVICE(failover, story->facts->state->services[story->service].name,
+                          document_region_name(story->facts->state, to), "",
+                          document_gate_list(skip, skips, sizeof skips)));
     return true;
 }
 
@@ -353,10 +347,11 @@ static void offer_failovers(const struct story *story, json_t *choices) {
               any;
     }
     if (!any && story->is_down && outage_is_everywhere(story->facts, &story->outage)) {
-        offer(choices,
-              "every region of the service looks down, so no move helps. If users are served, "
-              "the probes are blocked or wrong; what they got",
-              ADVICE(status, spec->name));
+        document_offer(
+            choices,
+            "every region of the service looks down, so no move helps. If users are served, "
+            "the probes are blocked or wrong; what they got",
+            ADVICE(status, spec->name));
     } else if (!any) {
         document_append(
             choices,
@@ -402,26 +397,27 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     if (is_worth_waiting(story)) {
         document_append(choices, document_text("wait"));
         if (veto == NULL) {
-            offer(choices, "", ADVICE(veto, s->name));
+            document_offer(choices, "", ADVICE(veto, s->name));
         }
     }
     if (mode == MODE_OBSERVE) {
         return;
     }
     if (veto != NULL) {
-        offer(choices, "let it move",
-              veto->service[0] == '\0' ? ADVICE(unveto_all) : ADVICE(unveto, s->name));
+        document_offer(choices, "let it move",
+                       veto->service[0] == '\0' ? ADVICE(unveto_all) : ADVICE(unveto, s->name));
     }
     if (pause != NULL) {
-        offer(choices, "let it move",
-              pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
+        document_offer(choices, "let it move",
+                       pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
     }
     if (mode == MODE_ADVISE && to != NONE_INDEX && !story->lags && !s->suspect.approved) {
         uint32_t own = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
-        offer(choices, (story->automatic.failing & ~own) == 0 ? "" : "for when the gates pass",
-              ADVICE(approve, s->name, document_region_name(state, to)));
+        document_offer(choices,
+                       (story->automatic.failing & ~own) == 0 ? "" : "for when the gates pass",
+                       ADVICE(approve, s->name, document_region_name(state, to)));
         if (!s->suspect.rejected) {
-            offer(choices, "", ADVICE(reject, s->name));
+            document_offer(choices, "", ADVICE(reject, s->name));
         }
     }
 }
@@ -434,8 +430,8 @@ static void offer_unmaintenance(const struct story *story, json_t *choices) {
         state_override(state, OVERRIDE_MAINTENANCE, state->services[story->service].name,
                        document_region_name(state, story->outage.region));
     if (maintenance != NULL) {
-        offer(choices, "end the maintenance",
-              ADVICE(unmaintenance, maintenance->region, maintenance->service));
+        document_offer(choices, "end the maintenance",
+                       ADVICE(unmaintenance, maintenance->region, maintenance->service));
     }
 }
 
@@ -449,7 +445,7 @@ static json_t *choices_of(const struct story *story) {
     }
     if (!service_is_managed(s)) {
         uint32_t active = s->adopted ? s->active : state->spec.services[story->service].home;
-        offer(choices, "", ADVICE(adopt_to, s->name, document_region_name(state, active)));
+        document_offer(choices, "", ADVICE(adopt_to, s->name, document_region_name(state, active)));
         return choices;
     }
     const struct move_preview *move = story->asked != NULL ? story->asked : &story->automatic;
@@ -471,7 +467,7 @@ static json_t *choices_of(const struct story *story) {
         offer_unmaintenance(story, choices);
     }
     if (state->halted) {
-        offer(choices, "after replacing the node that differs", ADVICE(resume_automation));
+        document_offer(choices, "after replacing the node that differs", ADVICE(resume_automation));
     }
     bool has_set_choices = (wants_move || story->asked == NULL) &&
                            execution_kind_moves(move->kind) &&
@@ -602,7 +598,7 @@ json_t *document_explain(const struct facts *facts, uint32_t service,
     document_set(object, "loss", loss_of(&story));
     document_set(object, "evidence", evidence_of(&story));
     document_set(object, "cited", cited_of(&story));
-    document_set(object, "choices", choices_of(&story));
+    document_set_choices(object, choices_of(&story));
     document_set(object, "sent", sent_sentence(&story));
     document_set(object, "execution", document_execution(facts, service));
     document_set(object, "plan", preview == NULL ? NULL : document_plan(facts, preview));

@@ -199,10 +199,8 @@ bool document_append_old_side_choices(const struct facts *facts, uint32_t servic
     uint32_t region =
         view->primary == NONE_INDEX ? NONE_INDEX : view->facts.members[view->primary].region;
     if (region != NONE_INDEX) {
-        document_append(
-            choices,
-            document_format("the new set is lost for good, give those writes up: %s",
-                            ADVICE(adopt_to, s->name, document_region_name(facts->state, region))));
+        document_offer(choices, "the new set is lost for good, give those writes up",
+                       ADVICE(adopt_to, s->name, document_region_name(facts->state, region)));
     }
     return true;
 }

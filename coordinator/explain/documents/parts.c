@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/json.h"
 #include "base/text.h"
 #include "core/move.h"
 #include "explain/document_memory.h"
@@ -45,6 +46,35 @@ json_t *document_line(const struct buffer *line) {
         return NULL;
     }
     return document_text(line->data);
+}
+
+static json_t *choice_parts(const char *words, const char *command) {
+    json_t *parts = json_object();
+    document_set(parts, "words", document_text(words));
+    document_set(parts, "command", document_text(command));
+    return parts;
+}
+
+void document_offer(json_t *choices, const char *words, const char *command) {
+    document_append(choices, choice_parts(words, command));
+}
+
+void document_set_choices(json_t *object, json_t *choices) {
+    json_t *lines = json_is_array(choices) ? json_array() : NULL;
+    size_t i;
+    json_t *choice;
+    json_array_foreach(choices, i, choice) {
+        if (json_is_object(choice)) {
+            const char *words = json_member_text(choice, "words");
+            document_append(lines, json_sprintf("%s%s%s", words, words[0] == '\0' ? "" : ": ",
+                                                json_member_text(choice, "command")));
+        } else {
+            document_append(lines, json_incref(choice));
+            (void)json_array_set_new(choices, i, choice_parts(json_string_value(choice), ""));
+        }
+    }
+    document_set(object, "choices", lines);
+    document_set(object, "choice_parts", choices);
 }
 
 json_t *document_format(const char *format, ...) {

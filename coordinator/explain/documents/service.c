@@ -441,7 +441,7 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "execution", document_execution(facts, service));
     document_set(object, "overrides", overrides_of(state, s->name));
     document_set(object, "debts", debts_of(s));
-    document_set(object, "choices", urgent_choices(facts, &preview));
+    document_set_choices(object, urgent_choices(facts, &preview));
     document_set(object, "sentence", service_sentence(facts, service, &preview));
     json_t *concerns = document_summarize_service(facts, service, object);
     document_append_unmade_checks(facts, service, true, concerns);

@@ -1,6 +1,7 @@
 /* The JSON output of `noctuactl status` and of the endpoint /status: one screen that says whether
  * anything is wrong. It has a row for each service, with its state and what would happen if its
  * active region died. summary.c adds the concerns. explain/documents.h lists the keys. */
+#include <inttypes.h>
 #include <limits.h>
 #include <string.h>
 
@@ -84,20 +85,40 @@ const char *document_service_state(const struct facts *facts, uint32_t service) 
     return document_lacks_quorum(facts) ? "unknown" : "ok";
 }
 
-/* Says what will happen when the service's open confirm window ends: "waits for approval", or
- * "moves in ~20s". Returns NULL if a gate blocks the move, or if the time of the move isn't
- * known. */
-static json_t *if_window_ends(const struct facts *facts, uint32_t service) {
+/* What would happen to a service if its active region died now. */
+struct next {
+    json_t *words;        /* for people; NULL while the service moves */
+    const char *action;   /* "move", "ask" (for approval), "wait" (for approval) or "stay" */
+    const char *obstacle; /* for "stay": the name of a gate, or another code */
+    uint64_t in_ms;       /* for "move" and "ask", in whole seconds; otherwise UINT64_MAX */
+};
+
+static struct next stays(const char *obstacle, const char *words) {
+    return (struct next){document_text(words), "stay", obstacle, UINT64_MAX};
+}
+
+static struct next moves_in(uint64_t seconds, bool asks) {
+    return (struct next){
+        document_format("%s in ~%" PRIu64 "s", asks ? "asks for approval" : "moves", seconds),
+        asks ? "ask" : "move", NULL, seconds * 1000};
+}
+
+/* Finds what will happen when the service's open confirm window ends. Returns false if a gate
+ * blocks the move, or if the time of the move isn't known. */
+static bool if_window_ends(const struct facts *facts, uint32_t service, struct next *ret) {
     struct move_preview preview;
     preview_automatic(facts, service, &preview);
     if (document_waits_for_approval(facts, service, &preview)) {
-        return document_text("waits for approval");
+        *ret = (struct next){document_text("waits for approval"), "wait", NULL, UINT64_MAX};
+        return true;
     }
     uint64_t in_ms =
         document_moves_in_ms(facts, service, &preview, pace_window_ms(facts->state, service));
-    return in_ms == UINT64_MAX
-               ? NULL
-               : document_format("moves in ~%llus", (unsigned long long)(in_ms + 999) / 1000);
+    if (in_ms == UINT64_MAX) {
+        return false;
+    }
+    *ret = moves_in((in_ms + 999) / 1000, false);
+    return true;
 }
 
 static bool has_critical_check(const struct spec_service *spec) {
@@ -110,47 +131,57 @@ static bool has_critical_check(const struct spec_service *spec) {
 
 /* Says what would happen if the active region died now. `to` is the likely destination, or
  * NONE_INDEX. */
-static json_t *if_active_died(const struct facts *facts, uint32_t service, uint32_t to) {
+static struct next if_active_died(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct service *s = &facts->state->services[service];
     if (!s->adopted) {
-        return document_text("would only watch: not adopted");
+        return stays("not_adopted", "would only watch: not adopted");
     }
     if (s->released) {
-        return document_text("nothing: released");
+        return stays("released", "nothing: released");
     }
     if (is_moving(s)) {
-        return json_null();
+        return (struct next){.in_ms = UINT64_MAX};
     }
     if (document_lacks_quorum(facts)) {
-        return document_text("nothing: no quorum");
+        return stays("no_quorum", "nothing: no quorum");
     }
     if (spec->mode == MODE_OBSERVE) {
-        return document_text("nothing: observe");
+        return stays("observe", "nothing: observe");
     }
     if (find_override(facts, OVERRIDE_MAINTENANCE, service, s->active) != NULL) {
-        return document_text("nothing: in maintenance");
+        return stays("maintenance", "nothing: in maintenance");
     }
     if (to == NONE_INDEX) {
-        return document_text("stays: no target is fit");
+        return stays("no_target", "stays: no target is fit");
     }
     if (facts->state->feature_level >= 4 && !has_critical_check(spec) &&
         !spec_promotes(&spec->mongo)) {
-        return document_text("stays: no check would notice");
+        return stays("no_check", "stays: no check would notice");
     }
-    json_t *window = s->suspect.open ? if_window_ends(facts, service) : NULL;
-    if (window != NULL) {
+    struct next window;
+    if (s->suspect.open && if_window_ends(facts, service, &window)) {
         return window;
     }
     struct rehearsal rehearsal;
     rehearse(facts, service, NONE_INDEX, &rehearsal);
     const char *obstacle = rehearsal_obstacle(&rehearsal);
     if (obstacle != NULL) {
-        return document_format("blocked: %s", obstacle);
+        return (struct next){document_format("blocked: %s", obstacle), "stay", obstacle,
+                             UINT64_MAX};
     }
-    return document_format(
-        spec->mode == MODE_AUTO ? "moves in ~%llus" : "asks for approval in ~%llus",
-        (unsigned long long)pace_promise_ms(spec, steady_confirm_ms(facts->state, service)) / 1000);
+    return moves_in(pace_promise_ms(spec, steady_confirm_ms(facts->state, service)) / 1000,
+                    spec->mode != MODE_AUTO);
+}
+
+/* Sets the key `if_active_died` for people, and the key `next` with the same facts for programs. */
+static void set_next(json_t *row, struct next next) {
+    json_t *codes = json_object();
+    document_set(codes, "action", document_text(next.action));
+    document_set(codes, "obstacle", document_text(next.obstacle));
+    document_set(codes, "in_ms", document_known(next.in_ms));
+    document_set(row, "if_active_died", next.words);
+    document_set(row, "next", codes);
 }
 
 static uint32_t likely_destination(const struct facts *facts, uint32_t service) {
@@ -269,7 +300,7 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     document_set(row, "state", document_text(document_service_state(facts, service)));
     document_set(row, "target", document_region(state, to));
     document_set(row, "lag_ms", document_known(document_set_lag_ms(facts, service, to)));
-    document_set(row, "if_active_died", if_active_died(facts, service, to));
+    set_next(row, if_active_died(facts, service, to));
     document_set(row, "suspect_region",
                  s->suspect.open ? document_region(state, s->suspect.region) : NULL);
     document_set(row, "confirming_ms", document_known(document_confirming_ms(facts, service)));

@@ -42,6 +42,21 @@ static void note_concern(struct summary *summary, const struct concern *concern)
     }
 }
 
+/* Returns the parts of the concern's sentence, for readers that show its command separately.
+ * `before` is put in front of the statement. */
+static json_t *sentence_parts(const char *before, const struct concern *concern) {
+    bool has_command = concern->purpose != NULL;
+    json_t *parts = json_object();
+    document_set(parts, "statement",
+                 has_command ? document_format("%s%.*s.", before, (int)concern->statement_length,
+                                               concern->sentence)
+                             : document_format("%s%s", before, concern->sentence));
+    document_set(parts, "purpose", document_text(concern->purpose));
+    document_set(parts, "command",
+                 has_command ? document_text(concern->sentence + concern->command_offset) : NULL);
+    return parts;
+}
+
 static void add_concern_row(void *context, const struct concern *concern) {
     struct summary *summary = context;
     const struct state *state = summary->facts->state;
@@ -56,6 +71,7 @@ static void add_concern_row(void *context, const struct concern *concern) {
                      ? NULL
                      : document_text(state->services[concern->service].name));
     document_set(row, "sentence", document_text(concern->sentence));
+    document_set(row, "sentence_parts", sentence_parts("", concern));
     document_set(row, "text", document_text(concern->text));
     document_set(row, "command", document_text(concern->command));
     document_set(row, "level", document_text(concern_level_text(concern->level)));
@@ -105,8 +121,8 @@ static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT
     }
 }
 
-/* Returns the summary for a group without any concern. */
-static json_t *calm_sentence(const struct state *state) {
+/* Writes the summary for a group without any concern into the sentence of `calm`. */
+static void say_calm(const struct state *state, struct concern *calm) {
     uint32_t managed = 0;
     uint32_t last = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -114,21 +130,20 @@ static json_t *calm_sentence(const struct state *state) {
         last = service_is_managed(&state->services[s]) ? s : last;
     }
     if (state->spec.service_count == 0) {
-        return document_text("The group runs, and has no service yet.");
+        concern_say(calm->sentence, "The group runs, and has no service yet.");
+    } else if (managed == 0) {
+        concern_say(calm->sentence, "No service is adopted, so Noctua only watches");
+        concern_offer(calm, "Next", ADVICE(adopt, state->services[0].name));
+    } else if (state->spec.service_count == 1) {
+        concern_say(calm->sentence, "All is well: %s serves from %s.", state->services[last].name,
+                    document_region_name(state, state->services[last].active));
+    } else if (managed < state->spec.service_count) {
+        concern_say(calm->sentence,
+                    "All is well. Noctua manages %" PRIu32 " of %" PRIu32 " services.", managed,
+                    state->spec.service_count);
+    } else {
+        concern_say(calm->sentence, "All is well with all %" PRIu32 " services.", managed);
     }
-    if (managed == 0) {
-        return document_format("No service is adopted, so Noctua only watches. Next: %s",
-                               ADVICE(adopt, state->services[0].name));
-    }
-    if (state->spec.service_count == 1) {
-        return document_format("All is well: %s serves from %s.", state->services[last].name,
-                               document_region_name(state, state->services[last].active));
-    }
-    if (managed < state->spec.service_count) {
-        return document_format("All is well. Noctua manages %" PRIu32 " of %" PRIu32 " services.",
-                               managed, state->spec.service_count);
-    }
-    return document_format("All is well with all %" PRIu32 " services.", managed);
 }
 
 static json_t *summary_sentence(const struct summary *summary) {
@@ -160,8 +175,13 @@ json_t *document_outlook(const struct facts *facts) {
 void document_summarize(const struct facts *facts, json_t *status) {
     struct summary summary = {.facts = facts, .rows = json_array()};
     concerns_each(facts, add_concern_row, &summary);
-    document_set(status, "summary",
-                 summary.has_first ? summary_sentence(&summary) : calm_sentence(facts->state));
+    if (!summary.has_first) {
+        say_calm(facts->state, &summary.first);
+    }
+    char before[CONCERN_TEXT_SIZE] = "";
+    say_all_urgent(&summary, before);
+    document_set(status, "summary", summary_sentence(&summary));
+    document_set(status, "summary_parts", sentence_parts(before, &summary.first));
     document_set(status, "level", summary_level(&summary));
     document_set(status, "concerns", summary.rows);
 }

@@ -245,10 +245,10 @@ static json_t *web_page_of_group(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *status = document_status(facts);
     json_t *page = document_pick(status, "cluster leader node wall_at age_ms automation outlook "
-                                         "summary level concerns");
+                                         "summary summary_parts level concerns");
     json_t *services = pick_rows(status, "services",
-                                 "name owner active mode state target if_active_died confirming_ms "
-                                 "confirm_ms errors rto_ms move");
+                                 "name owner active mode state target if_active_died next "
+                                 "confirming_ms confirm_ms errors rto_ms move");
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct execution *execution = &state->services[s].execution;
         bool has_ended = execution->phase == EXECUTION_ENDED;
@@ -280,8 +280,8 @@ static json_t *web_page_of_group(const struct facts *facts) {
  * last operation, but the web page shows those of the next failover. */
 static json_t *explanation_of(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
-    json_t *explanation =
-        pick_keys(document_explain(facts, service, NULL), "to gates loss choices unmade_checks");
+    json_t *explanation = pick_keys(document_explain(facts, service, NULL),
+                                    "to gates loss choices choice_parts unmade_checks");
     if (document_is_moving(s) || s->suspect.open) {
         return explanation;
     }

@@ -1,27 +1,21 @@
 /* Removes possible secrets from the JSON that the HTTP port serves. That port asks for no client
  * certificate, so anybody who reaches it can read the JSON, and a runbook's program may print a
- * password. Therefore the port shows how a program ended, but never the program's output or
- * arguments. Of the URL in a runbook's step, it shows only the host. The functions are declared in
- * withheld.h and explain/page.h. */
+ * password. Therefore the port shows a program's name and the phase of its step, but none of the
+ * step's other texts, because any of them may quote the program's output. The kind of the step
+ * decides this, never its wording. Of the URL in a runbook's step, the port shows only the host.
+ * The functions are declared in withheld.h and explain/page.h. */
 #include "withheld.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/text.h"
 #include "explain/page.h"
 
-/* `detail` says how a runbook's program ended, in the form "ended with status 3: LAST LINE OF
- * OUTPUT". Returns the length of the part before the output, which is the part that the HTTP port
- * may show. */
-static int length_before_output(const char *detail) {
-    const char *output = strstr(detail, ": ");
-    return (int)(output == NULL ? strlen(detail) : (size_t)(output - detail));
-}
-
-int document_shown_length(const struct facts *facts, const struct run_step *step) {
-    return facts->for_http && step->what.kind == RUN_PROGRAM ? length_before_output(step->detail)
-                                                             : (int)strlen(step->detail);
+const char *document_shown_detail(const struct facts *facts, const struct run_step *step) {
+    return facts->for_http && step->what.kind == RUN_PROGRAM ? run_step_phase_text(step->phase)
+                                                             : step->detail;
 }
 
 json_t *document_status_for_http(const struct facts *facts) {
@@ -30,11 +24,11 @@ json_t *document_status_for_http(const struct facts *facts) {
     return document_status(&shown);
 }
 
-/* Whether the event's `detail` may contain the output of a runbook's program. An event about a run
- * doesn't say which step its detail came from. So the detail is assumed to contain output, unless
- * it equals the text or the detail of one of the run's steps that runs no program. */
+/* Whether the event's `detail` may contain the output of a runbook's program. Only the event that
+ * asks a person copies a step's text into its detail, and it doesn't say from which step. So the
+ * detail counts as output, unless it is an exact copy from a step that runs no program. */
 static bool may_quote_output(const struct state *state, const struct event *event) {
-    if (event->kind != EVENT_RUN_ASKS && event->kind != EVENT_RUN_ENDED) {
+    if (event->kind != EVENT_RUN_ASKS) {
         return false;
     }
     const struct run *run = state_find_run(state, event->value);
@@ -53,7 +47,7 @@ json_t *document_event_for_http(const struct state *state, uint64_t number) {
     if (!may_quote_output(state, &event)) {
         return document_timed_event(state, number);
     }
-    event.detail[length_before_output(event.detail)] = '\0';
+    event.detail[0] = '\0';
     json_t *row = document_event(&event, number);
     document_set(row, "took_ms", NULL);
     return row;
@@ -71,11 +65,6 @@ json_t *document_pick(const json_t *from, const char *keys) {
     return picked;
 }
 
-static const char *text_of(const json_t *object, const char *key) {
-    const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL ? "" : text;
-}
-
 /* Returns only the host of a URL, because its user, path and query may hold a token. */
 static json_t *host_of(const char *url) {
     const char *scheme_end = strstr(url, "://");
@@ -87,19 +76,15 @@ static json_t *host_of(const char *url) {
 }
 
 static json_t *step_for_http(const json_t *step) {
-    static const char *const of_output[] = {"detail", "trouble"};
     json_t *row = document_pick(step, "index kind text phase detail trouble took_ms usual_ms");
-    const char *kind = text_of(step, "kind");
-    const char *text = text_of(step, "text");
+    const char *kind = json_member_text(step, "kind");
+    const char *text = json_member_text(step, "text");
     if (text_equal(kind, run_step_kind_text(RUN_HTTP))) {
         document_set(row, "text", host_of(text));
     } else if (text_equal(kind, run_step_kind_text(RUN_PROGRAM))) {
         document_set(row, "text", document_format("%.*s", (int)strcspn(text, " \t\n"), text));
-        for (size_t i = 0; i < ARRAY_LENGTH(of_output); i++) {
-            const char *words = text_of(step, of_output[i]);
-            document_set(row, of_output[i],
-                         document_format("%.*s", length_before_output(words), words));
-        }
+        document_set(row, "detail", NULL);
+        document_set(row, "trouble", NULL);
     }
     return row;
 }

@@ -142,8 +142,9 @@ static json_t *move(const Noctua__MoveRequest *wanted, Noctua__Reply *reply) {
         if (text_equal(service->held, "")) {
             return NULL;
         }
-        return json_pack("{s:[s], s:[s]}", "failing", service->held, "choices",
-                         "wait or: noctuactl failover lags --skip replication_lag");
+        return json_pack("{s:[s], s:[{s:s}, {s:s}]}", "failing", service->held, "choice_parts",
+                         "words", "noctuactl failover won't help here", "command",
+                         "noctuactl failover lags --skip replication_lag");
     }
     if (!wanted->dry_run) {
         size_t used = strlen(group.began);
@@ -214,7 +215,9 @@ enum error_code connection_call(struct connection *connection, Noctua__Request *
         group.in_maintenance = true;
     }
     reply->document = document == NULL ? strdup("") : json_dumps(document, 0);
-    reply->message = strdup("nobody has adopted it. First: noctuactl adopt it");
+    reply->message = strdup("Reworded. See noctuactl status, then noctuactl adopt it");
+    reply->reason = strdup("nobody has adopted it");
+    reply->command = strdup("noctuactl adopt it");
     json_decref(document);
     *ret_reply = reply;
     return ERROR_OK;

@@ -177,6 +177,11 @@ static const struct {
                NUMBER(STEP_REFUSED),
                NUMBER(STEP_UNKNOWN),
                NUMBER(STEP_RELEASED),
+               NUMBER(STEP_CAUSE_UNRECORDED),
+               NUMBER(STEP_CAUSE_OTHER),
+               NUMBER(STEP_CAUSE_NO_FENCE),
+               NUMBER(STEP_CAUSE_WRONG_FENCE),
+               NUMBER(STEP_CAUSE_NO_TARGET),
 #define X(name, word, manual, doc) NUMBER(GATE_##name),
                GATE_TABLE(X)
 #undef X
@@ -233,6 +238,7 @@ static const struct {
     {&noctua__move_ending__descriptor, MOVE_ENDING_COUNT},
     {&noctua__step_kind__descriptor, STEP_KIND_COUNT},
     {&noctua__step_phase__descriptor, STEP_PHASE_COUNT},
+    {&noctua__step_cause__descriptor, STEP_CAUSE_COUNT},
     {&noctua__event_kind__descriptor, EVENT_KIND_COUNT},
 };
 

@@ -57,7 +57,7 @@ TEST(test_what_somebody_else_changed, PLAYED) {
     begin(&looking, scene);
     scene_answer(scene, scene_read(scene));
     assert_int_equal(found(&looking)->result, INSPECTION_FOREIGN);
-    assert_string_equal(found(&looking)->remedy, "repair");
+    assert_int_equal(found(&looking)->remedy, TARGET_REMEDY_REPAIR);
     assert_non_null(strstr(found(&looking)->words, "198.51.100.7"));
     end(&looking);
 }
@@ -94,7 +94,7 @@ TEST(test_records_of_another_region, PLAYED) {
     assert_int_equal(found(&looking)->result, INSPECTION_ELSEWHERE);
     assert_string_equal(found(&looking)->points_to, "us-west-2");
     assert_string_equal(found(&looking)->words, "records still point to us-west-2");
-    assert_string_equal(found(&looking)->remedy, "repair");
+    assert_int_equal(found(&looking)->remedy, TARGET_REMEDY_REPAIR);
     end(&looking);
 }
 
@@ -140,7 +140,7 @@ TEST(test_elsewhere_without_a_fence, PLAYED) {
     scene_answer(scene, scene_read(scene));
     assert_int_equal(found(&looking)->result, INSPECTION_FOREIGN);
     assert_string_equal(found(&looking)->points_to, "us-west-2");
-    assert_string_equal(found(&looking)->remedy, "adopt");
+    assert_int_equal(found(&looking)->remedy, TARGET_REMEDY_ADOPT);
     assert_non_null(strstr(found(&looking)->words, "us-west-2, and the fence is gone"));
     end(&looking);
 }
@@ -177,7 +177,7 @@ TEST(test_a_fence_that_is_gone, PLAYED) {
     begin(&looking, scene);
     scene_answer(scene, scene_read(scene));
     assert_int_equal(found(&looking)->result, INSPECTION_FOREIGN);
-    assert_string_equal(found(&looking)->remedy, "adopt");
+    assert_int_equal(found(&looking)->remedy, TARGET_REMEDY_ADOPT);
     end(&looking);
 }
 
@@ -251,7 +251,7 @@ TEST(test_a_replica_set_without_a_fence, PLAYED) {
     struct looking looking;
     scene_answer(scene, begin_with_a_set(&looking, scene, NULL));
     assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
-    assert_string_equal(found_of_set(&looking)->remedy, "adopt");
+    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_ADOPT);
     end(&looking);
 }
 
@@ -274,7 +274,7 @@ TEST(test_a_new_config_is_read_at_once, PLAYED) {
     assert_ptr_equal(scene_read(scene)->target, set);
     scene_answer(scene, scene_read(scene));
     assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
-    assert_string_equal(found_of_set(&looking)->remedy, "adopt");
+    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_ADOPT);
     end(&looking);
 }
 
@@ -283,7 +283,7 @@ TEST(test_a_fence_that_vanishes_again, PLAYED) {
     struct looking looking;
     scene->group.state->services[0].set_fence_restored = true;
     scene_answer(scene, begin_with_a_set(&looking, scene, NULL));
-    assert_string_equal(found_of_set(&looking)->remedy, "spec");
+    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_SPEC);
     assert_non_null(strstr(found_of_set(&looking)->words, "`steer: primary`"));
     end(&looking);
 }
@@ -296,7 +296,7 @@ TEST(test_a_set_with_the_fence_of_another_service, PLAYED) {
     (void)TEXT_COPY(s->services[spec_add_service(&s->spec, "admin")].name, "admin");
     fence_format(read->target->fence, s->cluster, "admin/1.1/1");
     scene_answer(scene, read);
-    assert_string_equal(found_of_set(&looking)->remedy, "spec");
+    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_SPEC);
     assert_string_equal(found_of_set(&looking)->words,
                         "the set has the fence of admin, and only one service can steer a set: "
                         "write `steer: none` in `mongo` of nocturnal");
@@ -310,7 +310,7 @@ TEST(test_a_replica_set_with_two_fences, PLAYED) {
     scene_fail_read(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE), ERROR_CONFLICT,
                     "members carry different fences");
     assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
-    assert_string_equal(found_of_set(&looking)->remedy, "ready");
+    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_INVESTIGATE);
     end(&looking);
 }
 
@@ -323,7 +323,7 @@ TEST(test_the_old_side_of_a_forced_config, PLAYED) {
     scene->group.state->services[0].epoch = 2;
     scene_answer(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE));
     assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
-    assert_string_equal(found_of_set(&looking)->remedy, "ready");
+    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_INVESTIGATE);
     assert_non_null(strstr(found_of_set(&looking)->words, "older than the forced one"));
     assert_int_equal(found(&looking)->result, INSPECTION_RIGHT);
     end(&looking);

@@ -190,7 +190,7 @@ TEST(test_what_is_wrong, LATCHED) {
     inspect(scene, &zone, &latch);
     assert_int_equal(zone.result, INSPECTION_ELSEWHERE);
     assert_int_equal(latch.result, INSPECTION_FOREIGN);
-    assert_string_equal(latch.remedy, "repair");
+    assert_int_equal(latch.remedy, TARGET_REMEDY_REPAIR);
     assert_non_null(strstr(latch.words, "EVICT-us-east-1 -> KEEP-us-east-1"));
     records_make_state(HALVES(STANDBY, HOME), &zone_of(scene)->state);
     latch_of(scene)->fence_present = false;

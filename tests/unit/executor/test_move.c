@@ -253,9 +253,10 @@ TEST(test_a_repair, PLAYED) {
 }
 
 /* What is found when reading for the intent, and in which words the step is refused. */
-static void refused_at_intent(struct scene *scene, const char *words) {
+static void refused_at_intent(struct scene *scene, enum step_cause cause, const char *words) {
     const struct command_step *fields = &scene_proposal(scene, COMMAND_OUTCOME)->command.step;
     assert_int_equal(fields->outcome, STEP_REFUSED);
+    assert_int_equal(fields->cause, cause);
     if (strstr(fields->detail, words) == NULL) {
         fail_msg("'%s' doesn't say '%s'", fields->detail, words);
     }
@@ -269,7 +270,16 @@ TEST(test_a_move_never_expects_no_fence, PLAYED) {
     the_target(scene)->fence_present = false;
     begin_move(scene);
     scene_answer(scene, scene_read(scene));
-    refused_at_intent(scene, "run noctuactl adopt nocturnal first");
+    refused_at_intent(scene, STEP_CAUSE_NO_FENCE, "run noctuactl adopt nocturnal first");
+}
+
+TEST(test_no_cause_is_proposed_below_feature_level_4, PLAYED) {
+    struct scene *scene = *state;
+    scene->group.state->feature_level = 3;
+    the_target(scene)->fence_present = false;
+    begin_move(scene);
+    scene_answer(scene, scene_read(scene));
+    refused_at_intent(scene, STEP_CAUSE_UNRECORDED, "there is no fence");
 }
 
 TEST(test_another_groups_fence, PLAYED) {
@@ -277,7 +287,7 @@ TEST(test_another_groups_fence, PLAYED) {
     (void)TEXT_COPY(the_target(scene)->fence, "staging/nocturnal/5.1/0");
     begin_move(scene);
     scene_answer(scene, scene_read(scene));
-    refused_at_intent(scene, "another group's: staging/nocturnal/5.1/0");
+    refused_at_intent(scene, STEP_CAUSE_WRONG_FENCE, "another group's: staging/nocturnal/5.1/0");
 }
 
 TEST(test_a_group_whose_name_begins_alike, PLAYED) {
@@ -285,14 +295,14 @@ TEST(test_a_group_whose_name_begins_alike, PLAYED) {
     (void)TEXT_COPY(the_target(scene)->fence, "void(prod2/nocturnal/5.1/0)");
     begin_move(scene);
     scene_answer(scene, scene_read(scene));
-    refused_at_intent(scene, "another group's");
+    refused_at_intent(scene, STEP_CAUSE_WRONG_FENCE, "another group's");
 }
 
 TEST(test_a_record_that_is_not_there, PLAYED) {
     struct scene *scene = *state;
     begin_move(scene);
     scene_fail_read(scene, scene_read(scene), ERROR_NOT_FOUND, "record nocturnal.com A is missing");
-    refused_at_intent(scene, "record nocturnal.com A is missing");
+    refused_at_intent(scene, STEP_CAUSE_NO_TARGET, "record nocturnal.com A is missing");
 }
 
 TEST(test_what_can_pass_ends_no_step, PLAYED) {

@@ -132,30 +132,31 @@ TEST(test_overrides, SHOWN) {
 static void target(const void *context, const char *service, const char *zone,
                    struct target_facts *ret) {
     (void)service, (void)zone;
-    *ret = (struct target_facts){
-        .result = TARGET_FOREIGN, .words = "is and should be: A 1, A 2", .remedy = context};
+    *ret = (struct target_facts){.result = TARGET_FOREIGN,
+                                 .words = "is and should be: A 1, A 2",
+                                 .remedy = *(const enum target_remedy *)context};
 }
 
 TEST(test_foreign_change, SHOWN) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.target = target;
-    facts.readings_context = "repair";
+    facts.readings_context = &(enum target_remedy){TARGET_REMEDY_REPAIR};
     keep(document_status(&facts));
     EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: is and should be: A 1, A 2",
                      "noctuactl repair nocturnal"},
                     {"not ready", "nocturnal", "a move would not go through now (zone Z1)",
                      "noctuactl ready nocturnal"});
-    facts.readings_context = "adopt";
+    facts.readings_context = &(enum target_remedy){TARGET_REMEDY_ADOPT};
     keep(document_status(&facts));
     expect_text("concerns.0.command", "noctuactl adopt nocturnal");
 }
 
 /* The failover has switched, and its DNS step was refused before anything was sent. */
-static void refuse_dns(const char *why, struct facts *ret) {
+static void refuse_dns(enum step_cause cause, const char *why, struct facts *ret) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK);
-    struct command_step refusal = {.step = 1, .outcome = STEP_REFUSED};
+    struct command_step refusal = {.step = 1, .outcome = STEP_REFUSED, .cause = cause};
     (void)TEXT_COPY(refusal.detail, why);
     assert_int_equal(group_step(&group, COMMAND_OUTCOME, &refusal), CORE_OK);
     scene_facts(&group, LEADER_PLACE, ret);
@@ -164,33 +165,99 @@ static void refuse_dns(const char *why, struct facts *ret) {
 /* Neither `adopt` nor `repair` can write an address back into an alias. */
 TEST(test_a_record_that_only_a_person_can_correct, SHOWN) {
     struct facts facts;
-    refuse_dns("record a.com A is no alias", &facts);
+    refuse_dns(STEP_CAUSE_OTHER, "record a.com A is no alias", &facts);
     keep(document_status(&facts));
     expect_text("concerns.0.text",
                 "epoch 2 is between two regions: step dns is refused: record a.com A is no alias. "
                 "Correct that first, in Route 53 or in the spec, then go on");
     expect_text("concerns.0.command", "noctuactl repair nocturnal");
     facts.target = target;
-    facts.readings_context = "edit";
+    facts.readings_context = &(enum target_remedy){TARGET_REMEDY_EDIT};
     keep(document_status(&facts));
     expect_text("concerns.1.word", "FOREIGN CHANGE");
     expect_null("concerns.1.command");
-    facts.readings_context = "repair"; /* the person has done so */
+    facts.readings_context =
+        &(enum target_remedy){TARGET_REMEDY_REPAIR}; /* the person has done so */
     keep(document_status(&facts));
     assert_null(strstr(json_string_value(at("concerns.0.text")), "Correct"));
 }
 
 TEST(test_a_zone_that_is_gone, SHOWN) {
     struct facts facts;
-    refuse_dns("NoSuchHostedZone", &facts);
+    refuse_dns(STEP_CAUSE_NO_TARGET, "NoSuchHostedZone", &facts);
     keep(document_status(&facts));
     assert_non_null(strstr(json_string_value(at("concerns.0.text")), "Correct that first"));
     expect_text("concerns.0.command", "noctuactl adopt nocturnal, then noctuactl repair nocturnal");
 }
 
+#define ONLY_REPAIR "noctuactl repair nocturnal"
+#define ADOPT_FIRST "noctuactl adopt nocturnal, then " ONLY_REPAIR
+
+/* The wording counts only in a step that an older version has stored without a cause. */
+TEST(test_the_cause_chooses_the_advice, SHOWN) {
+    static const struct {
+        enum step_cause cause;
+        const char *detail, *command;
+    } cases[] = {
+        {STEP_CAUSE_OTHER, "record fence.a.com, NoSuchHostedZone", ONLY_REPAIR},
+        {STEP_CAUSE_NO_FENCE, "reworded", ADOPT_FIRST},
+        {STEP_CAUSE_WRONG_FENCE, "reworded", ADOPT_FIRST},
+        {STEP_CAUSE_NO_TARGET, "reworded", ADOPT_FIRST},
+        {STEP_CAUSE_UNRECORDED, "record a.com A is no alias", ONLY_REPAIR},
+        {STEP_CAUSE_UNRECORDED, "the fence is another group's: x", ADOPT_FIRST},
+        {STEP_CAUSE_UNRECORDED, "NoSuchHostedZone: no such zone", ADOPT_FIRST},
+        {STEP_CAUSE_UNRECORDED, "there is no fence f: run noctuactl adopt it first", ADOPT_FIRST},
+    };
+    struct facts facts;
+    refuse_dns(STEP_CAUSE_OTHER, "", &facts);
+    struct step *step = &group_service(&group)->execution.steps[1];
+    for (size_t i = 0; i < ARRAY_LENGTH(cases); i++) {
+        step->cause = cases[i].cause;
+        (void)TEXT_COPY(step->detail, cases[i].detail);
+        keep(document_status(&facts));
+        expect_text("concerns.0.command", cases[i].command);
+        assert_null(strstr(json_string_value(at("concerns.0.text")), "noctuactl"));
+    }
+}
+
+TEST(test_a_cause_needs_feature_level_4, SHOWN) {
+    struct command_step refusal = {.step = 1, .outcome = STEP_REFUSED, .cause = STEP_CAUSE_OTHER};
+    group.state->feature_level = 3;
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK);
+    assert_int_equal(group_step(&group, COMMAND_OUTCOME, &refusal), CORE_NOT_SUPPORTED);
+    refusal.cause = STEP_CAUSE_UNRECORDED;
+    assert_int_equal(group_step(&group, COMMAND_OUTCOME, &refusal), CORE_OK);
+}
+
+TEST(test_sentences_come_with_their_parts, SHOWN) {
+    show_status(LEADER_PLACE);
+    expect_text("summary_parts.statement", "All is well: nocturnal serves from us-east-1.");
+    expect_null("summary_parts.command");
+    expect_text("services.0.next.action", "move");
+    expect_number("services.0.next.in_ms", 40000);
+    set_mode(MODE_OBSERVE);
+    show_status(LEADER_PLACE);
+    expect_text("services.0.next.action", "stay");
+    expect_text("services.0.next.obstacle", "observe");
+    expect_null("services.0.next.in_ms");
+    set_mode(MODE_AUTO);
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    show_status(LEADER_PLACE);
+    expect_null("services.0.next.action");
+    expect_text("summary_parts.statement", "nocturnal is moving from us-east-1 to us-west-2.");
+    expect_text("summary_parts.purpose", "To stop it");
+    expect_text("concerns.0.sentence_parts.command", "noctuactl cancel nocturnal --reason \"...\"");
+    explain();
+    expect_text("choices.0", "wait: noctuactl watch nocturnal");
+    expect_text("choice_parts.0.words", "wait");
+    expect_text("choice_parts.0.command", "noctuactl watch nocturnal");
+}
+
 TEST(test_a_cure_skips_what_would_refuse_it, SHOWN) {
     struct facts facts;
-    refuse_dns("there is no fence f: run noctuactl adopt nocturnal first", &facts);
+    refuse_dns(STEP_CAUSE_NO_FENCE, "there is no fence f: run noctuactl adopt nocturnal first",
+               &facts);
     keep(document_status(&facts));
     expect_text("concerns.0.command", "noctuactl adopt nocturnal, then noctuactl repair nocturnal");
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
@@ -315,6 +382,7 @@ TEST(test_too_little_capacity, SHOWN) {
     struct copies_facts copies = {.known = true, .ready = 5, .read_ms = 1, .words = ""};
     struct facts facts;
     char text[512];
+    char advice[ADVICE_SIZE];
     struct spec_service *spec = &group.state->spec.services[0];
     spec_add_capacity(&group.state->spec, "app")->replicas = 12;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -323,15 +391,15 @@ TEST(test_too_little_capacity, SHOWN) {
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.copies = tell_copies;
     facts.readings_context = &copies;
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     spec->capacity[0].replicas = 5; /* fewer will do */
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     copies = (struct copies_facts){.words = "not read yet"};
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     copies = (struct copies_facts){.read_ms = 1, .words = "no answer"};
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     (void)TEXT_COPY(spec->capacity[0].name, "another");
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
 }
 
 /* All 13 copies came: the peak of 12, and a tenth to spare. */
@@ -340,6 +408,7 @@ TEST(test_a_number_that_is_set_back, SHOWN) {
         .known = true, .asked = 2, .read_ms = 1, .words = "", .manager = "argocd"};
     struct facts facts;
     char text[512];
+    char advice[ADVICE_SIZE];
     (void)spec_add_capacity(&group.state->spec, "app");
     group_service(&group)->peaks[0] = 13;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -351,21 +420,24 @@ TEST(test_a_number_that_is_set_back, SHOWN) {
     facts.copies = tell_copies;
     facts.readings_context = &copies;
     copies.epoch = epoch - 1; /* the standby's number, before the move */
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     copies.epoch = epoch;
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     assert_non_null(strstr(text, "argocd has set the number back to 2 of 13"));
+    copies.manager = "noctuactl of a cron job"; /* a command in the words isn't the advice */
+    keep(document_status(&facts));
+    expect_text("concerns.0.command", "noctuactl capacity nocturnal");
     copies.asked = 12;
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     copies.asked = 2;
     copies.scales_to = 20;
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     facts.wall_ms += 86400000; /* the autoscaler follows the load again */
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     copies.scales_to = 4;
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     group.state->spec.services[0].capacity[0].replicas = 2;
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
 }
 
 TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
@@ -373,6 +445,7 @@ TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
         .known = true, .asked = 2, .read_ms = 1, .words = "", .epoch = UINT64_MAX};
     struct facts facts;
     char text[512];
+    char advice[ADVICE_SIZE];
     (void)spec_add_capacity(&group.state->spec, "app");
     group.state->spec.services[0].capacity[0].replicas = 6;
     group.state->feature_level = 2;
@@ -381,17 +454,17 @@ TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.copies = tell_copies;
     facts.readings_context = &copies;
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     struct command *command = group_new(COMMAND_FEATURE);
     command->feature.level = 3;
     assert_int_equal(group_do(&group, command), CORE_OK);
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
     group_carry_out(&group);
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
     assert_int_equal(group_move(&group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
     group_carry_out(&group);
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
 }
 
 static struct run *add_run(uint64_t number, enum run_phase phase) {

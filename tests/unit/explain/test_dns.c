@@ -82,9 +82,9 @@ TEST(test_a_preview_warns_of_records_that_cannot_follow, SHOWN) {
     } rows[] = {
         {{.result = TARGET_UNREADABLE, .words = "why"}, 1},
         {{.result = TARGET_IMMOVABLE, .words = "why"}, 1},
-        {{.result = TARGET_FOREIGN, .words = "why", .remedy = "adopt"}, 1},
-        {{.result = TARGET_FOREIGN, .words = "why", .remedy = "edit"}, 1},
-        {{.result = TARGET_FOREIGN, .words = "why", .remedy = "repair"}, 0},
+        {{.result = TARGET_FOREIGN, .words = "why", .remedy = TARGET_REMEDY_ADOPT}, 1},
+        {{.result = TARGET_FOREIGN, .words = "why", .remedy = TARGET_REMEDY_EDIT}, 1},
+        {{.result = TARGET_FOREIGN, .words = "why", .remedy = TARGET_REMEDY_REPAIR}, 0},
         {{.result = TARGET_RIGHT, .words = ""}, 0},
     };
     begin();

@@ -444,28 +444,32 @@ static const char *page(size_t size) {
     static char text[256];
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
-    text[0] = '\0';
-    return document_majority_line(&facts, 0, text, size) ? text : "none";
+    char command[ADVICE_SIZE];
+    if (!document_majority_line(&facts, 0, text, size, command)) {
+        return "none";
+    }
+    (void)text_append(text, size, " | %s", command);
+    return text;
 }
 
 TEST(test_one_line_for_a_page, SHOWN_WITH_SET) {
     assert_string_equal(page(256), "none");
     lose();
     assert_string_equal(page(256),
-                        "rs0 of nocturnal has no majority (2 of 5); are the others dead? " DECLARE
+                        "rs0 of nocturnal has no majority (2 of 5); are the others dead? | " DECLARE
                         " --reason \"...\"");
     /* Half a command would be another one. */
-    assert_string_equal(page(128), "rs0 of nocturnal has no majority (2 of 5); noctuactl explain "
+    assert_string_equal(page(128), "rs0 of nocturnal has no majority (2 of 5) | noctuactl explain "
                                    "nocturnal");
     assert_int_equal(strlen(page(30)), 29);
     spec_of_set()->on_majority_lost = MONGO_LOST_NEVER;
     assert_string_equal(page(256), "rs0 of nocturnal has no majority (2 of 5); the spec forbids a "
-                                   "forced reconfiguration; noctuactl explain nocturnal");
+                                   "forced reconfiguration | noctuactl explain nocturnal");
     spec_of_set()->on_majority_lost = MONGO_LOST_ASK;
     gone(W1);
     gone(W2);
     tell();
-    assert_string_equal(page(256), "rs0 of nocturnal has no majority (0 of 5); noctuactl explain "
+    assert_string_equal(page(256), "rs0 of nocturnal has no majority (0 of 5) | noctuactl explain "
                                    "nocturnal");
     spec_of_set()->used = false;
     assert_string_equal(page(256), "none");

@@ -133,6 +133,7 @@ struct command_step { /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH, LA
     /* For the INTENT of a step `force`: the version that the forced replica set config will be
      * requested with. */
     uint64_t forced_version;
+    enum step_cause cause; /* OUTCOME REFUSED, from feature level 4 on */
 };
 
 struct command_move {

@@ -9,6 +9,16 @@
 
 #include "core/limits.h"
 
+/* What a person should do about a zone, replica set or latch that the leader has found wrong. */
+enum target_remedy {
+    TARGET_REMEDY_NONE,
+    TARGET_REMEDY_ADOPT,       /* run `noctuactl adopt` */
+    TARGET_REMEDY_REPAIR,      /* run `noctuactl repair` */
+    TARGET_REMEDY_INVESTIGATE, /* no command is safe before a person has found the cause */
+    TARGET_REMEDY_EDIT,        /* correct the records by hand, because Noctua can't write them */
+    TARGET_REMEDY_SPEC,        /* change the spec as the finding describes */
+};
+
 /* The result of looking up a service's DNS records at name servers. If the records have different
  * results, the service gets the one that comes last in this enum. */
 enum answers_result {

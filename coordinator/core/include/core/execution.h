@@ -133,6 +133,17 @@ enum step_phase {
     STEP_PHASE_COUNT
 };
 
+/* Why a step was refused, as a code beside the sentence in `detail`. The advice for people is
+ * chosen by this code. */
+enum step_cause {
+    STEP_CAUSE_UNRECORDED, /* always so below feature level 4 */
+    STEP_CAUSE_OTHER,
+    STEP_CAUSE_NO_FENCE,
+    STEP_CAUSE_WRONG_FENCE, /* the fence belongs to another service or group, or to a later epoch */
+    STEP_CAUSE_NO_TARGET,   /* the target doesn't exist */
+    STEP_CAUSE_COUNT
+};
+
 struct step {
     char name[NAME_SIZE];
     enum step_kind kind;
@@ -161,6 +172,7 @@ struct step {
     char detail[REASON_SIZE]; /* the last message from the target */
     uint64_t started_wall_ms, ended_wall_ms;
     uint64_t start_index; /* log index at which the step started; 0 unless execution->has_stages */
+    enum step_cause cause;
 };
 
 /* The part of a node's report that a decision cites as evidence. */

@@ -54,6 +54,7 @@ struct target_kind_row {
     const char *word;
     enum target_family family;
     bool needs_sync, is_rationed;
+    const char *provider;
 };
 extern const struct target_kind_row target_kinds[TARGET_KIND_COUNT + 1];
 

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/dns.h"
 #include "core/state.h"
 #include "driver/driver.h"
 #include "poller/poller.h"
@@ -33,6 +34,7 @@ enum inspection_result {
 /* The finding about one target of one service. */
 struct inspection {
     char service[NAME_SIZE], zone[NAME_SIZE];
+    enum target_kind kind;
     uint64_t epoch; /* the service's epoch when the target was read */
 
     /* True if the operation of that epoch was still open, and could still change the target, when
@@ -41,12 +43,8 @@ struct inspection {
 
     uint64_t read_ms; /* CLOCK_BOOTTIME */
     enum inspection_result result;
-    char words[REASON_SIZE]; /* describes the problem; "" if the target is right */
-    /* If the result is INSPECTION_FOREIGN or INSPECTION_ELSEWHERE, one word that says what a person
-     * should do. "adopt" and "repair" mean to run that command of noctuactl. "ready" means that a
-     * person must investigate first. "edit" means that Noctua can't write these records, so a
-     * person must correct them. "spec" means to change the spec as `words` describes. */
-    const char *remedy;
+    char words[REASON_SIZE];   /* describes the problem; "" if the target is right */
+    enum target_remedy remedy; /* counts if the result is INSPECTION_FOREIGN or _ELSEWHERE */
     /* A region other than the active one to which some or all records point; "" if none is
      * known. */
     char points_to[NAME_SIZE];

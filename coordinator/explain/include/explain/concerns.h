@@ -64,6 +64,11 @@ struct concern {
 
     /* A sentence that anybody can understand on its own: "shop is between two regions." */
     char sentence[CONCERN_TEXT_SIZE];
+    /* The sentence may end with a command: "shop is moving. To stop it: noctuactl cancel shop".
+     * Then its first `statement_length` bytes are the statement ("shop is moving"), `purpose` is
+     * "To stop it", and the command begins at `command_offset`. Otherwise `purpose` is NULL. */
+    size_t statement_length, command_offset;
+    const char *purpose;
     /* The details, to be shown after the service's name. They have no full stop. */
     char text[CONCERN_TEXT_SIZE];
     /* A command line that would help a person in the present situation; "" if there is none. */

@@ -18,6 +18,13 @@ void document_append(json_t *array, json_t *value);
 json_t *document_text(const char *text);
 /* Returns the buffer's text as a JSON string, or NULL if the buffer ran out of memory. */
 json_t *document_line(const struct buffer *line);
+/* Appends a choice with a command to the array `choices`. `words` says what the command is for, or
+ * is "". A choice without a command is appended as a plain string. */
+void document_offer(json_t *choices, const char *words, const char *command);
+/* Sets two keys from the array `choices`, and releases the array. The key `choices` gets each
+ * choice as one line, and `choice_parts` gets its words and its command separately. Both keys are
+ * null if `choices` is no array. */
+void document_set_choices(json_t *object, json_t *choices);
 json_t *document_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
 json_t *document_number(uint64_t value);
 /* Like document_number, but UINT64_MAX means "unknown" and becomes null. */

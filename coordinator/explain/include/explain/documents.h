@@ -10,11 +10,13 @@
  * status    {cluster, leader, node, term, applied_index, wall_at, stale, age_ms,
  *           nodes {seen, total}, automation "on"|"off"|"halted", spare_observers,
  *           services [{name, owner, active, epoch, mode, state, target, lag_ms,
- *           if_active_died, suspect_region, confirming_ms, confirm_ms, verdict, rto_ms,
+ *           if_active_died, next {action, obstacle, in_ms}, suspect_region, confirming_ms,
+ *           confirm_ms, verdict, rto_ms,
  *           move {epoch, kind, phase, result, from, to, step, took_ms}}],
  *           regions [{name, maintenance}],
- *           summary, level, outlook,
- *           concerns [{word, service, sentence, text, command, level, alarm, since_at}]}
+ *           summary, summary_parts {statement, purpose, command}, level, outlook,
+ *           concerns [{word, service, sentence, sentence_parts {..}, text, command, level, alarm,
+ *           since_at}]}
  *           summary: the most urgent concern, as a sentence. level: its level (now, soon or know)
  *           outlook: the value of spare_observers (see below), explained in a sentence
  *           verdict: the group's votes on the active region. move: the open execution, or else the
@@ -41,7 +43,7 @@
  *           votes, hidden, arbiter, delay_s, sync_source, version, trouble, kept_out,
  *           rollback_age_ms, silent_in_rollback}],
  *           left_out [host], imposing [host]}, null without a replica set;
- *           choices [command or words]}
+ *           choices [command or words], choice_parts [{words, command}]}
  *           read: false if no node has read the set's config; `members` then lists the hosts
  *           of the spec's `uri`.
  *           kept_out: the member has had no vote since a forced reconfiguration.
@@ -55,7 +57,7 @@
  * explain   {service, state, headline, outage, to, gates [{gate, value, limit, result, doc}], passing,
  *           failing [], evidence [index],
  *           cited [{node, boot, sequence, down, first_index, last_index, suspect_age_ms}],
- *           choices [command], execution, sent, loss, unmade_checks [text],
+ *           choices [command], choice_parts [..], execution, sent, loss, unmade_checks [text],
  *           plan (of the move asked for)}
  * plan      {service, kind, from, to, epoch {old, new}, plan, rto_ms, expected_ms, decision_ms,
  *           steps [{name, target, now, then, needs []}], gates [..], passing, total, failing [],
@@ -113,6 +115,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/advice.h"
 #include "explain/facts.h"
 #include "explain/preview.h"
 
@@ -176,17 +179,18 @@ json_t *document_timed_event(const struct state *state, uint64_t number);
 /* Returns the event with this number, or NULL if the state doesn't keep it. */
 const struct event *document_find_event(const struct state *state, uint64_t number);
 
-/* If the service's replica set is known to have lost its majority, writes one line for an alarm and
- * returns true. The line states the loss, and the command to type if the silent members are dead.
- * Otherwise returns false. */
-bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size);
+/* If the service's replica set is known to have lost its majority, returns true, states the loss in
+ * `text`, and writes the command to type if the silent members are dead. If that command and the
+ * text together don't fit into `size` bytes, the command is `noctuactl explain`. */
+bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size,
+                            char command[ADVICE_SIZE]);
 
-/* Writes a line for people, with a command to type, if the region that took over is short of
+/* Writes a line for people, and a command to type, if the region that took over is short of
  * capacity. That is so if it runs fewer replicas than the move asked for, or if it was a cold
  * standby (a region scaled to zero) and doesn't pass its checks. Only the leader knows the numbers
  * of replicas. Returns false if there is nothing to say. */
 bool document_short_of_capacity(const struct facts *facts, uint32_t service, char *text,
-                                size_t size);
+                                size_t size, char command[ADVICE_SIZE]);
 #define TARGET_LINE_SIZE 512
 /* Writes what is wrong with a zone, latch or replica set, and the command that helps. */
 void document_target_line(const struct facts *facts, uint32_t service,

@@ -86,11 +86,9 @@ struct target_facts {
     bool is_fenced;   /* the records point to the wrong region, but their fence is right */
     bool of_old_side; /* the replica set's config is older than the last forced config */
     enum mongo_concern write_concern; /* only for a replica set */
-    /* Each of the next four texts is NULL or "" if there is nothing to say.
-     *
-     * `remedy` is one word for what mends the target, such as "repair" or "adopt". Struct
-     * inspection (executor/inspector.h) lists the words. */
-    const char *remedy;
+    enum target_kind kind;
+    enum target_remedy remedy;
+    /* Each of the next three texts is NULL or "" if there is nothing to say. */
     const char *points_to; /* a region other than the active one to which records point */
     const char *ttl;       /* describes a TTL in the zone that differs from the spec's */
     const char *sets;      /* what a move would leave wrong in weighted or failover record sets */
