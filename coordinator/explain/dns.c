@@ -65,8 +65,8 @@ json_t *dns_document_answers(const struct facts *facts, uint32_t service) {
  * now. A record whose value somebody else has changed is no obstacle, because a move overwrites it.
  * But a move can't write if the zone doesn't answer, or if the fence or a record is missing. */
 static bool zone_is_unchangeable(const struct target_facts *zone) {
-    bool needs_person = zone->result == TARGET_FOREIGN && zone->remedy != NULL &&
-                        !text_equal(zone->remedy, "repair");
+    bool needs_person = zone->result == TARGET_FOREIGN && zone->remedy != TARGET_REMEDY_NONE &&
+                        zone->remedy != TARGET_REMEDY_REPAIR;
     return needs_person || zone->result == TARGET_UNREADABLE || zone->result == TARGET_IMMOVABLE;
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "explain/document_memory.h"
 #include "sections.h"
 
 /* What is known about a replica set that may keep its service from moving, and the list of choices
@@ -45,6 +46,16 @@ static void init_stuck(struct stuck *stuck, const struct facts *facts, uint32_t 
     for (uint32_t i = 0; i < stuck->view.facts.member_count; i++) {
         stuck->silent |= stuck->view.facts.members[i].answers ? 0 : UINT32_C(1) << i;
     }
+}
+
+/* Appends the choice whose command is in the buffer, and frees the buffer's memory. */
+static void end_offer(json_t *choices, const char *words, struct buffer *command) {
+    if (command->failed) {
+        document_memory_lack();
+    } else {
+        document_offer(choices, words, command->data);
+    }
+    buffer_finish(command);
 }
 
 /* Appends a failover command to paste. `dead` has the members to declare dead, as bits of their
@@ -188,11 +199,12 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
             &line,
             "%s: wait for more members to answer: those that answer can't elect a primary there",
             document_region_name(state, region));
+        document_append(stuck->choices, document_take_line(&line));
     } else {
         append_failover(state, stuck->service, region, &stuck->view.facts, lost ? stuck->silent : 0,
                         reading.failing, &line);
+        end_offer(stuck->choices, "", &line);
     }
-    document_append(stuck->choices, document_take_line(&line));
     if (reading.early_ms > 0) {
         document_append(
             stuck->choices,
@@ -268,8 +280,8 @@ bool document_append_set_choices(const struct facts *facts, const struct move_pr
         return false;
     }
     if (stuck.view.facts.member_total == 0) {
-        document_append(choices, document_format("no node has read the replica set's config: %s",
-                                                 ADVICE(ready, stuck.spec->name)));
+        document_offer(choices, "no node has read the replica set's config",
+                       ADVICE(ready, stuck.spec->name));
         return true;
     }
     if (lost) {
@@ -312,13 +324,11 @@ bool document_append_choices_after_force(const struct facts *facts, uint32_t ser
         "\"%s\"",
         verdict.member == NONE_INDEX ? "each survivor" : set->members[verdict.member].host, fence);
     document_append(choices, document_take_line(&line));
-    buffer_append_text(&line, "it took effect, continue: ");
     append_failover(state, service, execution->to, set, 0, 0, &line);
-    document_append(choices, document_take_line(&line));
-    buffer_append_text(&line, "it didn't, declare the members dead again and retry: ");
+    end_offer(choices, "it took effect, continue", &line);
     append_failover(state, service, execution->to, set, execution->mongo.dead,
                     execution->skipped_gates, &line);
-    document_append(choices, document_take_line(&line));
+    end_offer(choices, "it didn't, declare the members dead again and retry", &line);
     document_append(
         choices, document_text("the member can't be started: declare it dead, too, and never start "
                                "it again with its data: it may form a set of its own"));
@@ -340,7 +350,8 @@ static uint32_t find_region_to_force(const struct stuck *stuck, struct reading *
     return NONE_INDEX;
 }
 
-bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size) {
+bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size,
+                            char command[ADVICE_SIZE]) {
     const struct state *state = facts->state;
     const char *name = state->services[service].name;
     struct stuck stuck;
@@ -353,24 +364,24 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
     if (!majority_is_lost(&stuck)) {
         return false;
     }
-    (void)snprintf(text, size, "%s of %s has no majority (%" PRIu32 " of %" PRIu32 "); ",
+    static const char question[] = "; are the others dead?";
+    (void)snprintf(text, size, "%s of %s has no majority (%" PRIu32 " of %" PRIu32 ")",
                    stuck.view.facts.set_name, name, stuck.votes.voters_alive, stuck.votes.voters);
     uint32_t to = find_region_to_force(&stuck, &way_out);
     if (to != NONE_INDEX) {
-        buffer_append_text(&line, "are the others dead? ");
         append_failover(state, service, to, &stuck.view.facts, stuck.silent, way_out.failing,
                         &line);
     }
-    /* Give the failover command only if all of it fits into `text`, because a truncated command is
-     * useless. Otherwise point to `noctuactl explain`. */
-    if (to != NONE_INDEX && !line.failed && strlen(text) + line.size_bytes < size) {
-        (void)text_append(text, size, "%s", line.data);
-    } else {
-        bool is_forbidden = spec_forbids_force(&stuck.spec->mongo) != NULL;
-        (void)text_append(text, size, "%s%s",
-                          is_forbidden ? "the spec forbids a forced reconfiguration; " : "",
-                          ADVICE(explain, name));
+    /* Give the failover command only if all of it fits into one line with the text, because a
+     * truncated command is useless. Otherwise point to `noctuactl explain`. */
+    bool fits =
+        to != NONE_INDEX && !line.failed && strlen(text) + sizeof question + line.size_bytes < size;
+    if (fits) {
+        (void)text_append(text, size, "%s", question);
+    } else if (spec_forbids_force(&stuck.spec->mongo) != NULL) {
+        (void)text_append(text, size, "; the spec forbids a forced reconfiguration");
     }
+    (void)text_copy(command, ADVICE_SIZE, fits ? line.data : ADVICE(explain, name));
     buffer_finish(&line);
     return true;
 }
