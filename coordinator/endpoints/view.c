@@ -1,9 +1,12 @@
+/* Builds the views from which the HTTP endpoints answer, and counts the references to them (see
+ * endpoints/view.h). */
 #include "endpoints/view.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "explain/page.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
@@ -47,7 +50,7 @@ static struct view_text *render_status(const struct facts *facts) {
     struct view_text *text = NULL;
     if (json != NULL) {
         size_t size_bytes = strlen(json);
-        json[size_bytes] = '\n'; /* in the NUL's place; view_text_create takes a size */
+        json[size_bytes] = '\n'; /* replaces the NUL, which view_text_create doesn't need */
         text = view_text_create(json, size_bytes + 1);
     }
     free(json);
@@ -86,7 +89,7 @@ static void take_service(struct view_service *to, const struct state *state, uin
 static void take_lease(struct view_service *to, const struct facts *facts) {
     to->lease_region = NONE_INDEX;
     if (facts->is_from_disk) {
-        to->lease_ms = 0; /* nor is one asked for */
+        to->lease_ms = 0; /* so that no lease is requested from the leader */
         return;
     }
     for (uint32_t i = 0; facts->leases != NULL && i < SERVICE_MAX; i++) {
@@ -109,7 +112,6 @@ static void take_facts(struct view *view, const struct facts *facts) {
     view->applied_index = state->applied_index;
     view->routes_index = state->applied_index;
     view->age_ms = facts_age_ms(facts);
-    view->term = facts->term;
     view->quorum_contact_ms = facts->quorum_contact_ms;
     view->built_ms = facts->now_ms;
     (void)TEXT_COPY(view->node, facts->node);
@@ -132,10 +134,7 @@ static void take_facts(struct view *view, const struct facts *facts) {
 struct view *view_build(const struct facts *facts, const struct metrics *metrics,
                         const struct view *documents_of) {
     uint32_t count = facts->state->spec.service_count;
-    struct view *view = calloc(1, sizeof *view + count * sizeof view->services[0]);
-    if (view == NULL) {
-        return NULL;
-    }
+    struct view *view = allocate_zeroed(sizeof *view + count * sizeof view->services[0]);
     take_facts(view, facts);
     if (documents_of != NULL) {
         view->status = view_text_acquire(documents_of->status);
@@ -168,9 +167,7 @@ void view_keep_routes(struct view *view, const struct view *earlier) {
 }
 
 struct view *view_acquire(struct view *view) {
-    if (view != NULL) {
-        atomic_fetch_add(&view->references, 1);
-    }
+    atomic_fetch_add(&view->references, 1);
     return view;
 }
 

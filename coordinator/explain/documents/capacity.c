@@ -1,13 +1,12 @@
 /* Describes a service's capacity, which is the number of its copies (pods, tasks or instances) in
- * each region, for `status`, `plan` and `ready` (see capacity.h). Also finds out whether the active
+ * each region, for `status`, `plan` and `ready` (see sections.h). Also finds out whether the active
  * region runs fewer copies than the move to it wanted. Only the leader reads how many copies run;
  * core/capacity.h says how many are wanted. */
-#include "capacity.h"
+#include "sections.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "explain/documents.h"
 #include "base/advice.h"
@@ -62,7 +61,7 @@ static json_t *capacity_region_row(const struct facts *facts, uint32_t service, 
     document_set(row, "ready",
                  copies.known && !copies.lacks_ready ? document_number(copies.ready) : NULL);
     document_set(row, "read_ms_ago",
-                 copies.read_ms == 0 ? NULL : document_number(facts->now_ms - copies.read_ms));
+                 document_number_if(copies.read_ms != 0, facts->now_ms - copies.read_ms));
     document_set(row, "trouble", copies_trouble(&copies));
     return row;
 }
@@ -84,7 +83,7 @@ json_t *document_capacities(const struct facts *facts, uint32_t service) {
         document_set(row, "name", document_text(capacity->name));
         document_set(row, "kind", document_text(target_kinds[capacity->kind].word));
         document_set(row, "wanted", document_number(capacity_wanted(state, service, c)));
-        document_set(row, "peak", peak == 0 ? NULL : document_number(peak));
+        document_set(row, "peak", document_nonzero(peak));
         document_set(row, "standby",
                      capacity->has_standby ? document_number(capacity->standby) : NULL);
         document_set(row, "regions", regions);
@@ -213,7 +212,7 @@ static bool raise_was_set_back(const struct facts *facts, uint32_t service, uint
 }
 
 bool document_short_of_capacity(const struct facts *facts, uint32_t service, char *text,
-                                size_t size) {
+                                size_t size, char command[ADVICE_SIZE]) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const struct spec_service *spec = &state->spec.services[service];
@@ -222,15 +221,17 @@ bool document_short_of_capacity(const struct facts *facts, uint32_t service, cha
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         if (raise_is_unmet(facts, service, c, &raise, why) ||
             raise_was_set_back(facts, service, c, &raise, why)) {
-            (void)snprintf(text, size, "%s has too little of %s%s%.150s; %s",
+            (void)snprintf(text, size, "%s has too little of %s%s%.150s",
                            document_region_name(state, s->active), spec->capacity[c].name,
-                           why[0] == '\0' ? "" : ": ", why, ADVICE(capacity, s->name));
+                           why[0] == '\0' ? "" : ": ", why);
+            (void)text_copy(command, ADVICE_SIZE, ADVICE(capacity, s->name));
             return true;
         }
     }
     if (has_not_warmed_up(state, service)) {
-        (void)snprintf(text, size, "%s took over as a cold standby, and its checks don't pass; %s",
-                       document_region_name(state, s->active), ADVICE(status, s->name));
+        (void)snprintf(text, size, "%s took over as a cold standby, and its checks don't pass",
+                       document_region_name(state, s->active));
+        (void)text_copy(command, ADVICE_SIZE, ADVICE(status, s->name));
         return true;
     }
     return false;
