@@ -317,6 +317,7 @@ bool preview_automatic_or_lagging(const struct facts *facts, uint32_t service,
     enum gate why_not[REGION_MAX];
     uint32_t to = policy_choose_destination(facts->state, document_policy_input(facts, &own_input),
                                             service, why_not);
+    /* The home region comes first, and then the targets. */
     for (uint32_t i = 0; to == NONE_INDEX && i <= spec->target_count; i++) {
         uint32_t region = i == 0 ? spec->home : spec->targets[i - 1];
         if (why_not[region] == GATE_REPLICATION_LAG) {

@@ -128,7 +128,16 @@ static CURLcode on_handshake(CURL *easy, void *context, void *argument) {
     return probe_files_use(&check->http.shard->files, context) ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
 }
 
-#define SET(option, value) failed |= curl_easy_setopt(easy, option, value) != CURLE_OK
+/* A check whose options libcurl refuses stays unusable until its settings change. A passing lack
+ * of memory must not have that effect, so it ends the process (see base/allocate.h). */
+static bool is_refusal(CURLcode code) {
+    if (code == CURLE_OUT_OF_MEMORY) {
+        abort();
+    }
+    return code != CURLE_OK;
+}
+
+#define SET(option, value) failed |= is_refusal(curl_easy_setopt(easy, option, value))
 
 static bool set_tls(struct probe_check *check, CURL *easy) {
     const struct probe_target *target = &check->target;
@@ -153,8 +162,11 @@ static bool set_tls(struct probe_check *check, CURL *easy) {
 static bool set_query(CURL *easy, const struct probe_query *query) {
     char form[sizeof "query=" + 3 * sizeof query->text];
     char *escaped = curl_easy_escape(easy, query->text, 0);
-    bool failed = escaped == NULL;
-    (void)snprintf(form, sizeof form, "query=%s", failed ? "" : escaped);
+    bool failed = false;
+    if (escaped == NULL) {
+        abort(); /* no memory */
+    }
+    (void)snprintf(form, sizeof form, "query=%s", escaped);
     curl_free(escaped);
     SET(CURLOPT_COPYPOSTFIELDS, form);
     return !failed;

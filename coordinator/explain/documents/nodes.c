@@ -29,17 +29,19 @@ static const char *offset_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
  * right, so each clock is compared with the leader's. */
 static uint32_t append_wrong_clocks(const struct facts *facts, const struct clocks *clocks,
                                     char *text, size_t size) {
+    char reference[NAME_SIZE + sizeof "'s"] = "the others'";
+    if (!clocks->agree) {
+        (void)snprintf(reference, sizeof reference, "%s's", facts->node);
+    }
     uint32_t count = 0;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct clock_reading *clock = &clocks->nodes[n];
         char off[DURATION_TEXT_SIZE];
         if (clocks->agree ? clocks_is_wrong(clocks, n)
                           : clock->heard && clock->off_ms > CLOCK_SPREAD_MAX_MS) {
-            (void)text_append(text, size, "%s%s's clock is %s %s ", count++ == 0 ? "" : ", ",
+            (void)text_append(text, size, "%s%s's clock is %s %s %s", count++ == 0 ? "" : ", ",
                               facts->state->nodes[n].name, offset_text(clock->off_ms, off),
-                              clock->ahead ? "ahead of" : "behind");
-            (void)text_append(text, size, "%s%s", clocks->agree ? "the others" : facts->node,
-                              clocks->agree ? "'" : "'s");
+                              clock->ahead ? "ahead of" : "behind", reference);
         }
     }
     return count;
