@@ -32,12 +32,11 @@ static bool is_key_alone(const char *text) {
 
 static enum error_code read_receiver(const struct node_config *config, const char *text,
                                      bool is_url, char to[PAGER_TEXT_SIZE], struct error *error) {
-    struct secret_reference reference;
     to[0] = '\0';
     if (text[0] == '\0' || text_equal(text, "none")) {
         return ERROR_OK;
     }
-    if (secret_reference_parse(text, &reference, NULL) != ERROR_OK) {
+    if (secret_reference_parse(text, NULL, NULL) != ERROR_OK) {
         return text_copy(to, PAGER_TEXT_SIZE, text) ? ERROR_OK
                                                     : error_set(error, ERROR_LIMIT, "too long");
     }

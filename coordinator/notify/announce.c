@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/allocate.h"
 #include "base/text.h"
@@ -81,9 +80,9 @@ bool messages_send_test(struct messages *messages, const char *service,
                    clock_wall_ms(messages->clock));
     (void)snprintf(message.title, sizeof message.title, "%s: test",
                    service[0] == '\0' ? message.cluster : service);
-    (void)snprintf(message.text, sizeof message.text,
-                   "This is a test of Noctua's messages. Nothing has happened, and nobody has to "
-                   "do anything.");
+    (void)TEXT_COPY(message.text,
+                    "This is a test of Noctua's messages. Nothing has happened, and nobody has to "
+                    "do anything.");
     if (!messages_read_notify(messages)) {
         return false;
     }
@@ -96,8 +95,8 @@ bool messages_send_test(struct messages *messages, const char *service,
             on_receiver_answer(recipient, MESSAGE_FAILED, "this node can't send now");
         }
     }
-    if (announcement->open ==
-        1) { /* nothing was sent, and the callback must not fire inside this call */
+    /* If nothing was sent, the callback would fire inside this call, which it must not. */
+    if (announcement->open == 1) {
         free(announcement);
         return false;
     }
@@ -116,12 +115,10 @@ struct run_message {
 static void on_all_told(void *context, const struct receiver_answer *answers, uint32_t count) {
     struct run_message *told = context;
     char words[REASON_SIZE] = "";
-    size_t length = 0;
-    for (uint32_t i = 0; i < count && length < sizeof words - 1; i++) {
-        (void)snprintf(words + length, sizeof words - length, "%s%.63s%s%.120s", i == 0 ? "" : "; ",
-                       answers[i].receiver, answers[i].is_good ? " told" : ": ",
-                       answers[i].is_good ? "" : answers[i].words);
-        length = strlen(words);
+    for (uint32_t i = 0; i < count; i++) {
+        (void)TEXT_APPEND(words, "%s%.63s%s%.120s", i == 0 ? "" : "; ", answers[i].receiver,
+                          answers[i].is_good ? " told" : ": ",
+                          answers[i].is_good ? "" : answers[i].words);
     }
     told->on_told(told->context, count == 0 ? "the spec has nobody to tell" : words);
     free(told);
@@ -134,9 +131,10 @@ static uint32_t number_of_step(const struct subject *subject, const struct messa
     if (subject->state->feature_level < 3 || message_incident_of(subject->run).id == 0) {
         return MESSAGE_NONE;
     }
-    return message->kind == MESSAGE_INITIAL      ? MESSAGE_FIRST
-           : message->kind == MESSAGE_RESOLUTION ? MESSAGE_LAST
-                                                 : MESSAGE_NONE;
+    if (message->kind == MESSAGE_INITIAL) {
+        return MESSAGE_FIRST;
+    }
+    return message->kind == MESSAGE_RESOLUTION ? MESSAGE_LAST : MESSAGE_NONE;
 }
 
 /* Returns whether the receiver's delay withholds a step's message. A receiver with a delay gets the

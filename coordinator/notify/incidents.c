@@ -228,13 +228,13 @@ static struct crowd crowd_of(const struct incidents *incidents, const struct wat
  * services: a, b, ...; noctuactl status". */
 static void begin_region_incident(struct incidents *incidents, const struct crowd *crowd,
                                   uint64_t now_ms) {
-    struct buffer names, detail;
+    struct buffer names;
+    char detail[PAGER_DETAIL_SIZE] = "";
     struct watch *watch;
     uint32_t count = crowd->grouped_count + crowd->waiting_count;
     uint32_t named_count = 0;
     buffer_init(&names, 0);
-    buffer_init(&detail, 0);
-    buffer_append_format(&detail, "%s, %u services:", crowd->region, count);
+    (void)TEXT_APPEND(detail, "%s, %u services:", crowd->region, count);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
         if (!belongs_to_crowd(watch, crowd)) {
             continue;
@@ -242,19 +242,16 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
         watch->phase = WATCH_GROUPED;
         watch->grouped_ms = crowd->grouped_count > 0 ? crowd->grouped_ms : now_ms;
         buffer_append_format(&names, "%s%s", names.size_bytes == 0 ? "" : " ", watch->key.subject);
-        if (detail.size_bytes < NAMES_MAX_BYTES) {
-            buffer_append_format(&detail, "%s %s", named_count++ == 0 ? "" : ",",
-                                 watch->key.subject);
+        if (strlen(detail) < NAMES_MAX_BYTES) {
+            (void)TEXT_APPEND(detail, "%s %s", named_count++ == 0 ? "" : ",", watch->key.subject);
         }
     }
     if (named_count < count) {
-        buffer_append_format(&detail, " and %u more", count - named_count);
+        (void)TEXT_APPEND(detail, " and %u more", count - named_count);
     }
-    buffer_append_format(&detail, "; %s", ADVICE(status));
-    pager_begin(incidents->pager, &crowd->key, detail.failed ? crowd->region : detail.data,
-                names.failed ? NULL : names.data);
+    (void)TEXT_APPEND(detail, "; %s", ADVICE(status));
+    pager_begin(incidents->pager, &crowd->key, detail, names.failed ? NULL : names.data);
     buffer_finish(&names);
-    buffer_finish(&detail);
 }
 
 /* Assigns a due watch to its own incident or to its region's incident. The watch keeps waiting if

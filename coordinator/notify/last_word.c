@@ -114,14 +114,9 @@ void last_word_spawn(const struct node_config *config, const char *config_path, 
     if (!config_has_alarm(config)) {
         return;
     }
-    char *const arguments[] = {(char *)"noctuad",
-                               (char *)"--config",
-                               (char *)config_path,
-                               (char *)"--last-word",
-                               text,
-                               NULL};
+    const char *const arguments[] = {"noctuad", "--config", config_path, "--last-word", text, NULL};
     pid_t pid;
-    int code = posix_spawn(&pid, "/proc/self/exe", NULL, NULL, arguments, environ);
+    int code = posix_spawn(&pid, "/proc/self/exe", NULL, NULL, (char *const *)arguments, environ);
     if (code != 0) {
         LOG_EVENT(ALARM_NOT_SENT, LOG_TEXT("alarm", "stopped"), LOG_TEXT("to", "anybody"),
                   LOG_U64("status", 0), LOG_TEXT("why", strerror(code)), LOG_U64("again_ms", 0));

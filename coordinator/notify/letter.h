@@ -51,11 +51,12 @@ struct messenger {
 
 #define LETTER_TEST_TIMEOUT_MS 15000 /* somebody waits */
 
-/* messenger.c. Both may free the letter. */
+/* messenger.c: reports the letter's final outcome, and frees the letter. */
 void letter_end(struct letter *letter, enum message_outcome outcome, const char *words);
-/* Once more later, or never. */
-void letter_fail(struct letter *letter, enum delivery_result result,
-                 const struct http_response *response, const char *words);
+/* Ends a try. The letter is tried again later if `result` is DELIVERY_AGAIN and time is left.
+ * Otherwise the letter ends and is freed. */
+void letter_end_try(struct letter *letter, enum delivery_result result,
+                    const struct http_response *response, const char *words);
 /* Judges the answer to a try, and words it for people. */
 enum delivery_result letter_judge(const struct letter *letter, const struct http_response *response,
                                   enum delivery_proof proof, char words[REASON_SIZE]);

@@ -41,18 +41,9 @@ uint32_t letter_free_addresses(const struct letter *letter) {
     return bits;
 }
 
-/* Appends as much of the text as fits. */
-static void append_cut(char words[REASON_SIZE], const char *text) {
-    size_t used = strlen(words);
-    size_t length = strnlen(text, REASON_SIZE - 1 - used);
-    memcpy(words + used, text, length);
-    words[used + length] = '\0';
-}
-
 static void append_words(char words[REASON_SIZE], const char *more) {
     if (more[0] != '\0') {
-        append_cut(words, words[0] == '\0' ? "" : "; ");
-        append_cut(words, more);
+        (void)text_append(words, REASON_SIZE, "%s%s", words[0] == '\0' ? "" : "; ", more);
     }
 }
 
@@ -106,11 +97,9 @@ static void on_mail(void *context, const struct http_response *response,
     char words[REASON_SIZE];
     enum delivery_result result = delivery_judge(response);
     letter->mail.call = NULL;
-    letter->sending = false;
     if (take_answers(letter, result == DELIVERY_DONE, answers, trouble)) {
-        result = owed_addresses(letter) != 0 ? DELIVERY_AGAIN
-                 : letter->mail.refused != 0 ? DELIVERY_REFUSED
-                                             : DELIVERY_DONE;
+        result = letter->mail.refused != 0 ? DELIVERY_REFUSED : DELIVERY_DONE;
+        result = owed_addresses(letter) != 0 ? DELIVERY_AGAIN : result;
     } else {
         append_words(trouble, response->error.message);
     }
@@ -119,11 +108,7 @@ static void on_mail(void *context, const struct http_response *response,
     }
     describe(letter, trouble, words);
     letter->is_partly = letter->mail.reached != 0;
-    if (result == DELIVERY_DONE) {
-        letter_end(letter, MESSAGE_SENT, words);
-    } else {
-        letter_fail(letter, result, response, words);
-    }
+    letter_end_try(letter, result, response, words);
     delivery_end_part(&messenger->end);
 }
 

@@ -28,7 +28,7 @@ static json_t *take_list(struct letter *letter, const struct http_response *resp
                        : json_loadb(response->body, response->body_size_bytes, 0, NULL);
     letter->sending = false;
     if (list == NULL) {
-        letter_fail(letter, result, response, words);
+        letter_end_try(letter, result == DELIVERY_DONE ? DELIVERY_AGAIN : result, response, words);
     }
     return list;
 }
@@ -100,7 +100,7 @@ static void on_incidents(void *context, const struct http_response *response) {
     } else if (is_open || message->opens || message->test) {
         letter->page.has_looked = true; /* the next try writes */
     } else if (may_be_new && (message->closes || message->kind == MESSAGE_STOPPED)) {
-        letter_fail(letter, DELIVERY_AGAIN, response, "the incident isn't listed yet");
+        letter_end_try(letter, DELIVERY_AGAIN, response, "the incident isn't listed yet");
     } else {
         letter_end(letter, MESSAGE_SENT, "no incident is open");
     }
@@ -112,17 +112,13 @@ static void on_written(void *context, const struct http_response *response) {
     struct letter *letter = context;
     char words[REASON_SIZE];
     enum delivery_result result = letter_judge(letter, response, PROOF_INCIDENT, words);
-    letter->sending = false;
-    if (result == DELIVERY_DONE) {
-        letter_end(letter, MESSAGE_SENT, words);
-        return;
-    }
-    /* The change may have arrived all the same, and the next look must find it. */
+    /* A change that seems to have failed may have arrived, so the next try reads the incidents
+     * again, and waits until a new incident is listed. */
     memset(&letter->page, 0, sizeof letter->page);
     if (response->sent && letter->delay_ms < SETTLE_MS / 2) {
         letter->delay_ms = SETTLE_MS / 2;
     }
-    letter_fail(letter, result, response, words);
+    letter_end_try(letter, result, response, words);
 }
 
 static bool send_to_statuspage(struct letter *letter, const char *key, const char *method,

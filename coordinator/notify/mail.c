@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/host.h"
 #include "base/text.h"
 
@@ -201,16 +202,13 @@ static bool set_options(struct mail_call *call, const struct mail *mail) {
 
 struct mail_call *mail_send(uv_loop_t *loop, const struct mail *mail, mail_cb on_end,
                             void *context) {
-    struct mail_call *call = calloc(1, sizeof *call);
-    if (call == NULL) {
-        return NULL;
-    }
+    struct mail_call *call = allocate_zeroed(sizeof *call);
     call->on_end = on_end;
     call->context = context;
-    call->text = strdup(mail->text);
+    call->text = allocate_text(mail->text);
     call->size_bytes = strlen(mail->text);
     call->easy = curl_easy_init();
-    if (call->text == NULL || call->easy == NULL || !set_options(call, mail) ||
+    if (call->easy == NULL || !set_options(call, mail) ||
         uv_async_init(loop, &call->ended, on_ended) != 0) {
         call_free(call);
         return NULL;

@@ -11,8 +11,8 @@
 struct mail {
     const char *url; /* smtps://, or smtp://, where anything but loopback must offer STARTTLS */
     const char *from;
-    const char *const
-        *to; /* up to NOTIFY_EMAIL_MAX, then NULL; a refused one doesn't stop the others */
+    /* Up to NOTIFY_EMAIL_MAX addresses, then NULL. A refused address doesn't stop the others. */
+    const char *const *to;
     const char *user, *password; /* NULL: no login */
     const char *text;            /* with its headers */
     uint32_t timeout_ms;

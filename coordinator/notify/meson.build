@@ -18,7 +18,6 @@ notify_dep = declare_dependency(
     'messenger_body.c',
     'pager.c',
     'receiver_reach.c',
-    'receiver_test.c',
     include_directories: include_directories('include'),
     dependencies: [
       base_dep,

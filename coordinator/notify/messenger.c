@@ -4,9 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
-#include "http/client.h"
-#include "yaml/config.h"
 #include "yaml/secret.h"
 #include "letter.h"
 #include "mail.h"
@@ -31,10 +30,9 @@ void letter_end(struct letter *letter, enum message_outcome outcome, const char 
 }
 
 static struct pace *pace_of(struct messenger *messenger, const struct notify_receiver *receiver) {
-    const char *secret = receiver->slack[0] != '\0'        ? receiver->slack
-                         : receiver->statuspage[0] != '\0' ? receiver->statuspage
-                         : receiver->webhook[0] != '\0'    ? receiver->webhook
-                                                           : receiver->server;
+    const char *const secrets[RECEIVER_KIND_COUNT] = {receiver->slack, receiver->statuspage,
+                                                      receiver->server, receiver->webhook};
+    const char *secret = secrets[receiver->kind];
     struct pace *oldest = &messenger->paces[0];
     for (size_t i = 0; i < ARRAY_LENGTH(messenger->paces); i++) {
         if (text_equal(messenger->paces[i].secret, secret)) {
@@ -49,10 +47,15 @@ static struct pace *pace_of(struct messenger *messenger, const struct notify_rec
     return oldest;
 }
 
-void letter_fail(struct letter *letter, enum delivery_result result,
-                 const struct http_response *response, const char *words) {
+void letter_end_try(struct letter *letter, enum delivery_result result,
+                    const struct http_response *response, const char *words) {
     struct messenger *messenger = letter->messenger;
     uint64_t now_ms = now_of(messenger);
+    letter->sending = false;
+    if (result == DELIVERY_DONE) {
+        letter_end(letter, MESSAGE_SENT, words);
+        return;
+    }
     letter->delay_ms = delivery_longer_ms(letter->delay_ms, response);
     letter->next_ms = now_ms + letter->delay_ms;
     if (response->retry_after_ms > 0) {
@@ -75,14 +78,14 @@ enum delivery_result letter_judge(const struct letter *letter, const struct http
     enum delivery_result result = delivery_prove(response, proof, &unproven);
     /* Many servers repeat the URL. */
     bool is_secret = receiver->kind == RECEIVER_WEBHOOK && !config_is_url(receiver->webhook);
-    size_t size = is_secret ? 0 : response->body_size_bytes < 120 ? response->body_size_bytes : 120;
+    size_t size = is_secret ? 0 : response->body_size_bytes;
     if (response->error.code != ERROR_OK) {
         (void)snprintf(words, REASON_SIZE, "%s", response->error.message);
     } else if (unproven != NULL) {
         (void)snprintf(words, REASON_SIZE, "HTTP %ld, but %s", response->status, unproven);
     } else {
         (void)snprintf(words, REASON_SIZE, "HTTP %ld%s%.*s", response->status,
-                       size == 0 ? "" : ": ", (int)size, response->body);
+                       size == 0 ? "" : ": ", size < 120 ? (int)size : 120, response->body);
     }
     (void)text_make_line(text_clean(words));
     return result;
@@ -94,13 +97,7 @@ static void on_answer(void *context, const struct http_response *response) {
     char words[REASON_SIZE];
     enum delivery_proof proof =
         letter->receiver.kind == RECEIVER_SLACK ? PROOF_SLACK : PROOF_WEBHOOK;
-    enum delivery_result result = letter_judge(letter, response, proof, words);
-    letter->sending = false;
-    if (result == DELIVERY_DONE) {
-        letter_end(letter, MESSAGE_SENT, words);
-    } else {
-        letter_fail(letter, result, response, words);
-    }
+    letter_end_try(letter, letter_judge(letter, response, proof, words), response, words);
 }
 
 /* --- sending --- */
@@ -117,8 +114,8 @@ enum error_code messenger_read_secret(const struct notify_receiver *receiver, co
     }
     enum error_code code = secret_read(text, secrets, secret, MESSENGER_SECRET_SIZE, error);
     bool is_url = receiver->kind == RECEIVER_SLACK || receiver->kind == RECEIVER_WEBHOOK;
-    if (code == ERROR_OK && is_url &&
-        !config_is_private_url(secret)) { /* which the message doesn't tell */
+    if (code == ERROR_OK && is_url && !config_is_private_url(secret)) {
+        /* The message names the reference, and never the URL. */
         return error_set(error, ERROR_INVALID, "%s holds no https:// URL", text);
     }
     if (code == ERROR_OK && receiver->kind == RECEIVER_EMAIL && strchr(secret, ':') == NULL) {
@@ -146,20 +143,18 @@ static bool send_by_kind(struct letter *letter, char *secret) {
 }
 
 static void try_letter(struct letter *letter) {
+    static const struct http_response nothing = {.status = 0};
     struct messenger *messenger = letter->messenger;
     char secret[MESSENGER_SECRET_SIZE];
     struct error error = {ERROR_OK, ""};
-    enum error_code code =
-        messenger_read_secret(&letter->receiver, messenger->secrets, secret, &error);
-    if (code != ERROR_OK) {
-        const struct http_response nothing = {.status = 0};
-        letter_fail(letter, DELIVERY_AGAIN, &nothing, error.message); /* a person may mend it */
+    if (messenger_read_secret(&letter->receiver, messenger->secrets, secret, &error) != ERROR_OK) {
+        /* A person may mend the secret, so the letter is tried again. */
+        letter_end_try(letter, DELIVERY_AGAIN, &nothing, error.message);
     } else {
         letter->sending = send_by_kind(letter, secret);
         pace_of(messenger, &letter->receiver)->next_ms = now_of(messenger) + GAP_MS;
         if (!letter->sending) {
-            const struct http_response nothing = {.status = 0};
-            letter_fail(letter, DELIVERY_AGAIN, &nothing, "no memory or no thread to send it");
+            letter_end_try(letter, DELIVERY_AGAIN, &nothing, "no memory or no thread to send it");
         }
     }
     explicit_bzero(secret, sizeof secret);
@@ -203,11 +198,11 @@ static void on_look(uv_timer_t *timer) {
 bool messenger_send(struct messenger *messenger, const struct notify_receiver *receiver,
                     const struct message *message, uint64_t within_ms, message_cb on_outcome,
                     void *context) {
-    struct letter *letter = messenger->end.owner != NULL ? NULL : calloc(1, sizeof *letter);
-    struct letter **end = &messenger->letters;
-    if (letter == NULL) {
+    if (messenger->end.owner != NULL) {
         return false;
     }
+    struct letter *letter = allocate_zeroed(sizeof *letter);
+    struct letter **end = &messenger->letters;
     letter->messenger = messenger;
     letter->receiver = *receiver;
     letter->message = *message;
@@ -243,10 +238,7 @@ void messenger_drop(struct messenger *messenger) {
 
 enum error_code messenger_create(uv_loop_t *loop, const struct clock *clock, const char *secrets,
                                  struct messenger **ret_messenger, struct error *error) {
-    struct messenger *messenger = calloc(1, sizeof *messenger);
-    if (messenger == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the messenger");
-    }
+    struct messenger *messenger = allocate_zeroed(sizeof *messenger);
     enum error_code code = http_client_create(loop, clock, NULL, &messenger->http, error);
     if (code != ERROR_OK) {
         free(messenger);

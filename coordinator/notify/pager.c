@@ -1,14 +1,13 @@
 #include "notify/pager.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
 
-#include <jansson.h>
-
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "http/client.h"
 #include "delivery.h"
 
 #define LOOK_EVERY_MS 500
@@ -75,27 +74,21 @@ static const char *address_of(const struct pager_receivers *receivers,
 
 /* --- what receivers get --- */
 
-static void set(json_t *object, const char *key, const char *value) {
-    (void)json_object_set_new(object, key, json_string(value));
-}
-
-/* `service` and `region`: whom the incident is about, or null. `services`: all that it covers. */
-static void set_subject(json_t *object, const struct page *page) {
+/* Returns the members that say whom the incident is about. `service` and `region` are null unless
+ * the incident is about one service or one region. `services` lists all services that it covers. */
+static json_t *subject_of(const struct page *page) {
     const char *subject = page->incident.key.subject;
     bool of_region = text_starts_with(subject, INCIDENT_REGION_PREFIX);
-    bool of_service = !of_region && subject[0] != '\0';
+    const char *service = of_region || subject[0] == '\0' ? NULL : subject;
+    const char *region = of_region ? subject + strlen(INCIDENT_REGION_PREFIX) : NULL;
+    const char *names = service != NULL ? service : page->services;
     json_t *services = json_array();
-    const char *names = of_service ? subject : page->services != NULL ? page->services : "";
-    while (*names != '\0') {
+    while (names != NULL && *names != '\0') {
         size_t length = strcspn(names, " ");
         (void)json_array_append_new(services, json_stringn(names, length));
         names += length + strspn(names + length, " ");
     }
-    (void)json_object_set_new(object, "service", of_service ? json_string(subject) : json_null());
-    (void)json_object_set_new(object, "region",
-                              of_region ? json_string(subject + strlen(INCIDENT_REGION_PREFIX))
-                                        : json_null());
-    (void)json_object_set_new(object, "services", services);
+    return json_pack("{ss? ss? so}", "service", service, "region", region, "services", services);
 }
 
 static const char *action_of(const struct delivery *delivery) {
@@ -107,40 +100,29 @@ static json_t *pagerduty_body(const struct delivery *delivery, const char *key,
                               const char *summary) {
     const struct page *page = delivery->page;
     const struct pager *pager = page->pager;
-    json_t *body = json_object();
-    set(body, "routing_key", pager->receivers.pagerduty_key);
-    set(body, "event_action", action_of(delivery));
-    set(body, "dedup_key", key);
+    json_t *payload = NULL;
     if (delivery->sends_beginning) {
-        json_t *payload = json_object();
-        json_t *details = json_object();
-        set(payload, "summary", summary);
-        set(payload, "source", pager->node);
-        set(payload, "severity", "critical");
-        set(payload, "component", "noctua");
-        set(payload, "group", pager->cluster);
-        set(payload, "class", alarm_word(page->incident.key.alarm));
-        set(details, "detail", page->detail);
-        set_subject(details, page);
-        (void)json_object_set_new(payload, "custom_details", details);
-        (void)json_object_set_new(body, "payload", payload);
+        json_t *details = json_pack("{ss}", "detail", page->detail);
+        (void)json_object_update_new(details, subject_of(page));
+        payload =
+            json_pack("{ss ss ss ss ss ss so}", "summary", summary, "source", pager->node,
+                      "severity", "critical", "component", "noctua", "group", pager->cluster,
+                      "class", alarm_word(page->incident.key.alarm), "custom_details", details);
     }
-    return body;
+    return json_pack("{ss ss ss so*}", "routing_key", pager->receivers.pagerduty_key,
+                     "event_action", action_of(delivery), "dedup_key", key, "payload", payload);
 }
 
 static json_t *webhook_body(const struct delivery *delivery, const char *key, const char *summary) {
     const struct page *page = delivery->page;
     const struct pager *pager = page->pager;
     char at[CLOCK_TEXT_SIZE];
-    json_t *body = json_object();
-    set(body, "action", action_of(delivery));
-    set(body, "alarm", alarm_word(page->incident.key.alarm));
-    set(body, "key", key);
-    set(body, "cluster", pager->cluster);
-    set(body, "node", pager->node);
-    set_subject(body, page);
-    set(body, "summary", summary);
-    set(body, "at", clock_format_utc(clock_wall_ms(&pager->clock), at));
+    (void)clock_format_utc(clock_wall_ms(&pager->clock), at);
+    json_t *body = json_pack("{ss ss ss ss ss}", "action", action_of(delivery), "alarm",
+                             alarm_word(page->incident.key.alarm), "key", key, "cluster",
+                             pager->cluster, "node", pager->node);
+    (void)json_object_update_new(body, subject_of(page));
+    (void)json_object_update_new(body, json_pack("{ss ss}", "summary", summary, "at", at));
     return body;
 }
 
@@ -297,10 +279,7 @@ static struct page *find_or_add_page(struct pager *pager, const struct incident_
     if (page != NULL || pager->page_count == INCIDENT_MAX) {
         return page;
     }
-    page = calloc(1, sizeof *page);
-    if (page == NULL) {
-        return NULL;
-    }
+    page = allocate_zeroed(sizeof *page);
     page->pager = pager;
     page->incident.key = *key;
     for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
@@ -327,12 +306,10 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     for (size_t r = 0; was_begun && r < INCIDENT_RECEIVER_COUNT; r++) {
         tell_again(&page->deliveries[r]);
     }
-    size_t length = strnlen(detail, sizeof page->detail - 1);
-    memcpy(page->detail, detail, length);
-    page->detail[length] = '\0';
+    (void)snprintf(page->detail, sizeof page->detail, "%s", detail);
     (void)text_make_line(text_clean(page->detail));
     free(page->services);
-    page->services = services == NULL ? NULL : strdup(services);
+    page->services = services == NULL ? NULL : allocate_text(services);
     page->edition++;
     page->incident.holds = true;
     if (now_of(pager) < pager->echo_until_ms[key->alarm]) {
@@ -442,10 +419,7 @@ static void on_look(uv_timer_t *timer) {
 
 enum error_code pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
                              const char *node, struct pager **ret_pager, struct error *error) {
-    struct pager *pager = calloc(1, sizeof *pager);
-    if (pager == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the pager");
-    }
+    struct pager *pager = allocate_zeroed(sizeof *pager);
     enum error_code code = http_client_create(loop, clock, NULL, &pager->http, error);
     if (code != ERROR_OK) {
         free(pager);

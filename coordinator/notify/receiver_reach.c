@@ -1,5 +1,7 @@
-/* The poller that tests whether this node can reach the receivers of pages and of messages
- * (notify/receiver_test.h). The results go into the node's report. */
+/* The poller that tests whether this node can reach the receivers of pages and of messages. A test
+ * reads the receiver's secret and opens a connection, with TLS for https://. It sends no request,
+ * so nobody is paged or messaged, and a key that the receiver would refuse stays unnoticed. The
+ * results go into the node's report. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,8 +9,8 @@
 #include "core/state.h"
 #include "notify/alarms.h"
 #include "notify/messages.h"
-#include "notify/receiver_test.h"
 #include "poller/reach_record.h"
+#include "delivery.h"
 
 /* Positions in the array `slots`. The spec's receivers follow from OF_NOTIFY on. */
 enum { OF_PAGERDUTY, OF_WEBHOOK, OF_NOTIFY, SLOT_COUNT = OF_NOTIFY + RECEIVER_MAX };
@@ -88,6 +90,51 @@ static void assign_slots(struct receiver_reach *routes) {
     }
 }
 
+/* Opens a connection to the URL, and closes it again. `direct` means that no proxy is used. */
+static void connect_to(struct receiver_reach *routes, struct receiver_slot *slot, const char *url,
+                       bool direct) {
+    const struct http_request request = {
+        .method = "GET",
+        .url = url,
+        .timeout_ms = DELIVERY_TIMEOUT_MS,
+        .connect_timeout_ms = DELIVERY_CONNECT_MS,
+        .effect = true, /* asks for a new connection, as a page does */
+        .direct = direct,
+        .connect_only = true,
+    };
+    http_client_send(routes->http, &request, on_receiver_tested, slot);
+}
+
+/* Only TCP is tested to a mail server, so an http:// URL with the server's port is enough. */
+static void connect_to_mail(struct receiver_reach *routes, struct receiver_slot *slot,
+                            const char *server) {
+    bool has_tls = text_starts_with(server, "smtps://");
+    const char *host = server + strlen(has_tls ? "smtps://" : "smtp://");
+    char url[URL_SIZE + 16];
+    (void)snprintf(url, sizeof url, "http://%.*s", (int)strcspn(host, "/"), host);
+    const char *port = strrchr(url, ':') + 1;
+    if (port[0] == '\0' || port[strspn(port, "0123456789")] != '\0') {
+        (void)TEXT_APPEND(url, ":%d", has_tls ? 465 : 25);
+    }
+    connect_to(routes, slot, url, true);
+}
+
+static void test_message_receiver(struct receiver_reach *routes, struct receiver_slot *slot,
+                                  const struct notify_receiver *receiver) {
+    const char *secrets = routes->messages->config->secrets;
+    char secret[MESSENGER_SECRET_SIZE];
+    struct error error = {ERROR_OK, ""};
+    if (messenger_read_secret(receiver, secrets, secret, &error) != ERROR_OK) {
+        http_client_fail(routes->http, &error, on_receiver_tested, slot);
+    } else if (receiver->kind == RECEIVER_EMAIL) {
+        connect_to_mail(routes, slot, receiver->server);
+    } else {
+        connect_to(routes, slot, receiver->kind == RECEIVER_STATUSPAGE ? receiver->server : secret,
+                   false);
+    }
+    explicit_bzero(secret, sizeof secret);
+}
+
 /* Tests the reach to PagerDuty or to the webhook. If the secret can't be read, there is no URL and
  * the test counts as passed, because the report already names that secret (unread_secret). */
 static void test_alarm_receiver(struct receiver_reach *routes, struct receiver_slot *slot,
@@ -96,13 +143,11 @@ static void test_alarm_receiver(struct receiver_reach *routes, struct receiver_s
     struct pager_receivers receivers;
     struct unread_secret unread[ALARM_SECRET_MAX];
     (void)alarm_receivers_read(routes->messages->config, &receivers, unread);
-    const char *url = !of_pagerduty                        ? receivers.webhook_url
-                      : receivers.pagerduty_key[0] != '\0' ? receivers.pagerduty_url
-                                                           : "";
-    if (url[0] == '\0') {
+    const char *url = of_pagerduty ? receivers.pagerduty_url : receivers.webhook_url;
+    if (url[0] == '\0' || (of_pagerduty && receivers.pagerduty_key[0] == '\0')) {
         on_receiver_tested(slot, &nothing_to_test);
     } else {
-        receiver_test_url(routes->http, url, on_receiver_tested, slot);
+        connect_to(routes, slot, url, false);
     }
     explicit_bzero(&receivers, sizeof receivers);
 }
@@ -122,8 +167,8 @@ static void test_due_receivers(struct poller *poller) {
         if (i < OF_NOTIFY) {
             test_alarm_receiver(routes, slot, i == OF_PAGERDUTY);
         } else {
-            receiver_test(routes->http, &routes->messages->notify->receivers[i - OF_NOTIFY],
-                          routes->messages->config->secrets, on_receiver_tested, slot);
+            test_message_receiver(routes, slot,
+                                  &routes->messages->notify->receivers[i - OF_NOTIFY]);
         }
     }
 }

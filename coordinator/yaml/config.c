@@ -1,7 +1,6 @@
 #include "yaml/config.h"
 
 #include <arpa/inet.h>
-#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,9 +8,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/allocate.h"
 #include "base/host.h"
 #include "yaml/secret.h"
-#include "yaml/tree.h"
 #include "value/table.h"
 
 static const char *const level_words[] = {"debug", "info", "warning", "error", NULL};
@@ -127,13 +126,10 @@ static void read_peer(const struct yaml_node *node, struct node_config *config,
         return;
     }
     struct config_peer peer = {.name = ""};
-    if (!text_is_name(node->key->text, NAME_SIZE - 1)) {
-        find_error_at_key(findings, node, "'%.64s' is not a node's name: a-z, 0-9 and inside - _ .",
-                          node->key->text);
+    if (!value_read_name(node, "a node", peer.name, findings)) {
         return;
     }
-    (void)TEXT_COPY(peer.name, node->key->text);
-    if (node->kind != YAML_SCALAR || !value_parse_address(node->text, &peer.address)) {
+    if (!value_parse_address(node->text, &peer.address)) {
         find_error(findings, node, "peer '%s' needs host:port, as in n1.example.com:7600",
                    peer.name);
         return;
@@ -169,9 +165,9 @@ static void read_peers(const struct yaml_node *root, struct node_config *config,
             found = true;
         }
     }
-    const struct yaml_node *name = yaml_find(root, "node");
     if (!found && config->node[0] != '\0') {
-        find_error(findings, name, "node '%s' is not among the peers", config->node);
+        find_error(findings, yaml_find(root, "node"), "node '%s' is not among the peers",
+                   config->node);
     }
     if (peers->count % 2 == 0) {
         find_warning(findings, peers->key,
@@ -184,12 +180,8 @@ static void read_peers(const struct yaml_node *root, struct node_config *config,
 static void read_control(const struct yaml_node *root, struct node_config *config,
                          struct spec_findings *findings) {
     const struct yaml_node *control = yaml_find(root, "control");
-    bool none = control == NULL || yaml_is_null(control) ||
-                (control->kind == YAML_SCALAR && text_equal(control->text, "none")) ||
-                (control->kind == YAML_SEQUENCE && control->first == NULL);
-    if (none) {
-        findings_add(findings, FINDING_WARNING, control == NULL ? 0 : control->line,
-                     control == NULL ? 0 : control->column,
+    if (yaml_is_none(control) || (control->kind == YAML_SEQUENCE && control->first == NULL)) {
+        find_warning(findings, control,
                      "without `control` targets, a node that is cut off votes down on every region "
                      "that it can't see");
         return;
@@ -200,9 +192,8 @@ static void read_control(const struct yaml_node *root, struct node_config *confi
     }
     for (const struct yaml_node *node = control->first; node != NULL; node = node->next) {
         struct config_address address;
-        if (node->kind != YAML_SCALAR || !value_parse_address(node->text, &address)) {
-            find_error(findings, node, "control: '%.80s' is not host:port",
-                       node->kind == YAML_SCALAR ? node->text : "");
+        if (!value_parse_address(node->text, &address)) {
+            find_error(findings, node, "control: '%.80s' is not host:port", node->text);
         } else if (config->control_count == CONFIG_CONTROL_MAX) {
             find_error(findings, node, "control: more than %d targets", CONFIG_CONTROL_MAX);
             return;
@@ -212,12 +203,17 @@ static void read_control(const struct yaml_node *root, struct node_config *confi
     }
 }
 
+/* Returns the place for a finding about a key of a group: the key's value, or the group if the key
+ * is left out, or NULL if the group is left out too. */
+static const struct yaml_node *find_in(const struct yaml_node *root, const char *group,
+                                       const char *key) {
+    const struct yaml_node *inner = yaml_find(yaml_find(root, group), key);
+    return inner != NULL ? inner : yaml_find(root, group);
+}
+
 static void check_raft(const struct yaml_node *root, const struct node_config *config,
                        struct spec_findings *findings) {
-    const struct yaml_node *raft = yaml_find(root, "raft");
-    const struct yaml_node *at =
-        raft != NULL && raft->kind == YAML_MAPPING ? yaml_find(raft, "election") : NULL;
-    at = at != NULL ? at : raft;
+    const struct yaml_node *at = find_in(root, "raft", "election");
     uint64_t heartbeat_ms = config->raft.heartbeat_ms;
     char wanted[TEXT_DURATION_SIZE];
     (void)text_from_duration_ms(heartbeat_ms * 10, wanted);
@@ -241,7 +237,6 @@ static void check_listeners(const struct yaml_node *root, const struct node_conf
                      {"api", &config->listen.api},
                      {"http", &config->listen.http},
                      {"public", &config->listen.public}};
-    const struct yaml_node *listen = yaml_find(root, "listen");
     for (uint32_t i = 0; i < ARRAY_LENGTH(listeners); i++) {
         for (uint32_t j = 0; j < i; j++) {
             const struct config_address *a = listeners[i].address;
@@ -249,14 +244,11 @@ static void check_listeners(const struct yaml_node *root, const struct node_conf
             bool overlap = text_equal(a->host, b->host) || text_equal(a->host, "0.0.0.0") ||
                            text_equal(b->host, "0.0.0.0") || text_equal(a->host, "::") ||
                            text_equal(b->host, "::");
-            if (a->port == 0 || a->port != b->port || !overlap) {
-                continue;
+            if (a->port != 0 && a->port == b->port && overlap) {
+                find_error(findings, find_in(root, "listen", listeners[i].key),
+                           "listen: %s and %s share port %u", listeners[j].key, listeners[i].key,
+                           (unsigned)a->port);
             }
-            const struct yaml_node *at = listen != NULL && listen->kind == YAML_MAPPING
-                                             ? yaml_find(listen, listeners[i].key)
-                                             : NULL;
-            find_error(findings, at != NULL ? at : listen, "listen: %s and %s share port %u",
-                       listeners[j].key, listeners[i].key, (unsigned)a->port);
         }
     }
 }
@@ -278,21 +270,11 @@ bool config_has_alarm(const struct node_config *config) {
     return !is_none(config->alarm.pagerduty) || !is_none(config->alarm.url);
 }
 
-/* A key of a group, to point at; the group or nothing when it isn't given. */
-static const struct yaml_node *find_in(const struct yaml_node *root, const char *group,
-                                       const char *key) {
-    const struct yaml_node *found = yaml_find(root, group);
-    const struct yaml_node *inner =
-        found != NULL && found->kind == YAML_MAPPING ? yaml_find(found, key) : NULL;
-    return inner != NULL ? inner : found;
-}
-
 static void check_alarm(const struct yaml_node *root, const struct node_config *config,
                         struct spec_findings *findings) {
-    struct secret_reference reference;
     struct error error;
     if (!is_none(config->alarm.pagerduty) &&
-        secret_reference_parse(config->alarm.pagerduty, &reference, &error) != ERROR_OK) {
+        secret_reference_parse(config->alarm.pagerduty, NULL, &error) != ERROR_OK) {
         find_error(findings, find_in(root, "alarm", "pagerduty"), "pagerduty: %s", error.message);
     }
     if (!config_is_url(config->alarm.pagerduty_url)) {
@@ -304,7 +286,7 @@ static void check_alarm(const struct yaml_node *root, const struct node_config *
     } urls[] = {{"alarm", config->alarm.url}, {"heartbeat", config->heartbeat.url}};
     for (size_t i = 0; i < ARRAY_LENGTH(urls); i++) {
         if (!is_none(urls[i].text) && !config_is_url(urls[i].text) &&
-            secret_reference_parse(urls[i].text, &reference, &error) != ERROR_OK) {
+            secret_reference_parse(urls[i].text, NULL, &error) != ERROR_OK) {
             find_error(findings, find_in(root, urls[i].group, "url"),
                        "url: an https:// URL is wanted here, or file:NAME or env:NAME with one");
         }
@@ -334,29 +316,24 @@ enum error_code config_parse(const char *text, size_t size_bytes, const char *fi
     if (code != ERROR_OK) {
         return code;
     }
-    struct node_config *config = calloc(1, sizeof *config);
-    if (config == NULL) {
-        yaml_tree_finish(&tree);
-        return findings_add_no_memory(findings);
-    }
+    struct node_config config;
+    memset(&config, 0, sizeof config); /* also the padding, which config_can_reload compares */
     if (tree.root == NULL || tree.root->kind != YAML_MAPPING) {
         find_error(findings, tree.root,
-                   "keys and values are wanted here; see `noctuad "
-                   "--print-config-reference`");
-    } else if (value_table_read(&config_table, tree.root, NULL, config, findings)) {
-        read_peers(tree.root, config, findings);
-        read_control(tree.root, config, findings);
-        check_raft(tree.root, config, findings);
-        check_listeners(tree.root, config, findings);
-        check_alarm(tree.root, config, findings);
-        check_name_server(tree.root, config, findings);
+                   "keys and values are wanted here; see `noctuad --print-config-reference`");
+    } else if (value_table_read(&config_table, tree.root, NULL, &config, findings)) {
+        read_peers(tree.root, &config, findings);
+        read_control(tree.root, &config, findings);
+        check_raft(tree.root, &config, findings);
+        check_listeners(tree.root, &config, findings);
+        check_alarm(tree.root, &config, findings);
+        check_name_server(tree.root, &config, findings);
     }
     findings_sort(findings);
     code = findings->error_count == 0 ? ERROR_OK : ERROR_INVALID;
     if (code == ERROR_OK) {
-        *ret = *config;
+        *ret = config;
     }
-    free(config);
     yaml_tree_finish(&tree);
     return code;
 }
@@ -371,16 +348,13 @@ enum error_code config_read_file(const char *path, struct node_config *ret,
         return code;
     }
     /* One byte more than is allowed, so that a longer file is noticed. */
-    char *text = malloc(CONFIG_TEXT_MAX + 1);
-    enum error_code code = text == NULL ? findings_add_no_memory(findings) : ERROR_OK;
-    if (code == ERROR_OK) {
-        size_t size = fread(text, 1, CONFIG_TEXT_MAX + 1, file);
-        if (ferror(file) != 0) {
-            findings_add(findings, FINDING_ERROR, 0, 0, "can't be read: %s", strerror(errno));
-            code = ERROR_IO;
-        } else {
-            code = config_parse(text, size, path, ret, findings);
-        }
+    char *text = allocate_zeroed(CONFIG_TEXT_MAX + 1);
+    size_t size = fread(text, 1, CONFIG_TEXT_MAX + 1, file);
+    enum error_code code = ERROR_IO;
+    if (ferror(file) != 0) {
+        findings_add(findings, FINDING_ERROR, 0, 0, "can't be read: %s", strerror(errno));
+    } else {
+        code = config_parse(text, size, path, ret, findings);
     }
     free(text);
     (void)fclose(file);
@@ -392,7 +366,8 @@ bool config_can_reload(const struct node_config *now, const struct node_config *
     const char *key = NULL;
     for (uint32_t i = 0; i < ARRAY_LENGTH(config_rows) && key == NULL; i++) {
         const struct value_row *row = &config_rows[i];
-        if (!row->reloadable && row->size > 0 && !value_equal(row, now, next)) {
+        if (!row->reloadable && memcmp((const char *)now + row->offset,
+                                       (const char *)next + row->offset, row->size) != 0) {
             key = row->key;
         }
     }

@@ -3,11 +3,9 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "codec/command_codec.h"
 
 void findings_init(struct spec_findings *findings, const char *file_name) {
     memset(findings, 0, sizeof *findings);
@@ -65,27 +63,26 @@ enum error_code findings_add_no_memory(struct spec_findings *findings) {
     return ERROR_NO_MEMORY;
 }
 
+static bool stands_after(const struct finding *a, const struct finding *b) {
+    return a->line > b->line || (a->line == b->line && a->column > b->column);
+}
+
 void findings_sort(struct spec_findings *findings) {
     /* Insertion keeps the order of ties; there are 64 at most. */
     for (uint32_t i = 1; i < findings->count; i++) {
         struct finding held = findings->items[i];
         uint32_t j = i;
-        while (j > 0 && (findings->items[j - 1].line > held.line ||
-                         (findings->items[j - 1].line == held.line &&
-                          findings->items[j - 1].column > held.column))) {
+        for (; j > 0 && stands_after(&findings->items[j - 1], &held); j--) {
             findings->items[j] = findings->items[j - 1];
-            j--;
         }
         findings->items[j] = held;
     }
 }
 
 char *finding_text(const struct finding *finding, char text[FINDING_TEXT_SIZE]) {
-    if (finding->first_line == 0) {
-        (void)text_copy(text, FINDING_TEXT_SIZE, finding->message);
-    } else {
-        (void)snprintf(text, FINDING_TEXT_SIZE, "%s: first in line %" PRIu32, finding->message,
-                       finding->first_line);
+    (void)text_copy(text, FINDING_TEXT_SIZE, finding->message);
+    if (finding->first_line != 0) {
+        (void)text_append(text, FINDING_TEXT_SIZE, ": first in line %" PRIu32, finding->first_line);
     }
     return text;
 }

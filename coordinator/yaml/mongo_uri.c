@@ -1,28 +1,20 @@
 #include "yaml/mongo_uri.h"
 
 #include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "base/text.h"
 #include "yaml/secret.h"
+#include "value/table.h"
 
 #define DEFAULT_PORT 27017
 #define KEY_SIZE 64
-#define VALUE_SIZE URL_SIZE
+#define HEX_DIGITS DIGITS "abcdefABCDEF"
 
 static const char has_login[] =
     "must not hold a user and a password; name them as credentials: file:NAME";
-
-static int hex_digit(char c) {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 /* Copies `size` bytes with %41 and the like decoded; false: too long, or not well-formed. */
 static bool decode(const char *text, size_t size, char *to, size_t to_size) {
@@ -30,9 +22,9 @@ static bool decode(const char *text, size_t size, char *to, size_t to_size) {
     for (size_t i = 0; i < size; i++) {
         int c = (unsigned char)text[i];
         if (c == '%') {
-            int high = size - i > 2 ? hex_digit(text[i + 1]) : -1;
-            int low = size - i > 2 ? hex_digit(text[i + 2]) : -1;
-            c = high < 0 || low < 0 ? 0 : high * 16 + low;
+            bool is_escape = size - i > 2 && strspn(text + i + 1, HEX_DIGITS) >= 2;
+            c = is_escape ? (int)strtol((const char[]){text[i + 1], text[i + 2], '\0'}, NULL, 16)
+                          : 0;
             i += 2;
         }
         if (c == 0 || used + 1 >= to_size) {
@@ -52,49 +44,26 @@ static bool is_plain(const char *text) {
     return *text == '\0';
 }
 
-static bool is_host_text(const char *text, size_t size) {
-    for (size_t i = 0; i < size; i++) {
-        char c = text[i];
-        bool good = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                    c == '-' || c == '.' || c == '_';
-        if (!good) {
-            return false;
-        }
-    }
-    return size > 0;
-}
-
-static bool is_v6_text(const char *text, size_t size) {
-    for (size_t i = 0; i < size; i++) {
-        if (hex_digit(text[i]) < 0 && text[i] != ':' && text[i] != '.') {
-            return false;
-        }
-    }
-    return size > 1;
-}
-
 /* One of the list, with its port, into the next seed. */
 static const char *add_seed(struct mongo_uri *uri, const char *text, size_t size) {
-    size_t name = size;
+    size_t name; /* the length of the host without its port */
     uint64_t port = DEFAULT_PORT;
     if (size > 0 && text[0] == '[') {
         const char *end = memchr(text, ']', size);
         name = end == NULL ? 0 : (size_t)(end - text) + 1;
-        if (name < 3 || !is_v6_text(text + 1, name - 2)) {
+        if (name < 4 || strspn(text + 1, HEX_DIGITS ":.") != name - 2) {
             return "has a host in brackets that isn't an IPv6 address";
         }
     } else {
         const char *colon = memchr(text, ':', size);
         name = colon == NULL ? size : (size_t)(colon - text);
-        if (!is_host_text(text, name)) {
+        if (name == 0 || strspn(text, LETTERS DIGITS "-._") != name) {
             return "needs hosts, as in mongodb://db-1,db-2:27018/?replicaSet=rs0";
         }
     }
-    char number[8] = "";
     if (name < size) {
-        bool fits = text[name] == ':' && size - name - 1 < sizeof number;
-        memcpy(number, fits ? text + name + 1 : "", fits ? size - name - 1 : 1);
-        if (!fits || !text_to_u64(number, 1, UINT16_MAX, &port)) {
+        if (text[name] != ':' ||
+            !value_parse_digits(text + name + 1, size - name - 1, 1, UINT16_MAX, &port)) {
             return "has a port that isn't a number from 1 to 65535";
         }
         if (uri->by_srv) {
@@ -186,7 +155,7 @@ enum option_id {
 };
 
 #define BIT(id) (UINT32_C(1) << (id))
-#define FIELD(member) offsetof(struct mongo_uri, member), sizeof(((struct mongo_uri *)0)->member)
+#define FIELD(member) VALUE_AT(struct mongo_uri, member)
 
 static const struct option {
     const char *name;
@@ -225,12 +194,6 @@ static enum option_id find_option(const char *name) {
     return (enum option_id)id;
 }
 
-static const char *read_flag(const char *value, bool *ret) {
-    *ret = text_equal(value, "true");
-    return *ret || text_equal(value, "false") ? NULL
-                                              : "has a tls option that is neither true nor false";
-}
-
 /* DEFAULT is no word of the specification, but of Compass and the Node driver. */
 static const char *read_login(const char *value, enum mongo_login *ret) {
     static const char *const words[] = {
@@ -248,46 +211,34 @@ static const char *read_login(const char *value, enum mongo_login *ret) {
     return "has an authMechanism other than SCRAM-SHA-1, SCRAM-SHA-256 and MONGODB-X509";
 }
 
-static const char *read_reference(const char *value, char *to, size_t to_size) {
-    struct secret_reference reference;
-    return secret_reference_parse(value, &reference, NULL) == ERROR_OK &&
-                   text_copy(to, to_size, value)
-               ? NULL
-               : "must not hold a password; name it: tlsCertificateKeyFilePassword=file:NAME, a "
-                 "file in the secrets directory";
-}
-
-static const char *read_text(struct mongo_uri *uri, const struct option *option, const char *value,
-                             char *to) {
-    if (!text_copy(to, option->size, value)) {
+/* Stores an option's value in its field. Returns NULL, or what is wrong with the value. */
+static const char *take_value(struct mongo_uri *uri, const struct option *option,
+                              const char *value) {
+    char *field = (char *)uri + option->offset;
+    if (option->kind == OPTION_LOGIN) {
+        return read_login(value, &uri->login);
+    }
+    if (option->kind == OPTION_FLAG) {
+        *(bool *)field = text_equal(value, "true");
+        return text_equal(value, "true") || text_equal(value, "false")
+                   ? NULL
+                   : "has a tls option that is neither true nor false";
+    }
+    if (option->kind == OPTION_REFERENCE &&
+        (secret_reference_parse(value, NULL, NULL) != ERROR_OK ||
+         !text_copy(field, option->size, value))) {
+        return "must not hold a password; name it: tlsCertificateKeyFilePassword=file:NAME, a "
+               "file in the secrets directory";
+    }
+    if (option->kind == OPTION_TEXT && !text_copy(field, option->size, value)) {
         (void)snprintf(uri->objection, sizeof uri->objection, "has a %s that is too long",
                        option->name);
         return uri->objection;
     }
-    if (value[0] == '\0') {
+    if (option->kind == OPTION_TEXT && value[0] == '\0') {
         object(uri, "has an empty %s", option->name);
-    }
-    return NULL;
-}
-
-/* A value into its field. */
-static const char *take_value(struct mongo_uri *uri, const struct option *option,
-                              const char *value) {
-    void *field = (char *)uri + option->offset;
-    switch (option->kind) {
-    case OPTION_TEXT:
-        return read_text(uri, option, value, field);
-    case OPTION_FLAG:
-        return read_flag(value, field);
-    case OPTION_LOGIN:
-        return read_login(value, field);
-    case OPTION_REFERENCE:
-        return read_reference(value, field, option->size);
-    case OPTION_REFUSED:
+    } else if (option->kind == OPTION_REFUSED) {
         object(uri, "has %s, which no supported login has", option->name);
-        break;
-    case OPTION_UNUSED:
-        break;
     }
     return NULL;
 }
@@ -295,8 +246,7 @@ static const char *take_value(struct mongo_uri *uri, const struct option *option
 static void ignore(struct mongo_uri *uri, const char *name) {
     size_t used = strlen(uri->ignored);
     if (strstr(uri->ignored, name) == NULL && used + strlen(name) + 2 < sizeof uri->ignored) {
-        (void)snprintf(uri->ignored + used, sizeof uri->ignored - used, "%s%s",
-                       used == 0 ? "" : ", ", name);
+        (void)TEXT_APPEND(uri->ignored, "%s%s", used == 0 ? "" : ", ", name);
     }
 }
 
@@ -360,7 +310,7 @@ static const char *parse_options(struct mongo_uri *uri, const char *text, uint32
         const char *equals = memchr(text, '=', size);
         size_t name_size = equals == NULL ? size : (size_t)(equals - text);
         char name[KEY_SIZE];
-        char value[VALUE_SIZE];
+        char value[URL_SIZE];
         if (equals == NULL || !decode(text, name_size, name, sizeof name) || !is_plain(name) ||
             !decode(equals + 1, size - name_size - 1, value, sizeof value)) {
             return "has an option that isn't name=value, or is too long";
@@ -416,11 +366,10 @@ static void judge_login(struct mongo_uri *uri) {
 }
 
 static void judge_service(struct mongo_uri *uri, uint32_t seen) {
-    static const char signs[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-";
     if ((seen & BIT(SRV_SERVICE_NAME)) != 0 && !uri->by_srv) {
         object(uri, "has srvServiceName, which is for mongodb+srv://");
     }
-    if (strspn(uri->srv_service, signs) != strlen(uri->srv_service)) {
+    if (strspn(uri->srv_service, LETTERS DIGITS "-") != strlen(uri->srv_service)) {
         object(uri, "has a srvServiceName that isn't a service name");
     }
 }

@@ -1,6 +1,7 @@
+/* Reads `notify` at the top of a spec, which lists the receivers of messages, and `notify` of a
+ * service. notify_text.c has the standard texts and their variables. */
 #include "yaml/notify.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "yaml/secret.h"
@@ -20,6 +21,7 @@ static const char *const severity_words[] = {"P0", "P1", "P2", "P3", NULL};
         "delay." #severity, VALUE_DURATION, AT(delay_ms[SEVERITY_##severity]),                     \
             .high = DELAY_MAX_MS, .standard = "0s", .doc = (words)                                 \
     }
+/* The kinds come first, in the order of enum receiver_kind. */
 static const struct value_row receiver_rows[] = {
     {"slack", VALUE_TEXT, AT(slack),
      .doc = "the secret that holds the URL of an incoming webhook, as `file:NAME` or `env:NAME`"},
@@ -72,14 +74,176 @@ static const struct value_row service_rows[] = {
 const struct value_table notify_service_keys = {service_rows, ARRAY_LENGTH(service_rows),
                                                 "`notify` of a service"};
 
-static void check_secret(const struct yaml_node *node, const char *key,
+/* --- a receiver's keys that hold several values: its addresses and its components --- */
+
+/* People write these values as a YAML list, or in one text as a mail program shows them. */
+#define SEPARATORS ",; \t\n"
+
+struct list_reader {
+    struct notify_receiver *receiver;
+    struct spec_findings *findings;
+    const char *key;
+    const char *service; /* of components; "": every service */
+    uint32_t count;
+    /* Takes one word of the list. False, with a finding: the list is wrong. */
+    bool (*take)(struct list_reader *reader, const struct yaml_node *node, const char *word,
+                 size_t length);
+};
+
+static bool read_words(struct list_reader *reader, const struct yaml_node *node) {
+    if (node->kind != YAML_SCALAR) {
+        find_error(reader->findings, node, "%s: a text or a list of texts is wanted here",
+                   reader->key);
+        return false;
+    }
+    const char *at = yaml_is_null(node) ? "" : node->text;
+    while (*(at += strspn(at, SEPARATORS)) != '\0') {
+        size_t length = strcspn(at, SEPARATORS);
+        if (!reader->take(reader, node, at, length)) {
+            return false;
+        }
+        reader->count++;
+        at += length;
+    }
+    return true;
+}
+
+static void read_list(struct list_reader *reader, const struct yaml_node *node) {
+    bool is_good = node->kind == YAML_SEQUENCE || read_words(reader, node);
+    for (const struct yaml_node *item = node->first; item != NULL && is_good; item = item->next) {
+        is_good = read_words(reader, item);
+    }
+    if (is_good && reader->count == 0) {
+        find_error_at_key(reader->findings, node, "%s has no value", reader->key);
+    }
+}
+
+static int shown(size_t length) {
+    return length < 64 ? (int)length : 64;
+}
+
+/* --- addresses --- */
+
+/* What can stand in a header and in an SMTP command as it is. */
+static bool is_address(const char *text, size_t length) {
+    const char *at = memchr(text, '@', length);
+    bool good = at != NULL && at != text && (size_t)(at - text) + 1 < length;
+    for (size_t i = 0; i < length; i++) {
+        good = good && text[i] > ' ' && text[i] < 0x7f && strchr("<>()[]\\,;:\"", text[i]) == NULL;
+    }
+    return good;
+}
+
+static bool take_address(struct list_reader *reader, const struct yaml_node *node, const char *word,
+                         size_t length) {
+    char *all = reader->receiver->email;
+    size_t used = strlen(all);
+    const char *comma = used == 0 ? "" : ", ";
+    if (!is_address(word, length)) {
+        find_error(reader->findings, node,
+                   "email: '%.*s' is no e-mail address; write the address alone, as in "
+                   "ops@example.org",
+                   shown(length), word);
+    } else if (reader->count == NOTIFY_EMAIL_MAX) {
+        find_error(reader->findings, node, "email: %d addresses at most; add another receiver",
+                   NOTIFY_EMAIL_MAX);
+    } else if (used + strlen(comma) + length >= NOTIFY_EMAIL_SIZE) {
+        find_error(reader->findings, node, "email: %d characters at most; add another receiver",
+                   NOTIFY_EMAIL_SIZE - 1);
+    } else {
+        (void)text_append(all, NOTIFY_EMAIL_SIZE, "%s%.*s", comma, (int)length, word);
+        return true;
+    }
+    return false;
+}
+
+static void check_sender(const struct yaml_node *node, const char *from,
                          struct spec_findings *findings) {
-    const struct yaml_node *value = yaml_find(node, key);
-    struct secret_reference reference;
-    struct error error;
-    if (value != NULL && value->kind == YAML_SCALAR &&
-        secret_reference_parse(value->text, &reference, &error) != ERROR_OK) {
-        find_error(findings, value, "%s: %s", key, error.message);
+    from += strspn(from, " ");
+    size_t length = strcspn(from, SEPARATORS);
+    const char *rest = from + length + strspn(from + length, " ");
+    if (!is_address(from, length)) {
+        find_error(findings, node,
+                   "from: '%.64s' is no e-mail address; write the address alone, as in "
+                   "ops@example.org",
+                   from);
+    } else if (*rest != '\0') {
+        find_error(findings, node, "from: 1 address at most");
+    }
+}
+
+static void read_addresses(const struct yaml_node *node, struct notify_receiver *receiver,
+                           struct spec_findings *findings) {
+    struct list_reader reader = {receiver, findings, "email", .take = take_address};
+    const struct yaml_node *list = yaml_find(node, "email");
+    if (list != NULL) {
+        read_list(&reader, list);
+    }
+    if (receiver->from[0] != '\0') {
+        check_sender(yaml_find(node, "from"), receiver->from, findings);
+    }
+}
+
+/* --- components --- */
+
+static bool take_component(struct list_reader *reader, const struct yaml_node *node,
+                           const char *word, size_t length) {
+    struct notify_receiver *receiver = reader->receiver;
+    struct notify_component *component = &receiver->components[receiver->component_count];
+    if (receiver->component_count == NOTIFY_COMPONENT_MAX) {
+        find_error(reader->findings, node, "components: %d at most", NOTIFY_COMPONENT_MAX);
+    } else if (strspn(word, "abcdefghijklmnopqrstuvwxyz0123456789") != length ||
+               length >= sizeof component->id) {
+        find_error(reader->findings, node,
+                   "components: '%.*s' is no id; write the component's API ID, as in "
+                   "8kbf7d35c070, not its name",
+                   shown(length), word);
+    } else {
+        memcpy(component->id, word, length);
+        (void)TEXT_COPY(component->service, reader->service);
+        receiver->component_count++;
+        return true;
+    }
+    return false;
+}
+
+static bool has_service(const struct notify *notify, const char *name) {
+    for (uint32_t i = 0; i < notify->service_count; i++) {
+        if (text_equal(notify->services[i].name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void read_components(const struct yaml_node *node, struct notify *notify,
+                            struct notify_receiver *receiver, struct spec_findings *findings) {
+    struct list_reader reader = {receiver, findings, "components", "", .take = take_component};
+    const struct yaml_node *list = yaml_find(node, "components");
+    if (list == NULL) {
+        return;
+    }
+    if (list->kind != YAML_MAPPING) {
+        read_list(&reader, list);
+        return;
+    }
+    for (const struct yaml_node *own = list->first; own != NULL; own = own->next) {
+        reader.service = own->key->text;
+        reader.count = 0;
+        if (has_service(notify, reader.service)) {
+            read_list(&reader, own);
+        } else {
+            find_error_at_key(findings, own, "components: the spec has no service '%.64s'",
+                              reader.service);
+        }
+    }
+}
+
+/* --- receivers --- */
+
+static void check_secret(const struct yaml_node *value, struct spec_findings *findings) {
+    if (value != NULL && value->kind == YAML_SCALAR) {
+        (void)value_check_secret(value, findings);
     }
 }
 
@@ -110,15 +274,14 @@ static void check_keys(const struct yaml_node *node, enum receiver_kind kind,
 
 static void check_values(const struct yaml_node *node, struct notify_receiver *receiver,
                          struct spec_findings *findings) {
-    struct secret_reference reference;
     const char *hook = receiver->webhook;
     const struct yaml_node *server = yaml_find(node, "server");
     bool is_mail = receiver->kind == RECEIVER_EMAIL;
-    check_secret(node, "slack", findings);
-    check_secret(node, "statuspage", findings);
-    check_secret(node, "login", findings);
+    check_secret(yaml_find(node, "slack"), findings);
+    check_secret(yaml_find(node, "statuspage"), findings);
+    check_secret(yaml_find(node, "login"), findings);
     if (hook[0] != '\0' && !config_is_private_url(hook) &&
-        secret_reference_parse(hook, &reference, NULL) != ERROR_OK) {
+        secret_reference_parse(hook, NULL, NULL) != ERROR_OK) {
         find_error(findings, yaml_find(node, "webhook"),
                    "webhook: an https:// URL is wanted here, or file:NAME or env:NAME with one");
     }
@@ -139,26 +302,19 @@ static void read_severity(const struct yaml_node *node, struct notify_receiver *
                                          VALUE_AT(struct notify_receiver, severity),
                                          .words = severity_words};
     const struct yaml_node *value = yaml_find(node, "severity");
-    char message[VALUE_MESSAGE_SIZE];
     receiver->severity = receiver->kind == RECEIVER_STATUSPAGE ? SEVERITY_P2 : SEVERITY_P3;
-    const char *wrong = value == NULL ? NULL
-                        : value->kind != YAML_SCALAR
-                            ? "P0, P1, P2 or P3 is wanted here"
-                            : value_parse(&row, value->text, receiver, message);
-    if (wrong != NULL) {
-        find_error(findings, value, "severity: %s", wrong);
+    if (value != NULL && value->kind != YAML_SCALAR) {
+        find_error(findings, value, "severity: P0, P1, P2 or P3 is wanted here");
+    } else if (value != NULL) {
+        value_read_text(&row, value, receiver, findings);
     }
 }
 
 static void check_delays(const struct yaml_node *node, const struct notify_receiver *receiver,
                          struct spec_findings *findings) {
-    const struct yaml_node *delays = yaml_find_entry(node, "delay");
-    if (delays == NULL) {
-        return;
-    }
     for (unsigned severity = receiver->severity + 1; severity < SEVERITY_COUNT; severity++) {
         const char *word = severity_words[severity];
-        const struct yaml_node *delay = yaml_find(delays, word);
+        const struct yaml_node *delay = yaml_find(yaml_find(node, "delay"), word);
         if (delay != NULL) {
             find_warning(findings, delay->key,
                          "delay: '%s' hears nothing of %s, since its severity is %s; write "
@@ -171,26 +327,22 @@ static void check_delays(const struct yaml_node *node, const struct notify_recei
 static void read_receiver(const struct yaml_node *node, struct notify *notify,
                           struct spec_findings *findings) {
     struct notify_receiver *receiver = &notify->receivers[notify->receiver_count++];
-    uint32_t kinds = 0;
     uint32_t errors = findings->error_count;
     value_read_name(node, "a receiver", receiver->name, findings);
     if (!value_table_read(&notify_receiver_keys, node, node, receiver, findings)) {
         return;
     }
-    for (unsigned kind = 0; kind < RECEIVER_KIND_COUNT; kind++) {
-        if (yaml_find(node, receiver_kind_text((enum receiver_kind)kind)) != NULL) {
-            receiver->kind = (enum receiver_kind)kind;
-            kinds++;
+    struct value_choice kind = value_table_choose(&notify_receiver_keys, RECEIVER_KIND_COUNT, node);
+    if (kind.chosen == NULL || kind.second != NULL) {
+        if (findings->error_count == errors) { /* an unknown key may be the misspelt kind */
+            find_error_at_key(
+                findings, node,
+                "'%.64s' needs one of slack, statuspage, email and webhook, and only one",
+                node->key->text);
         }
-    }
-    if (kinds != 1 && findings->error_count == errors) { /* an unknown key may be meant for it */
-        find_error_at_key(findings, node,
-                          "'%.64s' needs one of slack, statuspage, email and webhook, and only one",
-                          node->key->text);
-    }
-    if (kinds != 1) {
         return;
     }
+    receiver->kind = (enum receiver_kind)kind.row;
     check_keys(node, receiver->kind, findings);
     check_values(node, receiver, findings);
     read_addresses(node, receiver, findings);
@@ -204,7 +356,7 @@ static void read_receiver(const struct yaml_node *node, struct notify *notify,
 
 void read_receivers(const struct yaml_node *node, struct notify *notify,
                     struct spec_findings *findings) {
-    if (node == NULL || yaml_is_null(node)) {
+    if (yaml_is_null(node)) {
         return;
     }
     if (node->kind != YAML_MAPPING) {
@@ -230,11 +382,9 @@ void read_service_notify(const char *service, const struct yaml_node *node, stru
     if (!value_table_read(&notify_service_keys, node, node, row, findings)) {
         return;
     }
-    for (const struct yaml_node *text = node == NULL ? NULL : node->first; text != NULL;
-         text = text->next) {
+    for (const struct yaml_node *text = yaml_first_child(node); text != NULL; text = text->next) {
         size_t length = 0;
-        const char *unknown =
-            text->kind == YAML_SCALAR ? notify_unknown_variable(text->text, &length) : NULL;
+        const char *unknown = notify_unknown_variable(text->text, &length);
         if (unknown != NULL) {
             find_error(findings, text,
                        "%.64s: $%.*s isn't a variable; there are "
@@ -242,33 +392,28 @@ void read_service_notify(const char *service, const struct yaml_node *node, stru
                        NOTIFY_VARIABLES(X)
 #undef X
                            "here",
-                       text->key->text, (int)(length > 64 ? 64 : length), unknown);
+                       text->key->text, shown(length), unknown);
         }
     }
 }
 
 enum error_code notify_parse(const char *text, size_t size_bytes, struct notify *ret) {
     struct yaml_tree tree;
-    struct spec_findings *findings = calloc(1, sizeof *findings);
+    struct spec_findings findings = {0};
     memset(ret, 0, sizeof *ret);
-    if (findings == NULL) {
-        return ERROR_NO_MEMORY;
-    }
-    findings_init(findings, "spec");
-    enum error_code code = yaml_tree_read(text, size_bytes, SPEC_TEXT_MAX, &tree, findings);
-    if (code == ERROR_OK) {
-        const struct yaml_node *services = yaml_find(tree.root, "services");
-        const struct yaml_node *service = services == NULL ? NULL : services->first;
-        for (; service != NULL; service = service->next) {
-            read_service_notify(service->key->text, yaml_find(service, "notify"), ret, findings);
-        }
-        read_receivers(yaml_find(tree.root, "notify"), ret, findings);
-        yaml_tree_finish(&tree);
-        code = findings->error_count == 0 ? ERROR_OK : ERROR_INVALID;
-    }
-    free(findings);
+    enum error_code code = yaml_tree_read(text, size_bytes, SPEC_TEXT_MAX, &tree, &findings);
     if (code != ERROR_OK) {
-        memset(ret, 0, sizeof *ret);
+        return code;
     }
-    return code;
+    for (const struct yaml_node *service = yaml_first_child(yaml_find(tree.root, "services"));
+         service != NULL; service = service->next) {
+        read_service_notify(service->key->text, yaml_find(service, "notify"), ret, &findings);
+    }
+    read_receivers(yaml_find(tree.root, "notify"), ret, &findings);
+    yaml_tree_finish(&tree);
+    if (findings.error_count > 0) {
+        memset(ret, 0, sizeof *ret);
+        return ERROR_INVALID;
+    }
+    return ERROR_OK;
 }

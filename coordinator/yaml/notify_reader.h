@@ -14,12 +14,7 @@ void read_receivers(const struct yaml_node *node, struct notify *notify,
 void read_service_notify(const char *service, const struct yaml_node *node, struct notify *notify,
                          struct spec_findings *findings);
 
-/* notify_lists.c: the keys of a receiver that hold several values. `node` is the receiver. */
-void read_addresses(const struct yaml_node *node, struct notify_receiver *receiver,
-                    struct spec_findings *findings);
-void read_components(const struct yaml_node *node, struct notify *notify,
-                     struct notify_receiver *receiver, struct spec_findings *findings);
-
+/* notify_text.c: whether a message's text may use `$name`. */
 bool notify_is_variable(const char *name);
 /* The first name behind a `$` that is no variable of a message; NULL: there is none. */
 const char *notify_unknown_variable(const char *text, size_t *ret_length);

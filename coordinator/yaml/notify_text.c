@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "base/text.h"
 #include "notify_reader.h"
 
 /* A failover's texts are those of the usual disaster-recovery plan. What is planned is no outage.
@@ -61,7 +60,7 @@ static int find_variable(const char *name, size_t length) {
 }
 
 static size_t name_length(const char *text) {
-    return strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_");
+    return strspn(text, LETTERS "_");
 }
 
 bool notify_is_variable(const char *name) {

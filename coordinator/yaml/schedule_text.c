@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/text.h"
+#include "value/table.h"
 
 static const char *const weekdays[] = {"sun", "mon", "tue", "wed", "thu", "fri", "sat"};
 static const char *const weeks[] = {"", "1st", "2nd", "3rd", "4th", "last"};
@@ -26,13 +26,9 @@ static bool take_word(const char *const *words, uint32_t count, const char **tex
 }
 
 static bool parse_clock(const char *text, uint32_t *ret_minute) {
-    char hour[3] = {0};
     uint64_t hours, minutes;
-    if (strlen(text) != 5 || text[2] != ':') {
-        return false;
-    }
-    memcpy(hour, text, 2);
-    if (!text_to_u64(hour, 0, 23, &hours) || !text_to_u64(text + 3, 0, 59, &minutes)) {
+    if (strlen(text) != 5 || text[2] != ':' || !value_parse_digits(text, 2, 0, 23, &hours) ||
+        !text_to_u64(text + 3, 0, 59, &minutes)) {
         return false;
     }
     *ret_minute = (uint32_t)(hours * 60 + minutes);
@@ -46,10 +42,9 @@ static bool take_keyword(const char *word, const char **text) {
 
 /* "15 " */
 static bool take_day(const char **text, uint32_t *ret) {
-    char digits[3] = {0};
     size_t length = strcspn(*text, " ");
     uint64_t day;
-    if (length >= sizeof digits || !text_to_u64(memcpy(digits, *text, length), 1, 31, &day)) {
+    if (length > 2 || !value_parse_digits(*text, length, 1, 31, &day)) {
         return false;
     }
     *text += length + strspn(*text + length, " ");
@@ -88,8 +83,7 @@ bool schedule_parse(const char *text, struct spec_schedule *ret) {
 
 /* Every schedule fits. */
 static void append(char text[SCHEDULE_TEXT_SIZE], const char *first, const char *second) {
-    size_t used = strlen(text);
-    (void)snprintf(text + used, SCHEDULE_TEXT_SIZE - used, "%s%s", first, second);
+    (void)text_append(text, SCHEDULE_TEXT_SIZE, "%s%s", first, second);
 }
 
 static void append_days(const struct spec_schedule *schedule, char text[SCHEDULE_TEXT_SIZE]) {

@@ -4,47 +4,39 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/file.h"
 #include "base/saved_text.h"
-#include "base/text.h"
+#include "value/table.h"
 
 #define SECRET_FILE_MAX (64 * 1024) /* a longer one is another file */
 #define PATH_SIZE 4096
 
 static bool is_secret_name(const char *name, bool file) {
     size_t length = strlen(name);
-    if (length == 0 || length >= SECRET_NAME_SIZE || (file && name[0] == '.')) {
-        return false;
-    }
-    for (size_t i = 0; i < length; i++) {
-        char c = name[i];
-        bool fine = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                    c == '_' || (file && (c == '-' || c == '.'));
-        if (!fine) {
-            return false;
-        }
-    }
-    return file || name[0] < '0' || name[0] > '9';
+    bool begins_well = file ? name[0] != '.' : strspn(name, DIGITS) == 0;
+    return length > 0 && length < SECRET_NAME_SIZE && begins_well &&
+           strspn(name, file ? LETTERS DIGITS "_-." : LETTERS DIGITS "_") == length;
 }
 
 enum error_code secret_reference_parse(const char *text, struct secret_reference *ret,
                                        struct error *error) {
     bool file = text_starts_with(text, "file:");
-    bool environment = text_starts_with(text, "env:");
-    const char *name = text + (file ? strlen("file:") : environment ? strlen("env:") : 0);
-    if ((file || environment) && !is_secret_name(name, file)) {
-        return error_set(error, ERROR_INVALID,
-                         "file:NAME is a file in the secrets directory, env:NAME is a variable; "
-                         "NAME is letters, digits and _ (a file's also - and .), nothing else");
-    }
-    if (!file && !environment) {
+    if (!file && !text_starts_with(text, "env:")) {
         return error_set(error, ERROR_INVALID,
                          "name the secret, don't write it here: file:NAME (in the secrets "
                          "directory) or env:NAME");
     }
-    ret->kind = file ? SECRET_FILE : SECRET_ENVIRONMENT;
-    memset(ret->name, 0, sizeof ret->name);
-    memcpy(ret->name, name, strlen(name));
+    const char *name = text + strlen(file ? "file:" : "env:");
+    if (!is_secret_name(name, file)) {
+        return error_set(error, ERROR_INVALID,
+                         "file:NAME is a file in the secrets directory, env:NAME is a variable; "
+                         "NAME is letters, digits and _ (a file's also - and .), nothing else");
+    }
+    if (ret != NULL) {
+        *ret = (struct secret_reference){.kind = file ? SECRET_FILE : SECRET_ENVIRONMENT};
+        (void)TEXT_COPY(ret->name, name);
+    }
     return ERROR_OK;
 }
 
@@ -85,13 +77,11 @@ static enum error_code take_line(const char *name, const char *text, size_t leng
 static enum error_code read_variable(const char *name, char *to, size_t to_size,
                                      struct error *error) {
     const char *value = getenv(name);
-    char *text = value == NULL ? NULL : strdup(value);
-    struct text_flaw flaw;
-    if (text == NULL) {
-        return value == NULL
-                   ? error_set(error, ERROR_NOT_FOUND, "%s is not in the environment", name)
-                   : error_set(error, ERROR_NO_MEMORY, "no memory to read %s", name);
+    if (value == NULL) {
+        return error_set(error, ERROR_NOT_FOUND, "%s is not in the environment", name);
     }
+    char *text = allocate_text(value);
+    struct text_flaw flaw;
     size_t whole = strlen(text);
     size_t length = whole;
     enum error_code code = saved_text_clean(text, &length, &flaw)

@@ -4,11 +4,9 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "core/schedule.h"
+#include "value/table.h"
 
-#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define DIGITS "0123456789"
 #define FILE_MAX_BYTES 65536
 #define HOURS_MAX 167
 

@@ -13,7 +13,7 @@ static uint32_t check_node(const struct yaml_node *node, size_t size, uint32_t d
     assert(depth <= YAML_DEPTH_MAX);
     assert(node->line >= 1 && node->line <= size + 1);
     assert(node->column >= 1 && node->column <= size + 1);
-    assert((node->kind == YAML_SCALAR) == (node->text != NULL));
+    assert(node->text != NULL && (node->kind == YAML_SCALAR || node->text[0] == '\0'));
     if (node->kind == YAML_SCALAR) {
         assert(node->first == NULL && text_is_utf8(node->text, strlen(node->text)));
     }

@@ -32,9 +32,8 @@ const struct value_table spec_backup_keys = {backup_rows, ARRAY_LENGTH(backup_ro
 /* Also takes the form of the AWS CLI, s3://BUCKET/PREFIX. */
 static void read_place(const struct service_reader *s, const struct yaml_node *node,
                        struct spec_backup *backup) {
-    struct spec_findings *findings = s->reader->findings;
-    const char *text = reader_text(s->reader, node, "s3");
-    if (text == NULL || !reader_is_plain(s->reader, node, text, "s3")) {
+    const char *text = reader_plain_text(s, node, "s3");
+    if (text == NULL) {
         return;
     }
     text += text_starts_with(text, "s3://") ? strlen("s3://") : 0;
@@ -42,34 +41,30 @@ static void read_place(const struct service_reader *s, const struct yaml_node *n
     (void)snprintf(backup->bucket, sizeof backup->bucket, "%.*s", (int)length, text);
     if (length < BUCKET_MIN || length >= NAME_SIZE || strchr(backup->bucket, '_') != NULL ||
         !text_is_name(backup->bucket, NAME_SIZE - 1)) {
-        find_error(findings, node,
+        find_error(s->findings, node,
                    "s3: '%.70s' doesn't begin with a bucket's name: 3 to 63 small letters, digits, "
                    "dots and hyphens, as in my-backups/mongo/",
                    text);
     } else if (!TEXT_COPY(backup->prefix, text + length + (text[length] == '/')) ||
                !text_is_line(backup->prefix)) {
-        find_error(findings, node, "s3: the prefix must be one line of at most %d bytes",
+        find_error(s->findings, node, "s3: the prefix must be one line of at most %d bytes",
                    URL_SIZE - 1);
     } else if (strchr(backup->prefix, '*') != NULL || strchr(backup->suffix, '*') != NULL) {
-        find_warning(findings, node,
+        find_warning(s->findings, node,
                      "s3: S3 takes * for a letter of the key; end the prefix before the *, and "
                      "write the end of the keys as in `suffix: .tar.gz`");
     }
 }
 
 static void read_one(const struct service_reader *s, const struct yaml_node *node) {
-    struct spec_findings *findings = s->reader->findings;
     struct spec_backup *backup = &s->service->backups[s->service->backup_count++];
-    value_read_name(node, "a backup", backup->name, findings);
-    if (!value_table_read(&spec_backup_keys, node, node, backup, findings)) {
+    value_read_name(node, "a backup", backup->name, s->findings);
+    if (!value_table_read(&spec_backup_keys, node, node, backup, s->findings)) {
         return;
     }
-    const struct yaml_node *place = yaml_find(node, "s3");
-    if (place != NULL) {
-        read_place(s, place, backup);
-    }
+    read_place(s, yaml_find(node, "s3"), backup);
     if (backup->region[0] != '\0' && !control_is_aws_region(backup->region)) {
-        find_error(findings, yaml_find(node, "region"),
+        find_error(s->findings, yaml_find(node, "region"),
                    "region: %s is no region of AWS; name the bucket's, as in us-east-1",
                    backup->region);
     }
@@ -78,13 +73,12 @@ static void read_one(const struct service_reader *s, const struct yaml_node *nod
 }
 
 void read_backups(const struct service_reader *s, const struct yaml_node *node) {
-    if (node == NULL || yaml_is_null(node) || !reader_is_mapping(s->reader, node, "backups")) {
+    if (yaml_is_null(node) || !reader_is_mapping(s->findings, node)) {
         return;
     }
     for (const struct yaml_node *one = node->first; one != NULL; one = one->next) {
         if (s->service->backup_count == BACKUP_MAX) {
-            find_error_at_key(s->reader->findings, one, "more than %d backups in one service",
-                              BACKUP_MAX);
+            find_error_at_key(s->findings, one, "more than %d backups in one service", BACKUP_MAX);
             return;
         }
         read_one(s, one);

@@ -14,6 +14,7 @@ static const struct capacity_section *const sections[] = {
 
 #define AT(member) VALUE_AT(struct spec_capacity, member)
 
+/* The kinds come first, in the order of `sections`. */
 static const struct value_row capacity_rows[] = {
 #define X(number, NAME, word, what, ...) {#word, VALUE_OTHER, .doc = (what), .table = &word##_keys},
 #include "core/target_kinds.def"
@@ -37,64 +38,52 @@ static const struct value_row capacity_rows[] = {
 const struct value_table spec_capacity_keys = {capacity_rows, ARRAY_LENGTH(capacity_rows),
                                                "a capacity"};
 
-/* The one kind that it is of; NULL, with a finding: none, or several. */
-static const struct yaml_node *find_section(const struct service_reader *s,
-                                            const struct yaml_node *node,
-                                            const struct capacity_section **ret_section) {
-    const struct yaml_node *found = NULL;
-    for (size_t i = 0; i < ARRAY_LENGTH(sections); i++) {
-        const struct yaml_node *section = yaml_find(node, sections[i]->word);
-        if (section != NULL && found != NULL) {
-            find_error_at_key(s->reader->findings, section, "'%.64s' is %s already; make two of it",
-                              node->key->text, found->key->text);
-            return NULL;
-        }
-        if (section != NULL) {
-            found = section;
-            *ret_section = sections[i];
-        }
-    }
-    if (found == NULL) {
-        static const char words[] = ""
+/* Reads the section that says what is to be scaled. A capacity must have exactly one. */
+static void read_section(const struct service_reader *s, const struct yaml_node *node,
+                         struct spec_capacity *capacity) {
+    static const char words[] = ""
 #define X(number, NAME, word, ...) " `" #word ": {...}`"
 #include "core/target_kinds.def"
-            ;
-        find_error_at_key(s->reader->findings, node,
+        ;
+    struct value_choice kind =
+        value_table_choose(&spec_capacity_keys, ARRAY_LENGTH(sections), node);
+    if (kind.second != NULL) {
+        find_error_at_key(s->findings, kind.second, "'%.64s' is %s already; make two of it",
+                          node->key->text, sections[kind.row]->word);
+    } else if (kind.chosen == NULL) {
+        find_error_at_key(s->findings, node,
                           "'%.64s' doesn't say what is to be scaled: add one of%s", node->key->text,
                           words);
+    } else {
+        capacity->kind = sections[kind.row]->kind;
+        sections[kind.row]->read(s, kind.chosen, capacity->settings);
     }
-    return found;
 }
 
 static void read_one(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_service *service = s->service;
     if (service->capacity_count == CAPACITY_MAX) {
-        find_error_at_key(s->reader->findings, node, "more than %d capacities in one service",
+        find_error_at_key(s->findings, node, "more than %d capacities in one service",
                           CAPACITY_MAX);
         return;
     }
     s->places->capacity[service->capacity_count] = node;
     struct spec_capacity *capacity = &service->capacity[service->capacity_count++];
-    const struct capacity_section *section = NULL;
     if (!text_is_name(node->key->text, NAME_SIZE - 1 - CAPACITY_STEP_PREFIX) ||
         !TEXT_COPY(capacity->name, node->key->text)) {
-        find_error_at_key(s->reader->findings, node,
+        find_error_at_key(s->findings, node,
                           "'%.64s' is not a name: at most %d of a-z, 0-9 and inside - _ .",
                           node->key->text, NAME_SIZE - 1 - CAPACITY_STEP_PREFIX);
     }
-    if (!value_table_read(&spec_capacity_keys, node, node, capacity, s->reader->findings)) {
+    if (!value_table_read(&spec_capacity_keys, node, node, capacity, s->findings)) {
         return;
     }
     capacity->has_standby = !yaml_is_none(yaml_find(node, "standby"));
-    const struct yaml_node *own = find_section(s, node, &section);
-    if (own != NULL) {
-        capacity->kind = section->kind;
-        section->read(s, own, capacity->settings);
-    }
+    read_section(s, node, capacity);
 }
 
 void read_capacity(const struct service_reader *s, const struct yaml_node *node) {
-    if (yaml_is_none(node) || !reader_is_mapping(s->reader, node, "capacity")) {
+    if (yaml_is_none(node) || !reader_is_mapping(s->findings, node)) {
         return;
     }
     for (const struct yaml_node *one = node->first; one != NULL; one = one->next) {

@@ -1,10 +1,9 @@
 /* The checks of a service. */
 #include "reader.h"
 
-#include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #define INTERVAL_MIN_MS 200
 #define INTERVAL_MAX_MS (10 * 60 * 1000)
@@ -68,11 +67,16 @@ static const struct value_row check_rows[] = {
 };
 const struct value_table spec_check_keys = {check_rows, ARRAY_LENGTH(check_rows), "a check"};
 
-struct url_reader {
-    const struct service_reader *s;
-    struct spec_check *check;
-    bool has_type;
-};
+/* --- url and expect --- */
+
+/* Whether a URL has been stored for any region. Only then is the check's type known. */
+static bool has_url(const struct spec_check *check) {
+    bool has = false;
+    for (uint32_t region = 0; region < REGION_MAX; region++) {
+        has = has || check->url[region][0] != '\0';
+    }
+    return has;
+}
 
 static bool find_type(const char *scheme, enum check_type *ret) {
     static const char *const schemes[] = {"http", "https", "tcp"};
@@ -86,74 +90,62 @@ static bool find_type(const char *scheme, enum check_type *ret) {
 }
 
 /* Expands, checks and stores the URL for one region. */
-static bool take_url(void *context, uint32_t region, const struct yaml_node *node) {
-    struct url_reader *u = context;
-    struct spec_findings *findings = u->s->reader->findings;
+static bool take_url(const struct service_reader *s, struct spec_check *check, uint32_t region,
+                     const struct yaml_node *node) {
     char text[URL_SIZE];
-    if (!reader_expand(node->text, u->s->reader->spec->regions[region].name, u->s->service->name,
-                       text, sizeof text)) {
-        find_error(findings, node, "url: over %d characters", URL_SIZE - 1);
+    if (!reader_expand(node->text, s->spec->regions[region].name, s->service->name, text,
+                       sizeof text)) {
+        find_error(s->findings, node, "url: over %d characters", URL_SIZE - 1);
         return false;
     }
     struct url url;
     enum check_type type;
     const char *wrong = url_parse(text, &url);
     if (wrong != NULL) {
-        find_error(findings, node, "url: %.120s %s", text, wrong);
+        find_error(s->findings, node, "url: %.120s %s", text, wrong);
     } else if (text_equal(url.scheme, "mongodb") || text_equal(url.scheme, "mongodb+srv")) {
-        find_error(findings, node, "url: to watch a replica set, write `mongo:` beside `checks`");
+        find_error(s->findings, node,
+                   "url: to watch a replica set, write `mongo:` beside `checks`");
     } else if (!find_type(url.scheme, &type)) {
-        find_error(findings, node, "url: '%s' can't be probed; there are http, https and tcp",
+        find_error(s->findings, node, "url: '%s' can't be probed; there are http, https and tcp",
                    url.scheme);
-    } else if (spec_check_is_source(u->check) &&
-               (type == CHECK_TCP || strpbrk(text, "?#") != NULL ||
-                strstr(text, "/api/v1") != NULL)) {
-        find_error(findings, node,
+    } else if (spec_check_is_source(check) && (type == CHECK_TCP || strpbrk(text, "?#") != NULL ||
+                                               strstr(text, "/api/v1") != NULL)) {
+        find_error(s->findings, node,
                    "url: write the address of Prometheus, as in http://prometheus:9090; Noctua "
                    "adds /api/v1/query");
     } else if (type == CHECK_TCP && url.port == 0) {
-        find_error(findings, node, "url: tcp needs a port, as in tcp://%.80s:6379", url.host);
+        find_error(s->findings, node, "url: tcp needs a port, as in tcp://%.80s:6379", url.host);
     } else if (type == CHECK_TCP && url.has_path) {
-        find_error(findings, node, "url: tcp has no path");
-    } else if (u->has_type && type != u->check->type) {
-        find_error(findings, node, "url: a check needs the same scheme in all regions");
+        find_error(s->findings, node, "url: tcp has no path");
+    } else if (has_url(check) && type != check->type) {
+        find_error(s->findings, node, "url: a check needs the same scheme in all regions");
     } else {
-        u->check->type = type;
-        u->has_type = true;
-        (void)TEXT_COPY(u->check->url[region], text);
+        check->type = type;
+        (void)TEXT_COPY(check->url[region], text);
         return true;
     }
     return false;
 }
 
-static void read_url(struct url_reader *u, const struct yaml_node *node) {
-    if (node->kind != YAML_MAPPING && reader_text(u->s->reader, node, "url") == NULL) {
+static void read_url(const struct service_reader *s, struct spec_check *check,
+                     const struct yaml_node *node) {
+    if (node->kind != YAML_MAPPING && reader_text(s, node, "url") == NULL) {
         return;
     }
-    bool is_same_everywhere = reader_text_by_region(u->s, node, take_url, u);
-    if (is_same_everywhere && strstr(u->check->source.query, "$region") == NULL) {
-        find_warning(u->s->reader->findings, node,
+    bool is_same_everywhere = reader_text_by_region(s, check, node, take_url);
+    if (is_same_everywhere && strstr(check->source.query, "$region") == NULL) {
+        find_warning(s->findings, node,
                      "url: it is the same for every region, so it can't tell them apart; use "
                      "$region, or a mapping region: URL");
     }
 }
 
 static bool parse_range(const char *text, struct status_range *ret) {
-    char low[8];
-    const char *dash = strchr(text, '-');
-    size_t length = dash == NULL ? strlen(text) : (size_t)(dash - text);
-    uint64_t from;
-    uint64_t to;
-    if (length == 0 || length >= sizeof low) {
-        return false;
-    }
-    memcpy(low, text, length);
-    low[length] = '\0';
-    if (!text_to_u64(low, STATUS_LOW, STATUS_HIGH, &from)) {
-        return false;
-    }
-    to = from;
-    if (dash != NULL && !text_to_u64(dash + 1, from, STATUS_HIGH, &to)) {
+    size_t length = strcspn(text, "-");
+    uint64_t from, to;
+    if (!value_parse_digits(text, length, STATUS_LOW, STATUS_HIGH, &from) ||
+        !text_to_u64(text[length] == '-' ? text + length + 1 : text, from, STATUS_HIGH, &to)) {
         return false;
     }
     *ret = (struct status_range){(uint16_t)from, (uint16_t)to};
@@ -163,14 +155,13 @@ static bool parse_range(const char *text, struct status_range *ret) {
 static void add_range(const struct service_reader *s, const struct yaml_node *node,
                       struct status_range expect[STATUS_RANGE_MAX], uint32_t *count) {
     struct status_range range;
-    struct spec_findings *findings = s->reader->findings;
-    if (node->kind != YAML_SCALAR || !parse_range(node->text, &range)) {
-        find_error(findings, node,
+    if (!parse_range(node->text, &range)) {
+        find_error(s->findings, node,
                    "expect: a status or a range from %d to %d, as in 200-399, or a list of them: "
                    "[200, 204]",
                    STATUS_LOW, STATUS_HIGH);
     } else if (*count == STATUS_RANGE_MAX) {
-        find_error(findings, node, "expect: more than %d ranges", STATUS_RANGE_MAX);
+        find_error(s->findings, node, "expect: more than %d ranges", STATUS_RANGE_MAX);
     } else {
         expect[(*count)++] = range;
     }
@@ -190,23 +181,187 @@ void read_expect(const struct service_reader *s, const struct yaml_node *node,
     }
 }
 
-/* Keys that mean something for other schemes only. */
-static void check_scheme_keys(const struct service_reader *s, const struct spec_check *check,
-                              const struct yaml_node *node) {
-    static const char *const http_keys[] = {"expect", "match", "headers"};
-    static const char *const https_keys[] = {"insecure", "ca", "cert", "key", "server_name"};
-    for (size_t i = 0; i < ARRAY_LENGTH(http_keys); i++) {
-        const struct yaml_node *key = yaml_find(node, http_keys[i]);
-        if (key != NULL && check->type == CHECK_TCP) {
-            find_error_at_key(s->reader->findings, key, "%s: a tcp check sends no request",
-                              http_keys[i]);
+/* --- headers: those that an HTTP check sends besides ours, or instead of them --- */
+
+#define NAME_MAX_BYTES 64
+
+/* Of the connection, or of how the answer comes: with others the request breaks, or `match` is not
+ * found. */
+static const char *const own_headers[] = {
+    "Accept-Encoding",   "Connection", "Content-Length",   "Expect",
+    "HTTP2-Settings",    "Keep-Alive", "Proxy-Connection", "TE",
+    "Transfer-Encoding", "Trailer",    "Upgrade",
+};
+
+static const char *const secret_headers[] = {"Authorization", "Cookie", "Proxy-Authorization"};
+
+static bool is_among(const char *name, const char *const *names, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        if (strcasecmp(name, names[i]) == 0) {
+            return true;
         }
     }
-    for (size_t i = 0; i < ARRAY_LENGTH(https_keys); i++) {
-        const struct yaml_node *key = yaml_find(node, https_keys[i]);
-        if (key != NULL && check->type != CHECK_HTTPS) {
-            find_error_at_key(s->reader->findings, key, "%s: only for https", https_keys[i]);
+    return false;
+}
+
+/* A header's name is a token (RFC 9110, section 5.6.2). */
+static bool is_header_name(const char *text) {
+    size_t length = strlen(text);
+    return length > 0 && length <= NAME_MAX_BYTES &&
+           strspn(text, LETTERS DIGITS "!#$%&'*+-.^_`|~") == length;
+}
+
+static bool is_header_value(const char *text) {
+    for (const char *at = text; *at != '\0'; at++) {
+        if (*at < ' ' || *at > '~') { /* also what is no ASCII */
+            return false;
         }
+    }
+    return text[0] != ' ' && text[strlen(text) - 1] != ' ';
+}
+
+static bool stands_before(const struct yaml_node *mapping, const struct yaml_node *node) {
+    for (const struct yaml_node *at = mapping->first; at != node; at = at->next) {
+        if (strcasecmp(at->key->text, node->key->text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* No message repeats the value, because the value may be a secret that was written here by mistake.
+ */
+static bool value_is_good(const struct service_reader *s, const struct yaml_node *node) {
+    const char *name = node->key->text;
+    const char *value = reader_plain_text(s, node, name);
+    bool is_secret = is_among(name, secret_headers, ARRAY_LENGTH(secret_headers));
+    if (value == NULL) {
+        return false;
+    }
+    if (!is_header_value(value)) {
+        find_error(s->findings, node,
+                   "%s: a header's value is one line of ASCII, without blanks around it", name);
+    } else if (text_starts_with(value, "file:") || text_starts_with(value, "env:")) {
+        return value_check_secret(node, s->findings);
+    } else if (strcasecmp(name, "Host") == 0 && strpbrk(value, " /@?#") != NULL) {
+        find_error(s->findings, node, "%s: a name alone, or with a port: shop.example.com", name);
+    } else if (is_secret && (strstr(value, " file:") != NULL || strstr(value, " env:") != NULL)) {
+        find_error(s->findings, node,
+                   "%s: write file:NAME alone; the file holds the whole value, also a word like "
+                   "Bearer",
+                   name);
+    } else {
+        if (is_secret) {
+            find_warning(s->findings, node,
+                         "%s can be read by everybody who may read the spec; put it in a file and "
+                         "write file:NAME",
+                         name);
+        }
+        return true;
+    }
+    return false;
+}
+
+static bool header_is_good(const struct service_reader *s, const struct yaml_node *mapping,
+                           const struct yaml_node *node) {
+    const char *name = node->key->text;
+    if (!is_header_name(name)) {
+        find_error_at_key(s->findings, node,
+                          "headers: '%.64s' is not a header's name: letters, digits and -", name);
+    } else if (is_among(name, own_headers, ARRAY_LENGTH(own_headers))) {
+        find_error_at_key(s->findings, node,
+                          "headers: %s is set by Noctua, for the request and `match` to work",
+                          name);
+    } else if (stands_before(mapping, node)) {
+        find_error_at_key(s->findings, node, "headers: %s is here twice", name);
+    } else {
+        return value_is_good(s, node);
+    }
+    return false;
+}
+
+static void read_headers(const struct service_reader *s, struct spec_check *check,
+                         const struct yaml_node *node) {
+    if (node == NULL) {
+        return;
+    }
+    if (node->kind != YAML_MAPPING || node->first == NULL) {
+        find_error(s->findings, node,
+                   "headers: names and values are wanted here: {X-Probe: noctua}");
+        return;
+    }
+    for (const struct yaml_node *at = node->first; at != NULL; at = at->next) {
+        if (header_is_good(s, node, at) &&
+            !TEXT_APPEND(check->headers, "%s: %s\n", at->key->text, at->text)) {
+            find_error(s->findings, node, "headers: over %d characters together", HEADERS_SIZE - 1);
+            return;
+        }
+    }
+}
+
+/* --- errors: 20% in 2m --- */
+
+static bool parse_errors(const char *text, uint64_t *ret_percent, uint64_t *ret_window_ms) {
+    static const char middle[] = "% in ";
+    const char *found = strstr(text, middle);
+    if (found == NULL || found - text > 7) {
+        return false;
+    }
+    size_t length = (size_t)(found - text);
+    length -= length > 0 && text[length - 1] == ' '; /* "20 %" */
+    return value_parse_digits(text, length, 1, 100, ret_percent) &&
+           text_to_duration_ms(found + strlen(middle), ret_window_ms);
+}
+
+static void read_errors(const struct service_reader *s, struct spec_check *check,
+                        const struct yaml_node *node) {
+    char limit[TEXT_DURATION_SIZE];
+    uint64_t percent;
+    uint64_t window_ms;
+    if (node == NULL) {
+        return;
+    }
+    if (!parse_errors(node->text, &percent, &window_ms)) {
+        find_error(s->findings, node,
+                   "errors: a share from 1%% to 100%% and a time, as in 20%% in 2m");
+        return;
+    }
+    uint64_t probes = window_ms / check->interval_ms;
+    if (!check->critical) {
+        find_error(s->findings, node, "errors: only a critical check moves the service");
+    } else if (window_ms > ERRORS_WINDOW_MAX_MS) {
+        find_error(s->findings, node, "errors: the time is at most %s",
+                   text_from_duration_ms(ERRORS_WINDOW_MAX_MS, limit));
+    } else if (probes < ERRORS_PROBES_MIN ||
+               probes * percent < UINT64_C(100) * ERRORS_FAILURES_MIN) {
+        find_error(s->findings, node,
+                   "errors: %" PRIu64 "%% of %" PRIu64
+                   " probes can't be told from chance; at least "
+                   "%d failures in %d probes can, so choose a longer time or a shorter interval",
+                   percent, probes, ERRORS_FAILURES_MIN, ERRORS_PROBES_MIN);
+    } else {
+        check->errors_percent = (uint32_t)percent;
+        check->errors_window_ms = (uint32_t)window_ms;
+    }
+    if (check->standby == STANDBY_SKIP) {
+        find_warning(s->findings, node,
+                     "errors: with `standby: skip` this check can't show that the standby is "
+                     "better, so a bad release in all regions moves the service, too");
+    }
+}
+
+/* --- the whole check --- */
+
+/* Refuses the keys that mean nothing for the check's scheme. */
+static void check_scheme_keys(const struct service_reader *s, const struct spec_check *check,
+                              const struct yaml_node *node) {
+    static const char *const http_keys[] = {"expect", "match", "headers", NULL};
+    static const char *const https_keys[] = {"insecure", "ca", "cert", "key", "server_name", NULL};
+    if (check->type == CHECK_TCP) {
+        reader_refuse_keys(s, node, http_keys, "a tcp check sends no request");
+    }
+    if (check->type != CHECK_HTTPS) {
+        reader_refuse_keys(s, node, https_keys, "only for https");
     }
 }
 
@@ -228,22 +383,21 @@ static void check_times(const struct spec_check *check, const struct yaml_node *
 
 static void check_values(const struct service_reader *s, const struct spec_check *check,
                          const struct yaml_node *node) {
-    struct spec_findings *findings = s->reader->findings;
     size_t match_length = strlen(check->match);
-    check_times(check, node, findings);
+    check_times(check, node, s->findings);
     if (match_length > 0 && check->match[match_length - 1] == '\n') {
-        find_warning(findings, yaml_find(node, "match"),
+        find_warning(s->findings, yaml_find(node, "match"),
                      "match: it ends with a line end, which the answer must have there, too; "
                      "delete the \\n if it isn't meant");
     }
     if (check->insecure) {
-        find_warning(findings, yaml_find(node, "insecure"),
+        find_warning(s->findings, yaml_find(node, "insecure"),
                      "insecure: the server's certificate isn't verified, so anybody in between can "
                      "answer for the server");
     }
     if ((check->cert_file[0] == '\0') != (check->key_file[0] == '\0')) {
         bool has_key = check->key_file[0] != '\0';
-        find_error_at_key(findings, yaml_find(node, has_key ? "key" : "cert"),
+        find_error_at_key(s->findings, yaml_find(node, has_key ? "key" : "cert"),
                           "%s needs %s beside it", has_key ? "key" : "cert",
                           has_key ? "cert" : "key");
     }
@@ -252,17 +406,16 @@ static void check_values(const struct service_reader *s, const struct spec_check
 /* Of a check that has a URL. */
 static void read_request(const struct service_reader *s, struct spec_check *check,
                          const struct yaml_node *node) {
-    struct url_reader u = {.s = s, .check = check};
-    const struct yaml_node *url = node->kind == YAML_MAPPING ? yaml_find(node, "url") : NULL;
+    const struct yaml_node *url = yaml_find(node, "url");
     if (url == NULL) {
-        find_error_at_key(s->reader->findings, node, "a check needs 'url': " URL_DOC);
+        find_error_at_key(s->findings, node, "a check needs 'url': " URL_DOC);
         return;
     }
     if (yaml_find(node, "prometheus") != NULL) {
         read_prometheus(s, check, node);
     }
-    read_url(&u, url);
-    if (!u.has_type) {
+    read_url(s, check, url);
+    if (!has_url(check)) {
         return; /* what the other keys mean depends on it */
     }
     const struct yaml_node *expect = yaml_find(node, "expect");
@@ -274,52 +427,50 @@ static void read_request(const struct service_reader *s, struct spec_check *chec
 }
 
 static void read_check(const struct service_reader *s, const struct yaml_node *node) {
-    struct spec_findings *findings = s->reader->findings;
     uint32_t place = s->service->check_count;
     if (place == CHECK_MAX) {
-        find_error_at_key(findings, node, "more than %d checks", CHECK_MAX);
+        find_error_at_key(s->findings, node, "more than %d checks", CHECK_MAX);
         return;
     }
     s->service->check_count++;
     struct spec_check *check = &s->service->checks[place];
     s->places->checks[place] = node;
     if (!text_is_name(node->key->text, NAME_SIZE - 1) || !TEXT_COPY(check->name, node->key->text)) {
-        find_error_at_key(findings, node, "'%.64s' is not a check's name: a-z, 0-9, inside - _ .",
-                          node->key->text);
+        find_error_at_key(s->findings, node,
+                          "'%.64s' is not a check's name: a-z, 0-9, inside - _ .", node->key->text);
     }
     if (s->service->mongo.used && text_equal(check->name, MONGO_CHECK_NAME)) {
-        find_error_at_key(findings, node, "'%s' is the name of the replica set's own check",
+        find_error_at_key(s->findings, node, "'%s' is the name of the replica set's own check",
                           check->name);
     }
-    uint32_t errors_before = findings->error_count;
-    if (!value_table_read(&spec_check_keys, node, node, check, findings)) {
+    uint32_t errors_before = s->findings->error_count;
+    if (!value_table_read(&spec_check_keys, node, node, check, s->findings)) {
         check->critical = true; /* for all we know */
         return;
     }
-    if (node->kind == YAML_MAPPING && yaml_find(node, "cloudwatch") != NULL) {
+    if (yaml_find(node, "cloudwatch") != NULL) {
         read_cloudwatch(s, check, node);
     } else {
         read_request(s, check, node);
     }
-    if (findings->error_count == errors_before) {
+    if (s->findings->error_count == errors_before) {
         check_values(s, check, node);
         read_errors(s, check, yaml_find(node, "errors"));
     }
 }
 
 void read_checks(const struct service_reader *s, const struct yaml_node *node) {
-    struct spec_findings *findings = s->reader->findings;
     bool has_set = s->service->mongo.used;
-    if (node == NULL && !has_set) {
-        find_error_at_key(findings, s->places->node,
-                          "a service needs `checks`: at least one that is critical, or `mongo`");
-        return;
-    }
     if (node == NULL) {
+        if (!has_set) {
+            find_error_at_key(
+                s->findings, s->places->node,
+                "a service needs `checks`: at least one that is critical, or `mongo`");
+        }
         return;
     }
     if (node->kind != YAML_MAPPING || node->first == NULL) {
-        find_error_at_key(findings, node, "checks: at least one is needed, as NAME: {url: ...}");
+        find_error_at_key(s->findings, node, "checks: at least one is needed, as NAME: {url: ...}");
         return;
     }
     bool critical = has_set;
@@ -332,11 +483,11 @@ void read_checks(const struct service_reader *s, const struct yaml_node *node) {
         vouches = vouches || spec_check_vouches(&s->service->checks[i]);
     }
     if (!critical) {
-        find_error_at_key(findings, node,
+        find_error_at_key(s->findings, node,
                           "checks: no check is critical, so no region could count as down");
     } else if (!vouches) {
         find_error_at_key(
-            findings, node,
+            s->findings, node,
             "checks: a dead region has no metrics, so Prometheus and CloudWatch can't "
             "tell that it died; add a critical check of the service's own URL");
     }

@@ -1,8 +1,6 @@
 /* Rules between the parts of a spec: what each part alone can't show. */
 #include "reader.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/pace.h"
@@ -16,11 +14,8 @@ static void check_probed_names(const struct spec_reader *reader, uint32_t servic
         bool told = false;
         for (uint32_t region = 0; region < REGION_MAX && !told; region++) {
             struct url url;
-            if (s->checks[c].url[region][0] == '\0' ||
-                url_parse(s->checks[c].url[region], &url) != NULL) {
-                continue;
-            }
-            for (uint32_t i = 0; i < s->record_count && !told; i++) {
+            bool is_url = url_parse(s->checks[c].url[region], &url) == NULL;
+            for (uint32_t i = 0; is_url && i < s->record_count && !told; i++) {
                 told = text_equal(url.host, s->records[i].name);
             }
             if (told) {
@@ -34,7 +29,8 @@ static void check_probed_names(const struct spec_reader *reader, uint32_t servic
 }
 
 static uint16_t port_of(const struct url *url) {
-    return url->port != 0 ? url->port : text_equal(url->scheme, "https") ? 443 : 80;
+    uint16_t standard = text_equal(url->scheme, "https") ? 443 : 80;
+    return url->port != 0 ? url->port : standard;
 }
 
 /* The path and query of a valid URL; "" for the root. */
@@ -99,8 +95,7 @@ static void check_covered_names(const struct spec_reader *reader, uint32_t servi
     for (uint32_t c = 0; parent != NULL && c < s->check_count; c++) {
         for (uint32_t region = 0; region < REGION_MAX; region++) {
             struct url url;
-            if (s->checks[c].url[region][0] == '\0' ||
-                url_parse(s->checks[c].url[region], &url) != NULL) {
+            if (url_parse(s->checks[c].url[region], &url) != NULL) {
                 continue;
             }
             size_t host = strlen(url.host);

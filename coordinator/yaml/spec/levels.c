@@ -9,8 +9,6 @@
  * core/spec_levels.c if apply must refuse it too. */
 #include "yaml/spec_levels.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -129,8 +127,7 @@ static enum error_code check_entry(const struct released_mapping *mapping, uint3
 
 /* A path that is too long is cut; no row of the table is that long. */
 static void extend(char path[PATH_SIZE], const char *between, const char *word) {
-    size_t used = strlen(path);
-    (void)snprintf(path + used, PATH_SIZE - used, "%s%s", used == 0 ? "" : between, word);
+    (void)text_append(path, PATH_SIZE, "%s%s", path[0] == '\0' ? "" : between, word);
 }
 
 static enum error_code check_children(const struct yaml_node *node, const struct place *place,
@@ -189,8 +186,7 @@ static bool is_email_of_level_2(const struct yaml_node *email) {
 
 /* Receivers exist only in the text. A leader that can't parse them would send no messages. */
 static const char *find_receiver_of_level_3(const struct yaml_node *root) {
-    const struct yaml_node *receivers = yaml_find(root, "notify");
-    for (const struct yaml_node *receiver = receivers == NULL ? NULL : receivers->first;
+    for (const struct yaml_node *receiver = yaml_first_child(yaml_find(root, "notify"));
          receiver != NULL; receiver = receiver->next) {
         const struct yaml_node *email = yaml_find(receiver, "email");
         if (email != NULL && !is_email_of_level_2(email)) {
@@ -216,11 +212,8 @@ static const char *find_new_form(const struct yaml_node *root, const struct spec
 enum error_code spec_check_level(const char *text, size_t size_bytes, const struct spec *spec,
                                  uint32_t level, struct error *error) {
     struct yaml_tree tree;
-    struct spec_findings *findings = calloc(1, sizeof *findings);
-    enum error_code code = findings == NULL
-                               ? ERROR_NO_MEMORY
-                               : yaml_tree_read(text, size_bytes, SPEC_TEXT_MAX, &tree, findings);
-    free(findings);
+    struct spec_findings findings = {0};
+    enum error_code code = yaml_tree_read(text, size_bytes, SPEC_TEXT_MAX, &tree, &findings);
     if (code != ERROR_OK) {
         return error_set(error, code, "%s", error_text(code));
     }

@@ -1,11 +1,9 @@
 /* The replica set of a service. */
 #include "reader.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-#include "yaml/secret.h"
 #include "yaml/mongo_uri.h"
 
 #define INTERVAL_MIN_MS 500
@@ -68,7 +66,7 @@ const struct value_table spec_mongo_keys = {mongo_rows, ARRAY_LENGTH(mongo_rows)
 
 static void read_uri(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_mongo *mongo = &s->service->mongo;
-    const char *text = node == NULL ? NULL : reader_text(s->reader, node, "uri");
+    const char *text = reader_text(s, node, "uri");
     struct mongo_uri uri;
     if (text == NULL) {
         return;
@@ -78,16 +76,16 @@ static void read_uri(const struct service_reader *s, const struct yaml_node *nod
         wrong = uri.objection;
     }
     if (wrong != NULL) {
-        find_error(s->reader->findings, node, "uri: it %s", wrong);
+        find_error(s->findings, node, "uri: it %s", wrong);
     } else if (!TEXT_COPY(mongo->uri, text)) {
-        find_error(s->reader->findings, node, "uri: over %d characters", MONGO_URI_SIZE - 1);
+        find_error(s->findings, node, "uri: over %d characters", MONGO_URI_SIZE - 1);
     } else if (uri.ignored[0] != '\0') {
-        find_warning(s->reader->findings, node,
+        find_warning(s->findings, node,
                      "uri: %.180s: has no effect, because Noctua queries each member by itself",
                      uri.ignored);
     }
     if (wrong == NULL && uri.is_of_atlas && spec_promotes(mongo)) {
-        find_warning(s->reader->findings, node,
+        find_warning(s->findings, node,
                      "uri: nobody can reconfigure a set of Atlas, and Atlas elects its own "
                      "primary; write `steer: none`");
     }
@@ -95,22 +93,15 @@ static void read_uri(const struct service_reader *s, const struct yaml_node *nod
 }
 
 static void read_credentials(const struct service_reader *s, const struct yaml_node *node) {
-    struct secret_reference reference;
-    struct error error = {ERROR_OK, ""};
-    if (yaml_is_none(node)) {
+    if (yaml_is_none(node) || reader_text(s, node, "credentials") == NULL ||
+        !value_check_secret(node, s->findings)) {
         return;
     }
-    const char *text = reader_text(s->reader, node, "credentials");
-    if (text == NULL) {
-        return;
-    }
-    if (secret_reference_parse(text, &reference, &error) != ERROR_OK) {
-        find_error(s->reader->findings, node, "credentials: %s", error.message);
-    } else if (s->places->mongo_x509) {
-        find_error(s->reader->findings, node,
+    if (s->places->mongo_x509) {
+        find_error(s->findings, node,
                    "credentials: MONGODB-X509 logs in by its certificate; take them out");
     } else {
-        (void)TEXT_COPY(s->service->mongo.credentials, text);
+        (void)TEXT_COPY(s->service->mongo.credentials, node->text);
     }
 }
 
@@ -125,22 +116,21 @@ static bool is_namespace(const char *text) {
 
 static void read_write_check(const struct service_reader *s, const struct yaml_node *node,
                              const struct yaml_node *mongo) {
-    struct spec_findings *findings = s->reader->findings;
     if (yaml_is_none(node)) {
-        find_warning(findings, node != NULL ? node : mongo->key,
+        find_warning(s->findings, node != NULL ? node : mongo->key,
                      "write_check: none, so only a move shows whether a majority takes writes");
         return;
     }
-    const char *text = reader_text(s->reader, node, "write_check");
+    const char *text = reader_text(s, node, "write_check");
     if (text == NULL) {
         return;
     }
     if (!is_namespace(text) || !TEXT_COPY(s->service->mongo.write_check, text)) {
-        find_error(findings, node,
+        find_error(s->findings, node,
                    "write_check: a collection of its own is wanted here, as in nocturnal.noctua");
     } else if (text_starts_with(text, "admin.") || text_starts_with(text, "local.") ||
                text_starts_with(text, "config.")) {
-        find_error(findings, node, "write_check: not in admin, config or local");
+        find_error(s->findings, node, "write_check: not in admin, config or local");
     }
 }
 
@@ -151,12 +141,12 @@ static void check_times(const struct service_reader *s, const struct yaml_node *
     const struct yaml_node *interval = yaml_find(node, "interval");
     const struct yaml_node *timeout = yaml_find(node, "timeout");
     if (mongo->timeout_ms >= mongo->interval_ms) {
-        find_error(s->reader->findings, timeout != NULL ? timeout : interval,
+        find_error(s->findings, timeout != NULL ? timeout : interval,
                    "timeout %s must be shorter than interval %s",
                    text_from_duration_ms(mongo->timeout_ms, a),
                    text_from_duration_ms(mongo->interval_ms, b));
     } else if (s->service->mode != MODE_OBSERVE && mongo->interval_ms > QUICK_INTERVAL_MAX_MS) {
-        find_error(s->reader->findings, interval,
+        find_error(s->findings, interval,
                    "interval: a replica set may have at most %s; write that, or `mode: observe`",
                    text_from_duration_ms(QUICK_INTERVAL_MAX_MS, a));
     }
@@ -167,14 +157,14 @@ static void check_idle_keys(const struct service_reader *s, const struct yaml_no
     const struct spec_mongo *mongo = &s->service->mongo;
     const struct yaml_node *lost = yaml_find(node, "on_majority_lost");
     if (lost != NULL && mongo->on_majority_lost == MONGO_LOST_ASK && !spec_writes_config(mongo)) {
-        find_warning(s->reader->findings, lost,
+        find_warning(s->findings, lost,
                      "on_majority_lost: has no effect, because `steer: %s` forces no config",
                      steer_words[mongo->steer]);
     }
     for (size_t i = 0; i < ARRAY_LENGTH(of_promotion) && !spec_promotes(mongo); i++) {
         const struct yaml_node *idle = yaml_find(node, of_promotion[i]);
         if (idle != NULL) {
-            find_warning(s->reader->findings, idle,
+            find_warning(s->findings, idle,
                          "%s: has no effect, because `steer: none` leaves the primary to others",
                          of_promotion[i]);
         }
@@ -182,20 +172,18 @@ static void check_idle_keys(const struct service_reader *s, const struct yaml_no
 }
 
 void read_mongo(const struct service_reader *s, const struct yaml_node *node) {
-    struct spec_findings *findings = s->reader->findings;
-    if (node == NULL || yaml_is_null(node)) {
+    if (yaml_is_null(node)) {
         return;
     }
-    uint32_t errors_before = findings->error_count;
+    uint32_t errors_before = s->findings->error_count;
     s->service->mongo.used = true; /* for all we know, also when it is wrong */
-    if (!value_table_read(&spec_mongo_keys, node, node, &s->service->mongo, findings) ||
-        node->kind != YAML_MAPPING) {
+    if (!value_table_read(&spec_mongo_keys, node, node, &s->service->mongo, s->findings)) {
         return;
     }
     read_uri(s, yaml_find(node, "uri"));
     read_credentials(s, yaml_find(node, "credentials"));
     read_write_check(s, yaml_find(node, "write_check"), node);
-    if (findings->error_count == errors_before) {
+    if (s->findings->error_count == errors_before) {
         check_times(s, node);
         check_idle_keys(s, node);
         s->places->mongo = node;

@@ -1,13 +1,12 @@
 /* Policy, objectives and plan of a service. */
 #include "reader.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/advice.h"
+#include "core/schedule.h"
 
 #define MINUTE_MS UINT64_C(60000)
-#define DAY_MS (24 * 60 * MINUTE_MS)
 #define CONFIRM_WARNING_MS 10000
 #define LEASE_MIN_MS 1000
 
@@ -45,58 +44,48 @@ static void read_max_moves(const struct service_reader *s, const struct yaml_nod
     if (node == NULL) {
         return;
     }
-    uint64_t count;
-    uint64_t window_ms;
-    char number[8];
-    const char *slash = node->kind == YAML_SCALAR ? strchr(node->text, '/') : NULL;
-    size_t length = slash == NULL ? 0 : (size_t)(slash - node->text);
-    if (length == 0 || length >= sizeof number) {
-        find_error(s->reader->findings, node,
-                   "max_moves: moves/window is wanted here, as in 2/24h");
-        return;
-    }
-    memcpy(number, node->text, length);
-    number[length] = '\0';
-    if (!text_to_u64(number, 1, RECENT_MOVE_MAX, &count)) {
-        find_error(s->reader->findings, node, "max_moves: 1 to %d moves in a window, as in 2/24h",
+    uint64_t count, window_ms;
+    size_t length = strcspn(node->text, "/");
+    const char *slash = node->text + length;
+    if (*slash != '/' || length == 0 || length > 7) {
+        find_error(s->findings, node, "max_moves: moves/window is wanted here, as in 2/24h");
+    } else if (!value_parse_digits(node->text, length, 1, RECENT_MOVE_MAX, &count)) {
+        find_error(s->findings, node, "max_moves: 1 to %d moves in a window, as in 2/24h",
                    RECENT_MOVE_MAX);
-        return;
-    }
-    if (!text_to_duration_ms(slash + 1, &window_ms) || window_ms < MINUTE_MS ||
-        window_ms > 30 * DAY_MS) {
+    } else if (!text_to_duration_ms(slash + 1, &window_ms) || window_ms < MINUTE_MS ||
+               window_ms > 30 * DAY_MS) {
         char meant[TEXT_DURATION_SIZE];
         bool guessed = text_guess_duration(slash + 1, meant);
-        find_error(s->reader->findings, node, "max_moves: a window of 1m to 30d, as in %s/%s",
-                   guessed ? number : "2", guessed ? meant : "24h");
-        return;
+        find_error(s->findings, node, "max_moves: a window of 1m to 30d, as in %.*s/%s",
+                   (int)length, guessed ? node->text : "2", guessed ? meant : "24h");
+    } else {
+        policy->max_moves = (uint32_t)count;
+        policy->max_moves_window_ms = window_ms;
     }
-    policy->max_moves = (uint32_t)count;
-    policy->max_moves_window_ms = window_ms;
 }
 
 static void read_lease(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_policy *policy = &s->service->policy;
-    if (node == NULL || yaml_is_none(node)) {
+    if (yaml_is_none(node)) {
         return;
     }
-    if (node->kind != YAML_SCALAR || !text_to_duration_ms(node->text, &policy->lease_ms) ||
-        policy->lease_ms < LEASE_MIN_MS || policy->lease_ms > LEASE_MAX_MS) {
+    if (!text_to_duration_ms(node->text, &policy->lease_ms) || policy->lease_ms < LEASE_MIN_MS ||
+        policy->lease_ms > LEASE_MAX_MS) {
         char meant[TEXT_DURATION_SIZE];
-        bool guessed = node->kind == YAML_SCALAR && text_guess_duration(node->text, meant);
+        bool guessed = text_guess_duration(node->text, meant);
         policy->lease_ms = 0;
-        find_error(s->reader->findings, node, "lease: 1s to 10m, or none%s%s",
-                   guessed ? "; write " : "", guessed ? meant : "");
+        find_error(s->findings, node, "lease: 1s to 10m, or none%s%s", guessed ? "; write " : "",
+                   guessed ? meant : "");
     } else if (policy->lease_ms > policy->confirm_ms) {
-        find_warning(s->reader->findings, node,
+        find_warning(s->findings, node,
                      "lease: it is longer than `confirm`: a region that was just cut off may still "
                      "hold a lease, and the move waits until it ends");
     }
 }
 
 static void read_failback(const struct service_reader *s, const struct yaml_node *node) {
-    if (node != NULL && !yaml_says_null(node) &&
-        (node->kind != YAML_SCALAR || !text_equal(node->text, "manual"))) {
-        find_error(s->reader->findings, node,
+    if (node != NULL && !text_equal(node->text, "manual")) {
+        find_error(s->findings, node,
                    "failback: no service moves back by itself; leave `failback` out, and return "
                    "with: %s",
                    ADVICE(switchover, "", "HOME"));
@@ -104,24 +93,21 @@ static void read_failback(const struct service_reader *s, const struct yaml_node
 }
 
 void read_policy(const struct service_reader *s, const struct yaml_node *node) {
-    struct spec_findings *findings = s->reader->findings;
-    uint32_t errors_before = findings->error_count;
-    if (!value_table_read(&spec_policy_keys, node, node, &s->service->policy, findings)) {
+    uint32_t errors_before = s->findings->error_count;
+    if (!value_table_read(&spec_policy_keys, node, node, &s->service->policy, s->findings)) {
         return;
     }
-    bool given = node != NULL && node->kind == YAML_MAPPING;
-    read_max_moves(s, given ? yaml_find(node, "max_moves") : NULL);
-    s->places->confirm = given ? yaml_find(node, "confirm") : NULL;
-    read_lease(s, given ? yaml_find(node, "lease") : NULL);
-    read_failback(s, given ? yaml_find(node, "failback") : NULL);
+    read_max_moves(s, yaml_find(node, "max_moves"));
+    s->places->confirm = yaml_find(node, "confirm");
+    read_lease(s, yaml_find(node, "lease"));
+    read_failback(s, yaml_find(node, "failback"));
     char text[TEXT_DURATION_SIZE];
-    if (findings->error_count == errors_before && s->places->confirm != NULL &&
-        s->service->policy.confirm_ms < CONFIRM_WARNING_MS) {
-        find_warning(findings, s->places->confirm,
+    uint64_t confirm_ms = s->service->policy.confirm_ms;
+    if (s->findings->error_count == errors_before && s->places->confirm != NULL &&
+        confirm_ms < CONFIRM_WARNING_MS) {
+        find_warning(s->findings, s->places->confirm,
                      "confirm: %s is under 10s; a short network failure could cause a move",
-                     s->service->policy.confirm_ms == 0
-                         ? "0s"
-                         : text_from_duration_ms(s->service->policy.confirm_ms, text));
+                     confirm_ms == 0 ? "0s" : text_from_duration_ms(confirm_ms, text));
     }
 }
 
@@ -137,31 +123,23 @@ static const struct value_row objective_rows[] = {
 const struct value_table spec_objective_keys = {objective_rows, ARRAY_LENGTH(objective_rows),
                                                 "objectives"};
 
-static const struct yaml_node *find_within(const struct yaml_node *node, const char *outer,
-                                           const char *inner) {
-    const struct yaml_node *mapping = yaml_find(node, outer);
-    return mapping != NULL && mapping->kind == YAML_MAPPING ? yaml_find(mapping, inner) : NULL;
-}
-
 void read_objectives(const struct service_reader *s, const struct yaml_node *node) {
-    if (node == NULL ||
-        !value_table_read(&spec_objective_keys, node, node, s->service, s->reader->findings) ||
-        node->kind != YAML_MAPPING) {
+    if (!value_table_read(&spec_objective_keys, node, node, s->service, s->findings)) {
         return;
     }
-    s->places->rto = find_within(node, "api", "rto");
-    s->places->database_rto = find_within(node, "database", "rto");
-    s->places->rpo = find_within(node, "database", "rpo");
     const struct yaml_node *database = yaml_find(node, "database");
-    if (database != NULL && !yaml_is_null(database) && !s->service->mongo.used) {
-        find_error_at_key(s->reader->findings, database,
+    s->places->rto = yaml_find(yaml_find(node, "api"), "rto");
+    s->places->database_rto = yaml_find(database, "rto");
+    s->places->rpo = yaml_find(database, "rpo");
+    if (!yaml_is_null(database) && !s->service->mongo.used) {
+        find_error_at_key(s->findings, database,
                           "database: the service has no replica set (`mongo`)");
     }
 }
 
 static bool has_value(const struct yaml_node *mapping, const char *key, const char *text) {
     const struct yaml_node *node = yaml_find(mapping, key);
-    return node != NULL && node->kind == YAML_SCALAR && text_equal(node->text, text);
+    return node != NULL && text_equal(node->text, text);
 }
 
 /* The plan may be written down as it is derived, and not otherwise. */
@@ -170,17 +148,17 @@ static bool is_derived_step(const struct yaml_node *step) {
     if (text_equal(step->key->text, "switch")) {
         return empty;
     }
-    return text_equal(step->key->text, "dns") && step->kind == YAML_MAPPING && step->count == 2 &&
+    return text_equal(step->key->text, "dns") && step->count == 2 &&
            has_value(step, "dns", "all") && has_value(step, "needs", "switch");
 }
 
 void read_plan(const struct service_reader *s, const struct yaml_node *node) {
-    if (node == NULL || yaml_is_null(node) || !reader_is_mapping(s->reader, node, "plan")) {
+    if (yaml_is_null(node) || !reader_is_mapping(s->findings, node)) {
         return;
     }
     for (const struct yaml_node *step = node->first; step != NULL; step = step->next) {
         if (!is_derived_step(step)) {
-            find_error_at_key(s->reader->findings, step,
+            find_error_at_key(s->findings, step,
                               "plan: step '%.64s', as it stands here, is not in this version of "
                               "Noctua; leave `plan` out: it is `switch: {}`, then `dns: {dns: all, "
                               "needs: switch}`",

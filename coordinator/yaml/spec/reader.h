@@ -12,6 +12,8 @@
 #include "notify_reader.h"
 #include "value/table.h"
 
+#define DNS_NAME_MAX 253 /* RFC 1035, without the last dot */
+
 /* What each mapping of a spec may hold. */
 extern const struct value_table spec_keys, spec_region_keys, spec_service_keys, spec_check_keys,
     spec_mongo_keys, spec_capacity_keys, spec_zone_keys, spec_record_keys, spec_policy_keys,
@@ -37,65 +39,75 @@ struct spec_reader {
     struct notify notify; /* checked here; whoever leads reads it again */
 };
 
-/* A service in the reading. */
+/* The service that is being read. `spec` and `findings` are those of `reader`. */
 struct service_reader {
     struct spec_reader *reader;
+    struct spec *spec;
+    struct spec_findings *findings;
     struct spec_service *service;
     struct service_places *places;
 };
 
-/* The service's home or one of its targets. */
+/* Whether the region is the service's home or one of its targets. */
 bool reader_may_serve(const struct service_reader *s, uint32_t region);
 
-/* Place of the region that a text names; NONE_INDEX, and a finding at `node`, where there is none.
- * `what` begins the message. */
-uint32_t reader_find_region(const struct spec_reader *reader, const struct yaml_node *node,
+/* In the functions below, `what` is the key with which a finding's message begins. */
+
+/* Returns the index of the region that `text` names. If there is no such region, adds a finding at
+ * `node` and returns NONE_INDEX. A `text` of NULL gives NONE_INDEX without a finding. */
+uint32_t reader_find_region(const struct service_reader *s, const struct yaml_node *node,
                             const char *text, const char *what);
 
-/* Walks over a mapping from regions to values: calls back for each region that may serve. Tells
- * about unknown and foreign regions and, `what` first, about those without a value. */
-void reader_by_region(const struct service_reader *s, const struct yaml_node *mapping,
-                      const char *what,
-                      void (*on_region)(void *context, uint32_t region,
-                                        const struct yaml_node *value),
-                      void *context);
+struct region_value {
+    uint32_t region;
+    const struct yaml_node *node;
+};
 
-/* Reads a text for each region that may serve. `node` is a mapping from regions to texts, or one
- * text for all regions. `take` gets each text with its variables checked but not yet expanded, and
- * returns false after it has added a finding. Returns true if one text was accepted for several
- * regions and has no $region in it. */
-bool reader_text_by_region(const struct service_reader *s, const struct yaml_node *node,
-                           bool (*take)(void *context, uint32_t region,
-                                        const struct yaml_node *text),
-                           void *context);
+/* Lists the entries of a mapping from regions to values, and returns their count. Only regions that
+ * may serve are listed. Other regions, and regions that the mapping lacks, become findings. */
+uint32_t reader_by_region(const struct service_reader *s, const struct yaml_node *mapping,
+                          struct region_value ret[REGION_MAX]);
 
-/* The scalar text of a node; NULL, with a finding, where it is something else or empty. */
-const char *reader_text(const struct spec_reader *reader, const struct yaml_node *node,
+/* Gets a text whose variables are checked but not yet expanded. Returns false after a finding. */
+typedef bool (*take_text_cb)(const struct service_reader *s, struct spec_check *check,
+                             uint32_t region, const struct yaml_node *text);
+
+/* Reads a check's text for each region that may serve. `node` is a mapping from regions to texts,
+ * or one text for all regions. Returns true if one text was accepted for several regions and has no
+ * $region in it. */
+bool reader_text_by_region(const struct service_reader *s, struct spec_check *check,
+                           const struct yaml_node *node, take_text_cb take);
+
+/* Returns the text of a scalar. If the node is empty or no scalar, adds a finding and returns NULL.
+ * A `node` of NULL gives NULL without a finding. */
+const char *reader_text(const struct service_reader *s, const struct yaml_node *node,
                         const char *what);
+/* Like reader_text, but refuses a text with a $variable. */
+const char *reader_plain_text(const struct service_reader *s, const struct yaml_node *node,
+                              const char *what);
+/* Like reader_text, but refuses a text with other variables than $region and $service. */
+const char *reader_template(const struct service_reader *s, const struct yaml_node *node,
+                            const char *what);
 
-/* Whether it is a mapping; else a finding. */
-bool reader_is_mapping(const struct spec_reader *reader, const struct yaml_node *node,
-                       const char *what);
+/* Returns whether the value of a key is a mapping, and adds a finding if it isn't. */
+bool reader_is_mapping(struct spec_findings *findings, const struct yaml_node *node);
 
-/* Finds variables where none may stand. */
-bool reader_is_plain(const struct spec_reader *reader, const struct yaml_node *node,
-                     const char *text, const char *what);
+/* Adds the finding "KEY: WHY" for each of `keys`, which end with NULL, that the mapping has. */
+void reader_refuse_keys(const struct service_reader *s, const struct yaml_node *mapping,
+                        const char *const *keys, const char *why);
 
 /* Expands $region and $service; false when it doesn't fit. Unknown variables: check first. */
 bool reader_expand(const char *text, const char *region, const char *service, char *to,
                    size_t to_size);
-bool reader_check_variables(const struct spec_reader *reader, const struct yaml_node *node,
-                            const char *text, const char *what);
 
-/* A DNS name in lower case and without a dot at its end; false, with a finding. */
-bool reader_dns_name(const struct spec_reader *reader, const struct yaml_node *node,
-                     const char *text, char to[DNS_NAME_SIZE], const char *what);
-
-/* The same, or a wildcard: "*.nocturnal.com", also as Route 53 lists it, "\052.nocturnal.com". */
-bool reader_record_name(const struct spec_reader *reader, const struct yaml_node *node,
-                        const char *text, char to[DNS_NAME_SIZE], const char *what);
-/* "nocturnal.com" of "*.nocturnal.com"; NULL: no wildcard. */
+/* Copies a DNS name in lower case and without a dot at its end. If the text is no DNS name, adds a
+ * finding and returns false. */
+bool reader_dns_name(const struct service_reader *s, const struct yaml_node *node, const char *text,
+                     char to[DNS_NAME_SIZE], const char *what);
+/* Returns "nocturnal.com" for "*.nocturnal.com", or NULL if the name is no wildcard. */
 const char *reader_wildcard_parent(const char *name);
+/* Whether the text has the form of a hosted zone's id. */
+bool reader_is_zone_id(const char *text);
 
 /* scheme://host:port/path, as far as a probe cares. */
 struct url {
@@ -108,23 +120,22 @@ struct url {
 /* NULL, or what is wrong with the URL. */
 const char *url_parse(const char *text, struct url *ret);
 
-/* check.c, mongo.c, dns.c, policy.c: the value of the service's key; NULL: not
- * given. */
+/* Each of these functions reads the service's key of that name. `node` is the key's value, or NULL
+ * if the key is left out. */
 void read_checks(const struct service_reader *s, const struct yaml_node *node);
 void read_mongo(const struct service_reader *s, const struct yaml_node *node);
 void read_dns(const struct service_reader *s, const struct yaml_node *node);
 void read_policy(const struct service_reader *s, const struct yaml_node *node);
 void read_objectives(const struct service_reader *s, const struct yaml_node *node);
 void read_plan(const struct service_reader *s, const struct yaml_node *node);
+void read_capacity(const struct service_reader *s, const struct yaml_node *node);
+void read_backups(const struct service_reader *s, const struct yaml_node *node);
+/* Must be called after read_capacity, because steps name capacities. Also reads the service's key
+ * `before_switch`, which names a runbook. */
+void read_runbooks(const struct service_reader *s, const struct yaml_node *node);
 
-/* inputs.c. node: the value of a runbook's `inputs`, or NULL. */
-void read_inputs(const struct service_reader *s, const struct yaml_node *node,
-                 struct spec_runbook *runbook);
-void check_inputs_are_used(const struct service_reader *s, const struct yaml_node *node,
-                           const struct spec_runbook *runbook);
-/* Whether each $NAME in a step's text is an input; else a finding. */
-bool check_input_names(const struct service_reader *s, const struct yaml_node *node,
-                       const struct spec_runbook *runbook);
+/* records.c: reads one entry of `records`. `zone` is the index of the record's zone. */
+void read_record(const struct service_reader *s, uint32_t zone, const struct yaml_node *node);
 
 /* capacity.c reads a capacity; each kind reads the keys below its own word, in
  * driver/KIND/section.c. `read` fills in the settings (core/spec.h), or tells a finding. */
@@ -140,38 +151,10 @@ struct capacity_section {
     extern const struct value_table word##_keys;
 #include "core/target_kinds.def"
 #undef CAPACITY_KINDS_ONLY
-void read_capacity(const struct service_reader *s, const struct yaml_node *node);
-
-/* backups.c */
-void read_backups(const struct service_reader *s, const struct yaml_node *node);
-
-/* latch.c: of all zones, once they are read. */
-void read_latch(const struct service_reader *s);
-
-/* runbooks.c; after the capacity, which its steps name. */
-void read_runbooks(const struct service_reader *s, const struct yaml_node *node);
-
-/* runbook_starts.c */
-/* The service's `before_switch`; before its runbooks are read, which `runbooks` holds. */
-void read_before_switch(const struct service_reader *s, const struct yaml_node *node,
-                        const struct yaml_node *runbooks);
-/* `at`, `time_zone`, `after` and `timeout` of a runbook. */
-void read_starts(const struct service_reader *s, const struct yaml_node *node,
-                 struct spec_runbook *runbook);
-/* The runbook's last step. work: what stands behind its first word. */
-void check_step_of_moves(const struct service_reader *s, const struct yaml_node *node,
-                         const struct yaml_node *work, const struct spec_runbook *runbook);
 
 /* check.c: the accepted statuses; node NULL: 200-399. */
 void read_expect(const struct service_reader *s, const struct yaml_node *node,
                  struct status_range expect[STATUS_RANGE_MAX], uint32_t *count);
-
-/* headers.c: of a check; NULL: not given. */
-/* After the check's other keys. node: NULL where the check has no `errors`. */
-void read_errors(const struct service_reader *s, struct spec_check *check,
-                 const struct yaml_node *node);
-void read_headers(const struct service_reader *s, struct spec_check *check,
-                  const struct yaml_node *node);
 
 /* sources.c: `node` is the check, which has that key. */
 void read_prometheus(const struct service_reader *s, struct spec_check *check,
@@ -186,5 +169,8 @@ void read_aws_role(const struct service_reader *s, const struct yaml_node *secti
 void check_spec(const struct spec_reader *reader);
 /* mongo.c: likewise, of a service whose keys are all right. */
 void check_steering(const struct spec_reader *reader, uint32_t service);
+/* doubts.c: warns of texts anywhere in a spec that are valid, but don't mean what they seem to
+ * mean. `root` is a mapping. */
+void doubt_spec(const struct yaml_node *root, struct spec_findings *findings);
 
 #endif

@@ -1,10 +1,15 @@
 /* The runbooks of a service: lists of steps (docs/topics/runbooks.md). */
 #include "reader.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/shell_words.h"
+#include "core/run.h"
 #include "core/schedule.h"
+#include "yaml/input_pattern.h"
+#include "yaml/schedule_text.h"
+#include "yaml/time_zone.h"
 
 #define TIMEOUT_MIN_MS 1000
 #define BEFORE_SWITCH_TIMEOUT_MS 600000
@@ -103,39 +108,216 @@ static const struct value_row runbook_rows[] = {
 const struct value_table spec_runbook_keys = {runbook_rows, ARRAY_LENGTH(runbook_rows),
                                               "a runbook"};
 
-/* The one thing that the step does; NULL, with a finding: none, or several. */
-static const struct yaml_node *find_work(const struct service_reader *s,
-                                         const struct yaml_node *node, enum run_step_kind *ret) {
-    const struct yaml_node *found = NULL;
-    for (unsigned kind = 0; kind < RUN_STEP_KIND_COUNT; kind++) {
-        const struct yaml_node *work = yaml_find(node, step_rows[kind].key);
-        if (work != NULL && found != NULL) {
-            find_error_at_key(s->reader->findings, work,
-                              "this step has %s already; begin the next step with a dash",
-                              found->key->text);
-            return NULL;
-        }
-        if (work != NULL) {
-            found = work;
-            *ret = (enum run_step_kind)kind;
-        }
+/* --- inputs, and the steps that use them --- */
+
+#define IN(member) VALUE_AT(struct spec_run_input, member)
+
+static const struct value_row input_rows[] = {
+    {"pattern", VALUE_TEXT, IN(pattern), .required = true,
+     .doc = "the whole value must match this extended regular expression: `[0-9]{8}_[0-9]{6}`"},
+    {"default", VALUE_TEXT, IN(standard),
+     .doc = "the value without `--set`; required if the runbook starts automatically"},
+};
+const struct value_table spec_run_input_keys = {input_rows, ARRAY_LENGTH(input_rows),
+                                                "a runbook's input"};
+
+static void read_input(struct spec_findings *findings, const struct yaml_node *node,
+                       struct spec_runbook *runbook) {
+    const char *name = node->key->text;
+    struct spec_run_input *input = &runbook->inputs[runbook->input_count++];
+    uint32_t errors_before = findings->error_count;
+    if (!text_is_name(name, NAME_SIZE - 1) || name[strspn(name, RUN_INPUT_LETTERS)] != '\0') {
+        find_error_at_key(findings, node, "'%.64s' is not an input's name: a-z, and inside _",
+                          name);
+        return;
     }
-    if (found == NULL) {
-        find_error(s->reader->findings, node,
-                   "this step does nothing: it needs approve, wait, http, scale, restart, run, "
-                   "notify, failover or switchover");
+    (void)TEXT_COPY(input->name, name);
+    if (node->kind != YAML_MAPPING) {
+        find_error_at_key(findings, node,
+                          "an input needs a pattern, as in `%s: {pattern: '[0-9]+'}`", name);
+        return;
     }
-    return found;
+    if (!value_table_read(&spec_run_input_keys, node, node, input, findings) ||
+        findings->error_count != errors_before) {
+        return;
+    }
+    const char *mistake = input_pattern_mistake(input->pattern);
+    bool has_default = input->standard[0] != '\0';
+    if (mistake != NULL) {
+        find_error(findings, yaml_find(node, "pattern"), "pattern %s", mistake);
+    } else if (has_default && !input_pattern_matches(input->pattern, input->standard)) {
+        find_error(findings, yaml_find(node, "default"), "default doesn't match the pattern");
+    } else if (!has_default && spec_runbook_begins_by_itself(runbook)) {
+        find_error_at_key(findings, node,
+                          "%s needs a `default`: a schedule or a move sets no inputs", name);
+    }
 }
+
+static void read_inputs(const struct service_reader *s, const struct yaml_node *node,
+                        struct spec_runbook *runbook) {
+    if (node == NULL || !reader_is_mapping(s->findings, node)) {
+        return;
+    }
+    for (const struct yaml_node *input = node->first; input != NULL; input = input->next) {
+        if (runbook->input_count == RUN_INPUT_MAX) {
+            find_error_at_key(s->findings, input, "more than %d inputs in one runbook",
+                              RUN_INPUT_MAX);
+            return;
+        }
+        read_input(s->findings, input, runbook);
+    }
+}
+
+static bool check_input_names(const struct service_reader *s, const struct yaml_node *node,
+                              const struct spec_runbook *runbook) {
+    for (const char *at = strchr(node->text, '$'); at != NULL; at = strchr(at + 1, '$')) {
+        char name[NAME_SIZE + 1];
+        (void)snprintf(name, sizeof name, "%.*s", (int)strspn(at + 1, RUN_INPUT_LETTERS), at + 1);
+        if (name[0] != '\0' && spec_find_input(runbook, name) == NONE_INDEX) {
+            find_error(
+                s->findings, node,
+                "%s: $%s is none of the runbook's `inputs`, and other variables don't work here",
+                node->key->text, name);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_used(const struct spec_runbook *runbook, const char *name) {
+    size_t length = strlen(name);
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        const char *text = runbook->steps[i].text;
+        for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
+            if (strspn(at + 1, RUN_INPUT_LETTERS) == length && text_starts_with(at + 1, name)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A person who sets an input that no step reads would restore something else than intended. */
+static void check_inputs_are_used(const struct service_reader *s, const struct yaml_node *node,
+                                  const struct spec_runbook *runbook) {
+    for (uint32_t i = 0; i < runbook->input_count; i++) {
+        const char *name = runbook->inputs[i].name;
+        if (!is_used(runbook, name)) {
+            find_error_at_key(s->findings, yaml_find(node, name),
+                              "no step uses this input: write $%s in `run` or `approve`", name);
+        }
+    }
+}
+
+/* --- what starts a runbook without a person: a schedule, or a move --- */
+
+static void read_at(const struct service_reader *s, const struct yaml_node *node,
+                    struct spec_schedule *schedule) {
+    const char *text = reader_text(s, node, "at");
+    if (text != NULL && schedule->every_ms != 0) {
+        find_error_at_key(s->findings, node, "a runbook has either every or at");
+    } else if (text != NULL && !schedule_parse(text, schedule)) {
+        find_error(
+            s->findings, node,
+            "at: '%.64s' is no time: write \"03:00\", sun 04:00, 2nd tue 03:00, day 15 03:00 "
+            "or 2nd tue of jan,apr,jul,oct 03:00",
+            text);
+    }
+}
+
+static void read_after(const struct service_reader *s, const struct yaml_node *node,
+                       struct spec_runbook *runbook) {
+    for (const struct yaml_node *item = yaml_first_item(node); item != NULL;
+         item = yaml_next_item(node, item)) {
+        if (text_equal(item->text, "failover")) {
+            runbook->after_failover = true;
+        } else if (text_equal(item->text, "switchover")) {
+            runbook->after_switchover = true;
+        } else {
+            find_error(s->findings, item,
+                       "after: write failover, switchover or [failover, switchover]");
+        }
+    }
+}
+
+static void read_timeout(const struct service_reader *s, const struct yaml_node *node,
+                         struct spec_runbook *runbook) {
+    const struct value_row row = {"timeout", VALUE_DURATION, OF(timeout_ms), .low = 1000,
+                                  .high = DAY_MS};
+    if (runbook->timeout_ms == 0) {
+        find_error_at_key(
+            s->findings, node,
+            "only the runbook of `before_switch` has a timeout: write it in a step, or "
+            "use `expect`");
+    } else if (reader_text(s, node, "timeout") != NULL) {
+        value_read_text(&row, node, runbook, s->findings);
+    }
+}
+
+static void read_starts(const struct service_reader *s, const struct yaml_node *node,
+                        struct spec_runbook *runbook) {
+    const struct yaml_node *at = yaml_find(node, "at");
+    const struct yaml_node *zone = yaml_find(node, "time_zone");
+    const struct yaml_node *after = yaml_find(node, "after");
+    const struct yaml_node *timeout = yaml_find(node, "timeout");
+    if (runbook->schedule.every_ms != 0) {
+        runbook->schedule.kind = SCHEDULE_EVERY;
+    }
+    read_at(s, at, &runbook->schedule);
+    if (zone != NULL && at == NULL) {
+        find_error_at_key(s->findings, zone, "time_zone needs `at`; `every` counts in UTC");
+    } else if (zone != NULL && reader_text(s, zone, "time_zone") != NULL) {
+        const char *wrong = time_zone_read(zone->text, &runbook->schedule.zone);
+        if (wrong != NULL) {
+            find_error(s->findings, zone, "time_zone: '%.64s' %s", zone->text, wrong);
+        }
+    }
+    if (after != NULL) {
+        read_after(s, after, runbook);
+    }
+    if (runbook->timeout_ms != 0 && runbook->moves == MOVES_HOLD) {
+        find_error_at_key(s->findings, yaml_find(node, "moves"),
+                          "moves: hold: the runbook of `before_switch` is part of a move");
+    }
+    if (timeout != NULL) {
+        read_timeout(s, timeout, runbook);
+    }
+}
+
+static void check_step_of_moves(const struct service_reader *s, const struct yaml_node *node,
+                                const struct yaml_node *work, const struct spec_runbook *runbook) {
+    const struct spec_run_step *step = &runbook->steps[runbook->step_count - 1];
+    bool is_before = runbook->timeout_ms != 0;
+    bool has_timeout = yaml_find(node, "timeout") != NULL;
+    char limit[TEXT_DURATION_SIZE];
+    if (spec_runbook_is_of_moves(runbook) && run_step_moves(step->kind)) {
+        find_error_at_key(s->findings, work,
+                          "%s: a move starts this runbook, so it can't start a move",
+                          work->key->text);
+    } else if (is_before && step->kind == RUN_APPROVE) {
+        find_error_at_key(s->findings, work,
+                          "approve: users wait for `before_switch`, so it asks nobody. To approve "
+                          "failovers, use `mode: advise`");
+    } else if (is_before && step->on_failure == FAILURE_ASK) {
+        find_error(s->findings, yaml_find(node, "on_failure"),
+                   "on_failure: users wait for `before_switch`, so write stop or continue");
+    } else if (is_before && (has_timeout ? step->timeout_ms : step->for_ms) > runbook->timeout_ms) {
+        find_warning(s->findings, work,
+                     "a move waits only %s for the whole runbook: raise the runbook's `timeout`",
+                     text_from_duration_ms(runbook->timeout_ms, limit));
+    }
+}
+
+/* --- steps --- */
 
 static void check_url(const struct service_reader *s, const struct yaml_node *node,
                       const char *text) {
     struct url url;
     const char *wrong = url_parse(text, &url);
     if (wrong != NULL) {
-        find_error(s->reader->findings, node, "http: %.120s %s", text, wrong);
+        find_error(s->findings, node, "http: %.120s %s", text, wrong);
     } else if (!text_equal(url.scheme, "http") && !text_equal(url.scheme, "https")) {
-        find_error(s->reader->findings, node, "http: '%s' can't be asked; there are http and https",
+        find_error(s->findings, node, "http: '%s' can't be asked; there are http and https",
                    url.scheme);
     }
 }
@@ -143,7 +325,7 @@ static void check_url(const struct service_reader *s, const struct yaml_node *no
 static void check_capacity(const struct service_reader *s, const struct yaml_node *node,
                            const char *text) {
     if (spec_find_capacity(s->service, text) == NONE_INDEX) {
-        find_error(s->reader->findings, node, "%s: '%.64s' has no `capacity` named '%.64s'",
+        find_error(s->findings, node, "%s: '%.64s' has no `capacity` named '%.64s'",
                    node->key->text, s->service->name, text);
     }
 }
@@ -155,23 +337,22 @@ static void check_program(const struct service_reader *s, const struct yaml_node
     size_t count = 0;
     (void)TEXT_COPY(copy, text);
     if (!shell_words_split(copy, words, ARRAY_LENGTH(words), &count) || count == 0) {
-        find_error(s->reader->findings, node, "run: a quote is open, or there is no program");
+        find_error(s->findings, node, "run: a quote is open, or there is no program");
     } else if (strchr(words[0], '/') != NULL || words[0][0] == '.') {
-        find_error(s->reader->findings, node,
+        find_error(s->findings, node,
                    "run: '%.64s' is no name of a file in the node's directory `programs`",
                    words[0]);
     } else if (runbook->input_count > 0 && strchr(words[0], '$') != NULL) {
-        find_error(s->reader->findings, node,
+        find_error(s->findings, node,
                    "run: an input may be an argument, but not the program's name");
     }
 }
 
 static void check_region(const struct service_reader *s, const struct yaml_node *node,
                          const char *text) {
-    const struct spec *spec = s->reader->spec;
-    uint32_t service = (uint32_t)(s->service - spec->services);
-    if (!spec_may_serve(spec, service, spec_find_region(spec, text))) {
-        find_error(s->reader->findings, node, "%s: '%.64s' is not a region where %.64s may run",
+    uint32_t service = (uint32_t)(s->service - s->spec->services);
+    if (!spec_may_serve(s->spec, service, spec_find_region(s->spec, text))) {
+        find_error(s->findings, node, "%s: '%.64s' is not a region where %.64s may run",
                    node->key->text, text, s->service->name);
     }
 }
@@ -180,23 +361,16 @@ static void check_region(const struct service_reader *s, const struct yaml_node 
 static void read_work(const struct service_reader *s, const struct yaml_node *node,
                       const struct spec_runbook *runbook, struct spec_run_step *step) {
     const char *key = node->key->text;
-    const char *text = reader_text(s->reader, node, key);
     bool takes_inputs = step->kind == RUN_PROGRAM || step->kind == RUN_APPROVE;
-    if (text == NULL || !(takes_inputs ? check_input_names(s, node, runbook)
-                                       : reader_is_plain(s->reader, node, text, key))) {
+    const char *text = takes_inputs ? reader_text(s, node, key) : reader_plain_text(s, node, key);
+    if (text == NULL || (takes_inputs && !check_input_names(s, node, runbook))) {
         return;
     }
     if (step->kind == RUN_WAIT) {
         const struct value_row row = {"wait", VALUE_DURATION, AT(for_ms), .low = 1, .high = DAY_MS};
-        char message[VALUE_MESSAGE_SIZE];
-        const char *wrong = value_parse(&row, text, step, message);
-        if (wrong != NULL) {
-            find_error(s->reader->findings, node, "wait: %s", wrong);
-        }
-        return;
-    }
-    if (!TEXT_COPY(step->text, text)) {
-        find_error(s->reader->findings, node, "%s: over %d characters", key, URL_SIZE - 1);
+        value_read_text(&row, node, step, s->findings);
+    } else if (!TEXT_COPY(step->text, text)) {
+        find_error(s->findings, node, "%s: over %d characters", key, URL_SIZE - 1);
     } else if (step->kind == RUN_HTTP) {
         check_url(s, node, text);
     } else if (step->kind == RUN_PROGRAM) {
@@ -224,46 +398,56 @@ static void check_keys(const struct service_reader *s, const struct yaml_node *n
     for (size_t i = 0; i < ARRAY_LENGTH(rules); i++) {
         const struct yaml_node *key = yaml_find(node, rules[i].key);
         if (key != NULL && (rules[i].kinds >> kind & 1) == 0) {
-            find_error_at_key(s->reader->findings, key, "%s says nothing of a step that is %s",
+            find_error_at_key(s->findings, key, "%s says nothing of a step that is %s",
                               rules[i].key, step_rows[kind].key);
         }
     }
     if (kind == RUN_SCALE && yaml_find(node, "to") == NULL) {
-        find_error(s->reader->findings, node, "scale needs `to`: how many copies at least");
+        find_error(s->findings, node, "scale needs `to`: how many copies at least");
     }
 }
 
 static void read_step(const struct service_reader *s, const struct yaml_node *node,
                       struct spec_runbook *runbook) {
-    struct spec_findings *findings = s->reader->findings;
     if (runbook->step_count == RUN_STEP_MAX) {
-        find_error(findings, node, "more than %d steps in one runbook", RUN_STEP_MAX);
+        find_error(s->findings, node, "more than %d steps in one runbook", RUN_STEP_MAX);
         return;
     }
     if (node->kind != YAML_MAPPING) {
-        find_error(findings, node, "a step is a key and its value, as in `- restart: app`");
+        find_error(s->findings, node, "a step is a key and its value, as in `- restart: app`");
         return;
     }
     struct spec_run_step *step = &runbook->steps[runbook->step_count++];
-    uint32_t errors_before = findings->error_count;
-    if (!value_table_read(&spec_run_step_keys, node, node, step, findings) ||
-        findings->error_count != errors_before) {
+    uint32_t errors_before = s->findings->error_count;
+    if (!value_table_read(&spec_run_step_keys, node, node, step, s->findings) ||
+        s->findings->error_count != errors_before) {
         return;
     }
-    const struct yaml_node *work = find_work(s, node, &step->kind);
+    struct value_choice choice = value_table_choose(&spec_run_step_keys, RUN_STEP_KIND_COUNT, node);
+    const struct yaml_node *work = choice.chosen;
     if (work == NULL) {
+        find_error(s->findings, node,
+                   "this step does nothing: it needs approve, wait, http, scale, restart, run, "
+                   "notify, failover or switchover");
         return;
     }
+    if (choice.second != NULL) {
+        find_error_at_key(s->findings, choice.second,
+                          "this step has %s already; begin the next step with a dash",
+                          work->key->text);
+        return;
+    }
+    step->kind = (enum run_step_kind)choice.row;
     read_work(s, work, runbook, step);
     check_keys(s, node, step->kind);
     if (step->kind == RUN_HTTP) {
         read_expect(s, yaml_find(node, "expect"), step->expect, &step->expect_count);
     }
     if (step->kind == RUN_HTTP && step->for_ms >= step->timeout_ms) {
-        find_error(findings, node, "for must be shorter than timeout");
+        find_error(s->findings, node, "for must be shorter than timeout");
     }
     if (run_step_moves(step->kind) && runbook->moves == MOVES_HOLD) {
-        find_error_at_key(findings, work, "%s: this runbook holds all moves, by `moves: hold`",
+        find_error_at_key(s->findings, work, "%s: this runbook holds all moves, by `moves: hold`",
                           work->key->text);
     }
     if (spec_runbook_begins_by_itself(runbook) && yaml_find(node, "on_failure") == NULL) {
@@ -275,29 +459,27 @@ static void read_step(const struct service_reader *s, const struct yaml_node *no
 /* A runbook that says more than its steps. */
 static bool read_runbook_keys(const struct service_reader *s, const struct yaml_node *node,
                               struct spec_runbook *runbook) {
-    struct spec_findings *findings = s->reader->findings;
-    uint32_t errors_before = findings->error_count;
-    if (!value_table_read(&spec_runbook_keys, node, node, runbook, findings)) {
+    uint32_t errors_before = s->findings->error_count;
+    if (!value_table_read(&spec_runbook_keys, node, node, runbook, s->findings)) {
         return false;
     }
     read_starts(s, node, runbook);
     read_inputs(s, yaml_find(node, "inputs"), runbook);
     if (runbook->moves == MOVES_HOLD && runbook->expect_ms == 0) {
-        find_error_at_key(findings, yaml_find(node, "moves"),
+        find_error_at_key(s->findings, yaml_find(node, "moves"),
                           "moves: hold needs `expect`: it holds for twice as long at most");
     }
-    return findings->error_count == errors_before;
+    return s->findings->error_count == errors_before;
 }
 
 static void read_runbook(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_service *service = s->service;
-    struct spec_findings *findings = s->reader->findings;
     if (service->runbook_count == RUNBOOK_MAX) {
-        find_error_at_key(findings, node, "more than %d runbooks in one service", RUNBOOK_MAX);
+        find_error_at_key(s->findings, node, "more than %d runbooks in one service", RUNBOOK_MAX);
         return;
     }
     struct spec_runbook *runbook = &service->runbooks[service->runbook_count++];
-    value_read_name(node, "a runbook", runbook->name, findings);
+    value_read_name(node, "a runbook", runbook->name, s->findings);
     if (service->before_switch[0] != '\0' && text_equal(runbook->name, service->before_switch)) {
         runbook->timeout_ms = BEFORE_SWITCH_TIMEOUT_MS;
     }
@@ -309,21 +491,29 @@ static void read_runbook(const struct service_reader *s, const struct yaml_node 
         }
     }
     if (steps->kind != YAML_SEQUENCE || steps->first == NULL) {
-        find_error_at_key(findings, steps, "'%.64s' needs a list of steps, as in `- restart: app`",
-                          node->key->text);
+        find_error_at_key(s->findings, steps,
+                          "'%.64s' needs a list of steps, as in `- restart: app`", node->key->text);
         return;
     }
-    uint32_t errors_before = findings->error_count;
+    uint32_t errors_before = s->findings->error_count;
     for (const struct yaml_node *step = steps->first; step != NULL; step = step->next) {
         read_step(s, step, runbook);
     }
-    if (runbook->input_count > 0 && findings->error_count == errors_before) {
+    if (runbook->input_count > 0 && s->findings->error_count == errors_before) {
         check_inputs_are_used(s, yaml_find(node, "inputs"), runbook);
     }
 }
 
 void read_runbooks(const struct service_reader *s, const struct yaml_node *node) {
-    if (yaml_is_none(node) || !reader_is_mapping(s->reader, node, "runbooks")) {
+    const struct yaml_node *before = yaml_find(s->places->node, "before_switch");
+    const char *name = reader_text(s, before, "before_switch");
+    if (name != NULL &&
+        (yaml_find(node, name) == NULL || !TEXT_COPY(s->service->before_switch, name))) {
+        find_error(s->findings, before,
+                   "before_switch: '%.64s' is not among the `runbooks` of %.64s", name,
+                   s->service->name);
+    }
+    if (yaml_is_none(node) || !reader_is_mapping(s->findings, node)) {
         return;
     }
     for (const struct yaml_node *runbook = node->first; runbook != NULL; runbook = runbook->next) {

@@ -1,6 +1,5 @@
 #include "settings.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "yaml/control.h"
@@ -71,53 +70,46 @@ enum error_code settings_read(const struct settings_table *table, const char *se
 /* As it will be in each region. */
 static bool check_value(const struct service_reader *s, const struct yaml_node *node,
                         const struct settings_table *table, const char *key, const char *text) {
-    const struct spec *spec = s->reader->spec;
     char value[CAPACITY_SETTINGS_SIZE];
     struct error error;
-    for (uint32_t region = 0; region < spec->region_count; region++) {
+    for (uint32_t region = 0; region < s->spec->region_count; region++) {
         if (strstr(text, "$region") != NULL && !reader_may_serve(s, region)) {
             continue;
         }
-        if (!reader_expand(text, spec->regions[region].name, "", value, sizeof value)) {
-            find_error(s->reader->findings, node, "%s is too long", key);
+        if (!reader_expand(text, s->spec->regions[region].name, "", value, sizeof value)) {
+            find_error(s->findings, node, "%s is too long", key);
             return false;
         }
         if (settings_check(table, key, value, &error) != ERROR_OK) {
-            find_error(s->reader->findings, node, "%s", error.message);
+            find_error(s->findings, node, "%s", error.message);
             return false;
         }
     }
     return true;
 }
 
-static bool add_line(char settings[CAPACITY_SETTINGS_SIZE], const char *key, const char *value) {
-    size_t used = strlen(settings);
-    size_t room = CAPACITY_SETTINGS_SIZE - used;
-    return (size_t)snprintf(settings + used, room, "%s %s\n", key, value) < room;
-}
-
 static void write_value(const struct service_reader *s, const struct yaml_node *node,
                         const struct settings_table *table, const char *key,
                         char settings[CAPACITY_SETTINGS_SIZE]) {
     char value[CAPACITY_SETTINGS_SIZE];
-    const char *text = reader_text(s->reader, node, key);
-    if (text == NULL || !reader_check_variables(s->reader, node, text, key)) {
+    const char *text = reader_template(s, node, key);
+    if (text == NULL) {
         return;
     }
     if (!reader_expand(text, "$region", s->service->name, value, sizeof value)) {
-        find_error(s->reader->findings, node, "%s is too long", key);
-    } else if (check_value(s, node, table, key, value) && !add_line(settings, key, value)) {
-        find_error(s->reader->findings, node, "%s: all values together are too long", key);
+        find_error(s->findings, node, "%s is too long", key);
+    } else if (check_value(s, node, table, key, value) &&
+               !text_append(settings, CAPACITY_SETTINGS_SIZE, "%s %s\n", key, value)) {
+        find_error(s->findings, node, "%s: all values together are too long", key);
     }
 }
 
 bool settings_write(const struct service_reader *s, const struct yaml_node *node,
                     const struct value_table *keys, const struct settings_table *table,
                     char settings[CAPACITY_SETTINGS_SIZE]) {
-    struct spec_findings *findings = s->reader->findings;
-    uint32_t errors_before = findings->error_count;
+    uint32_t errors_before = s->findings->error_count;
     char text[CAPACITY_SETTINGS_SIZE] = "";
-    if (!value_table_read(keys, node, node, NULL, findings)) {
+    if (!value_table_read(keys, node, node, NULL, s->findings)) {
         return false;
     }
     for (uint32_t i = 0; i < keys->count; i++) {
@@ -126,10 +118,10 @@ bool settings_write(const struct service_reader *s, const struct yaml_node *node
         if (value != NULL) {
             write_value(s, value, table, row->key, text);
         } else if (row->standard != NULL) {
-            (void)add_line(text, row->key, row->standard);
+            (void)TEXT_APPEND(text, "%s %s\n", row->key, row->standard);
         }
     }
-    if (findings->error_count == errors_before) {
+    if (s->findings->error_count == errors_before) {
         (void)text_copy(settings, CAPACITY_SETTINGS_SIZE, text);
     }
     return true;
@@ -139,17 +131,16 @@ void settings_need(const struct service_reader *s, const struct yaml_node *node,
                    const char *other) {
     const struct yaml_node *value = yaml_find(node, key);
     if (value != NULL && yaml_find(node, other) == NULL) {
-        find_error_at_key(s->reader->findings, value, "%s: only with `%s`", key, other);
+        find_error_at_key(s->findings, value, "%s: only with `%s`", key, other);
     }
 }
 
 void settings_need_aws_region(const struct service_reader *s, const struct yaml_node *node,
                               const char *advice) {
-    const struct spec *spec = s->reader->spec;
-    for (uint32_t region = 0; region < spec->region_count; region++) {
-        const char *name = spec->regions[region].name;
+    for (uint32_t region = 0; region < s->spec->region_count; region++) {
+        const char *name = s->spec->regions[region].name;
         if (reader_may_serve(s, region) && !control_is_aws_region(name)) {
-            find_warning(s->reader->findings, node, "%s: '%s' is not a region of AWS, so %s",
+            find_warning(s->findings, node, "%s: '%s' is not a region of AWS, so %s",
                          node->key->text, name, advice);
             return;
         }

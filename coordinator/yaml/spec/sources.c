@@ -57,17 +57,6 @@ bool source_parse_alarm(const char *text, const char *region, struct source_alar
            TEXT_COPY(ret->name, name);
 }
 
-static void refuse_keys(const struct service_reader *s, const struct yaml_node *node,
-                        const char *const *keys, const char *source) {
-    for (; *keys != NULL; keys++) {
-        const struct yaml_node *key = yaml_find(node, *keys);
-        if (key != NULL) {
-            find_error_at_key(s->reader->findings, key, "%s: not in a check with `%s`", *keys,
-                              source);
-        }
-    }
-}
-
 static void set_pace(struct spec_check *check, const struct yaml_node *node) {
     if (yaml_find(node, "interval") == NULL && yaml_find(node, "timeout") == NULL) {
         check->interval_ms = SOURCE_INTERVAL_MS;
@@ -79,20 +68,20 @@ static void set_pace(struct spec_check *check, const struct yaml_node *node) {
 
 static void read_query(const struct service_reader *s, const struct yaml_node *node,
                        struct check_source *source) {
-    const struct spec *spec = s->reader->spec;
     char query[QUERY_SIZE];
-    const char *text = node == NULL ? NULL : reader_text(s->reader, node, "query");
-    if (text == NULL || !reader_check_variables(s->reader, node, text, "query")) {
+    const char *text = reader_template(s, node, "query");
+    if (text == NULL) {
         return;
     }
     bool fits =
         reader_expand(text, "$region", s->service->name, source->query, sizeof source->query);
-    for (uint32_t r = 0; fits && r < spec->region_count; r++) {
-        fits = !reader_may_serve(s, r) || source_expand_query(source, spec->regions[r].name, query);
+    for (uint32_t r = 0; fits && r < s->spec->region_count; r++) {
+        fits =
+            !reader_may_serve(s, r) || source_expand_query(source, s->spec->regions[r].name, query);
     }
     if (!fits) {
         memset(source->query, 0, sizeof source->query);
-        find_error(s->reader->findings, node,
+        find_error(s->findings, node,
                    "query: over %d characters; make it a recording rule, and query that",
                    QUERY_SIZE - 1);
     }
@@ -102,14 +91,14 @@ static void read_query(const struct service_reader *s, const struct yaml_node *n
 static double read_threshold(const struct service_reader *s, const struct yaml_node *node,
                              char to[THRESHOLD_SIZE]) {
     char *end = NULL;
-    const char *text = node == NULL ? NULL : reader_text(s->reader, node, node->key->text);
+    const char *text = node == NULL ? NULL : reader_text(s, node, node->key->text);
     if (text == NULL) {
         return NAN;
     }
     double number = strtod(text, &end);
     if (text[strspn(text, "0123456789+-.eE")] != '\0' || *end != '\0' || !isfinite(number) ||
         !text_copy(to, THRESHOLD_SIZE, text)) {
-        find_error(s->reader->findings, node,
+        find_error(s->findings, node,
                    "%s: a number in the query's unit is wanted here; a share of 20%% is 0.2",
                    node->key->text);
         return NAN;
@@ -120,11 +109,10 @@ static double read_threshold(const struct service_reader *s, const struct yaml_n
 void read_prometheus(const struct service_reader *s, struct spec_check *check,
                      const struct yaml_node *node) {
     static const char *const refused[] = {"expect", "match", "errors", NULL};
-    struct spec_findings *findings = s->reader->findings;
     const struct yaml_node *section = yaml_find(node, "prometheus");
-    refuse_keys(s, node, refused, "prometheus");
+    reader_refuse_keys(s, node, refused, "not in a check with `prometheus`");
     set_pace(check, node);
-    if (!value_table_read(&spec_prometheus_keys, section, section, NULL, findings) ||
+    if (!value_table_read(&spec_prometheus_keys, section, section, NULL, s->findings) ||
         section->kind != YAML_MAPPING) {
         return;
     }
@@ -134,28 +122,24 @@ void read_prometheus(const struct service_reader *s, struct spec_check *check,
     double most = read_threshold(s, above, check->source.above);
     double least = read_threshold(s, below, check->source.below);
     if (above == NULL && below == NULL) {
-        find_error_at_key(findings, section,
+        find_error_at_key(s->findings, section,
                           "prometheus: say which values fail, with `above` or `below`");
     } else if (least > most) {
-        find_error(findings, below, "below: it is greater than `above`, so every value would fail");
+        find_error(s->findings, below,
+                   "below: it is greater than `above`, so every value would fail");
     }
 }
 
 /* --- CloudWatch --- */
 
-struct alarm_reader {
-    const struct service_reader *s;
-    struct spec_check *check;
-};
-
 /* Expands, checks and stores the alarm for one region. */
-static bool take_alarm(void *context, uint32_t region, const struct yaml_node *node) {
-    const struct alarm_reader *a = context;
-    const char *region_name = a->s->reader->spec->regions[region].name;
+static bool take_alarm(const struct service_reader *s, struct spec_check *check, uint32_t region,
+                       const struct yaml_node *node) {
+    const char *region_name = s->spec->regions[region].name;
     char expanded[URL_SIZE];
     struct source_alarm alarm;
     const char *wrong;
-    if (!reader_expand(node->text, region_name, a->s->service->name, expanded, sizeof expanded) ||
+    if (!reader_expand(node->text, region_name, s->service->name, expanded, sizeof expanded) ||
         !text_is_line(expanded)) {
         wrong = "one line of at most 255 characters is wanted here";
     } else if (!source_parse_alarm(expanded, region_name, &alarm)) {
@@ -163,37 +147,25 @@ static bool take_alarm(void *context, uint32_t region, const struct yaml_node *n
     } else if (!control_is_aws_region(alarm.region)) {
         wrong = "its region is not one of AWS; write the ARN of the alarm";
     } else {
-        return TEXT_COPY(a->check->url[region], expanded);
+        return TEXT_COPY(check->url[region], expanded);
     }
-    find_error(a->s->reader->findings, node, "alarm of %s: %s", region_name, wrong);
+    find_error(s->findings, node, "alarm of %s: %s", region_name, wrong);
     return false;
-}
-
-static void read_alarm(const struct service_reader *s, struct spec_check *check,
-                       const struct yaml_node *node) {
-    struct alarm_reader a = {s, check};
-    bool is_same_everywhere = reader_text_by_region(s, node, take_alarm, &a);
-    if (is_same_everywhere && text_starts_with(node->text, "arn:")) {
-        find_warning(s->reader->findings, node,
-                     "alarm: it is the same for every region, so it can't tell them apart; use "
-                     "$region, or a mapping region: alarm");
-    }
 }
 
 void read_aws_role(const struct service_reader *s, const struct yaml_node *section,
                    char ret_role[ARN_SIZE], char ret_external_id[EXTERNAL_ID_SIZE]) {
     const struct yaml_node *role = yaml_find(section, "role");
     const struct yaml_node *id = yaml_find(section, "external_id");
-    const char *text = role == NULL ? NULL : reader_text(s->reader, role, "role");
-    if (text != NULL && reader_is_plain(s->reader, role, text, "role") &&
-        (!aws_is_role(text) || !text_copy(ret_role, ARN_SIZE, text))) {
-        find_error(s->reader->findings, role,
+    const char *text = reader_plain_text(s, role, "role");
+    if (text != NULL && (!aws_is_role(text) || !text_copy(ret_role, ARN_SIZE, text))) {
+        find_error(s->findings, role,
                    "role: not a role's ARN, as in arn:aws:iam::111122223333:role/noctua-alarms");
     }
-    text = id == NULL ? NULL : reader_text(s->reader, id, "external_id");
+    text = reader_text(s, id, "external_id");
     if (text != NULL &&
         (!aws_is_external_id(text) || !text_copy(ret_external_id, EXTERNAL_ID_SIZE, text))) {
-        find_error(s->reader->findings, id,
+        find_error(s->findings, id,
                    "external_id: 2 to 127 letters, digits and _ + = , . @ : / - are wanted here");
     }
     settings_need(s, section, "external_id", "role");
@@ -206,15 +178,17 @@ void read_cloudwatch(const struct service_reader *s, struct spec_check *check,
                                           "key",     "server_name", NULL};
     const struct yaml_node *section = yaml_find(node, "cloudwatch");
     check->type = CHECK_CLOUDWATCH;
-    refuse_keys(s, node, refused, "cloudwatch");
+    reader_refuse_keys(s, node, refused, "not in a check with `cloudwatch`");
     set_pace(check, node);
-    if (!value_table_read(&spec_cloudwatch_keys, section, section, NULL, s->reader->findings) ||
-        section->kind != YAML_MAPPING) {
+    if (!value_table_read(&spec_cloudwatch_keys, section, section, NULL, s->findings)) {
         return;
     }
     const struct yaml_node *alarm = yaml_find(section, "alarm");
-    if (alarm != NULL) {
-        read_alarm(s, check, alarm);
+    bool is_same_everywhere = alarm != NULL && reader_text_by_region(s, check, alarm, take_alarm);
+    if (is_same_everywhere && text_starts_with(alarm->text, "arn:")) {
+        find_warning(s->findings, alarm,
+                     "alarm: it is the same for every region, so it can't tell them apart; use "
+                     "$region, or a mapping region: alarm");
     }
     read_aws_role(s, section, check->source.role, check->source.external_id);
 }

@@ -1,15 +1,11 @@
 #include "yaml/spec.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "doubts.h"
 #include "reader.h"
 
 #define SPEC_VERSION "1"
-#define REGIONS_WANTED 3 /* a majority must remain when one is lost */
 
 static const char *const role_words[] = {"serve", "witness", NULL};
 static const char *const mode_words[] = {"observe", "advise", "auto", NULL};
@@ -64,15 +60,10 @@ void spec_print_reference(struct buffer *out) {
 }
 
 void spec_print_schema(struct buffer *out) {
-    struct buffer keys;
-    buffer_init(&keys, 0);
-    value_table_print_schema(&spec_keys, &keys);
     buffer_append_text(out, "{\"$schema\": \"https://json-schema.org/draft/2020-12/schema\", "
                             "\"title\": \"A spec of Noctua\", \"allOf\": [");
-    buffer_append_text(out, keys.data == NULL ? "{}" : keys.data);
+    value_table_print_schema(&spec_keys, out);
     buffer_append_text(out, "]}\n");
-    out->failed = out->failed || keys.failed;
-    buffer_finish(&keys);
 }
 
 static const struct value_row region_rows[] = {
@@ -134,11 +125,7 @@ static void read_region(struct spec_reader *reader, const struct yaml_node *node
         return;
     }
     struct spec_region *region = &spec->regions[spec->region_count];
-    if (!text_is_name(node->key->text, NAME_SIZE - 1)) {
-        find_error_at_key(reader->findings, node,
-                          "'%.64s' is not a region's name: a-z, 0-9 and inside - _ .",
-                          node->key->text);
-    }
+    (void)value_read_name(node, "a region", region->name, reader->findings);
     /* A wrong region is kept, too, so that references to it aren't reported as unknown. */
     if (!TEXT_COPY(region->name, node->key->text)) {
         return;
@@ -158,7 +145,7 @@ static void read_regions(struct spec_reader *reader, const struct yaml_node *nod
     for (const struct yaml_node *region = node->first; region != NULL; region = region->next) {
         read_region(reader, region);
     }
-    if (node->count < REGIONS_WANTED) {
+    if (node->count < VERDICT_REGIONS_MIN) {
         find_warning(reader->findings, node->key,
                      "regions: %" PRIu32
                      " are too few for automatic moves: these need nodes in three regions, so that "
@@ -168,15 +155,14 @@ static void read_regions(struct spec_reader *reader, const struct yaml_node *nod
 }
 
 static void read_home(const struct service_reader *s, const struct yaml_node *node) {
-    const struct spec *spec = s->reader->spec;
     s->service->home = NONE_INDEX;
-    const char *text = node == NULL ? NULL : reader_text(s->reader, node, "home");
-    uint32_t region = text == NULL ? NONE_INDEX : reader_find_region(s->reader, node, text, "home");
+    const char *text = reader_text(s, node, "home");
+    uint32_t region = reader_find_region(s, node, text, "home");
     if (region == NONE_INDEX) {
         return;
     }
-    if (spec->regions[region].role != REGION_SERVE) {
-        find_error(s->reader->findings, node, "home: %s is a witness; no service runs there", text);
+    if (s->spec->regions[region].role != REGION_SERVE) {
+        find_error(s->findings, node, "home: %s is a witness; no service runs there", text);
         return;
     }
     s->service->home = region;
@@ -184,20 +170,18 @@ static void read_home(const struct service_reader *s, const struct yaml_node *no
 }
 
 static void add_target(const struct service_reader *s, const struct yaml_node *node) {
-    struct spec_findings *findings = s->reader->findings;
-    const char *text = reader_text(s->reader, node, "targets");
-    uint32_t region =
-        text == NULL ? NONE_INDEX : reader_find_region(s->reader, node, text, "targets");
+    const char *text = reader_text(s, node, "targets");
+    uint32_t region = reader_find_region(s, node, text, "targets");
     if (region == NONE_INDEX) {
         return;
     }
     if (s->places->has_home && region == s->service->home) {
-        find_error(findings, node, "targets: %s is the home; the service can return there anyway",
-                   text);
-    } else if (s->reader->spec->regions[region].role != REGION_SERVE) {
-        find_error(findings, node, "targets: %s is a witness, never a target", text);
+        find_error(s->findings, node,
+                   "targets: %s is the home; the service can return there anyway", text);
+    } else if (s->spec->regions[region].role != REGION_SERVE) {
+        find_error(s->findings, node, "targets: %s is a witness, never a target", text);
     } else if (reader_may_serve(s, region)) {
-        find_error(findings, node, "targets: %s is here twice", text);
+        find_error(s->findings, node, "targets: %s is here twice", text);
     } else {
         s->service->targets[s->service->target_count++] = region;
     }
@@ -206,31 +190,28 @@ static void add_target(const struct service_reader *s, const struct yaml_node *n
 /* Keys of a mapping have no order to most tools, and some sort them: `targets` is what says it. */
 static void warn_of_order(const struct service_reader *s) {
     const struct spec_service *service = s->service;
-    struct buffer order;
-    buffer_init(&order, 0);
+    char order[FINDING_MESSAGE_SIZE] = "";
     for (uint32_t i = 0; i < service->target_count; i++) {
-        buffer_append_format(&order, "%s%s", i == 0 ? "" : ", ",
-                             s->reader->spec->regions[service->targets[i]].name);
+        (void)TEXT_APPEND(order, "%s%s", i == 0 ? "" : ", ",
+                          s->spec->regions[service->targets[i]].name);
     }
-    find_warning(s->reader->findings, s->places->node->key,
+    find_warning(s->findings, s->places->node->key,
                  "the order of `regions` decides where '%s' moves first, and tools may sort it; "
                  "add `targets: [%s]`",
-                 service->name, order.data == NULL ? "" : order.data);
-    buffer_finish(&order);
+                 service->name, order);
 }
 
 static void read_targets(const struct service_reader *s, const struct yaml_node *node) {
-    const struct spec *spec = s->reader->spec;
     struct spec_service *service = s->service;
     if (node != NULL && node->kind != YAML_SEQUENCE) {
-        find_error(s->reader->findings, node, "targets: a list of regions, as in [us-west-2]");
+        find_error(s->findings, node, "targets: a list of regions, as in [us-west-2]");
     } else if (node != NULL) {
         for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
             add_target(s, item);
         }
     } else {
-        for (uint32_t i = 0; i < spec->region_count && s->places->has_home; i++) {
-            if (i != service->home && spec->regions[i].role == REGION_SERVE) {
+        for (uint32_t i = 0; i < s->spec->region_count && s->places->has_home; i++) {
+            if (i != service->home && s->spec->regions[i].role == REGION_SERVE) {
                 service->targets[service->target_count++] = i;
             }
         }
@@ -240,7 +221,7 @@ static void read_targets(const struct service_reader *s, const struct yaml_node 
     }
     bool empty = node == NULL || (node->kind == YAML_SEQUENCE && node->first == NULL);
     if (s->places->has_home && service->target_count == 0 && empty) {
-        find_warning(s->reader->findings, node != NULL ? node : s->places->node->key,
+        find_warning(s->findings, node != NULL ? node : s->places->node->key,
                      "no region to move to: only the state of this service will be shown");
     }
 }
@@ -253,7 +234,8 @@ static void read_service(struct spec_reader *reader, const struct yaml_node *nod
         return;
     }
     spec->service_count++;
-    struct service_reader s = {reader, &spec->services[place], &reader->services[place]};
+    struct service_reader s = {reader, spec, reader->findings, &spec->services[place],
+                               &reader->services[place]};
     s.places->node = node;
     value_read_name(node, "a service", s.service->name, reader->findings);
     if (!value_table_read(&spec_service_keys, node, node, s.service, reader->findings)) {
@@ -265,7 +247,6 @@ static void read_service(struct spec_reader *reader, const struct yaml_node *nod
     read_checks(&s, yaml_find(node, "checks"));
     read_dns(&s, yaml_find(node, "dns"));
     read_capacity(&s, yaml_find(node, "capacity"));
-    read_before_switch(&s, yaml_find(node, "before_switch"), yaml_find(node, "runbooks"));
     read_runbooks(&s, yaml_find(node, "runbooks"));
     read_backups(&s, yaml_find(node, "backups"));
     read_policy(&s, yaml_find(node, "policy"));
@@ -276,7 +257,7 @@ static void read_service(struct spec_reader *reader, const struct yaml_node *nod
 }
 
 static void read_services(struct spec_reader *reader, const struct yaml_node *node) {
-    if (node == NULL || yaml_is_null(node) || !reader_is_mapping(reader, node, "services")) {
+    if (yaml_is_null(node) || !reader_is_mapping(reader->findings, node)) {
         return;
     }
     for (const struct yaml_node *service = node->first; service != NULL; service = service->next) {
@@ -291,8 +272,7 @@ static void read_spec(struct spec_reader *reader, const struct yaml_node *root) 
         return;
     }
     const struct yaml_node *version = yaml_find(root, "version");
-    if (version != NULL &&
-        (version->kind != YAML_SCALAR || !text_equal(version->text, SPEC_VERSION))) {
+    if (version != NULL && !text_equal(version->text, SPEC_VERSION)) {
         find_error(reader->findings, version, "version: this Noctua reads version %s",
                    SPEC_VERSION);
         return; /* whatever else is there may mean something else */
@@ -327,9 +307,7 @@ enum error_code spec_parse(const char *text, size_t size_bytes, const char *file
     const char *broken = code == ERROR_OK ? spec_broken_rule(ret) : NULL;
     if (broken != NULL) {
         findings_add(findings, FINDING_ERROR, 0, 0,
-                     "no mistake was found, and still %s: this is a "
-                     "defect of Noctua",
-                     broken);
+                     "no mistake was found, and still %s: this is a defect of Noctua", broken);
         code = ERROR_INTERNAL;
     }
     findings_sort(findings);

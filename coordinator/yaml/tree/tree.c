@@ -1,6 +1,5 @@
 #include "yaml/tree.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,21 +9,24 @@
 #include "base/file.h"
 #include "base/saved_text.h"
 #include "base/text.h"
-#include "lookalike.h"
 #include "syntax.h"
 
 /* Each node and its text come from at least one byte of input; quoted forms and our structs make
  * more of it. */
 #define TREE_MEMORY_MAX (16 * 1024 * 1024)
 
+/* A mapping or sequence whose end has not been read yet. */
+struct open_node {
+    struct yaml_node *node, *last_child;
+    struct yaml_node *key; /* the key of a mapping whose value comes next */
+    bool is_duplicate;     /* the mapping already has that key, so the value is dropped */
+};
+
 struct builder {
     yaml_parser_t parser;
     struct arena *arena;
     struct spec_findings *findings;
-    struct yaml_node *stack[YAML_DEPTH_MAX]; /* open mappings and sequences */
-    struct yaml_node *last[YAML_DEPTH_MAX];  /* last child of each */
-    struct yaml_node *key[YAML_DEPTH_MAX];   /* of a mapping: waits for its value */
-    bool duplicate[YAML_DEPTH_MAX];          /* the key stands twice: its value is dropped */
+    struct open_node stack[YAML_DEPTH_MAX];
     uint32_t depth;
     uint32_t node_count;
     struct yaml_node *root;
@@ -45,16 +47,16 @@ static struct yaml_node *new_node(struct builder *b, const yaml_event_t *event,
                                   enum yaml_kind kind) {
     struct yaml_node *node =
         b->node_count < YAML_NODE_MAX ? arena_alloc(b->arena, sizeof *node) : NULL;
-    if (node == NULL && b->arena->out_of_memory) {
-        b->failed = true;
-        return NULL;
-    }
     if (node == NULL) {
-        fail_at(b, &event->start_mark, "too many values");
+        b->failed = true;
+        if (!b->arena->out_of_memory) {
+            fail_at(b, &event->start_mark, "too many values");
+        }
         return NULL;
     }
     b->node_count++;
     node->kind = kind;
+    node->text = "";
     node->line = (uint32_t)event->start_mark.line + 1;
     node->column = (uint32_t)event->start_mark.column + 1;
     return node;
@@ -63,7 +65,7 @@ static struct yaml_node *new_node(struct builder *b, const yaml_event_t *event,
 /* Tools write `---` at the end as well as at the start: a document with nothing in it counts for
  * nothing. */
 static void place_document(struct builder *b, struct yaml_node *node) {
-    if (b->root == NULL || yaml_is_null(b->root)) {
+    if (yaml_is_null(b->root)) {
         b->root = node;
     } else if (!yaml_is_null(node)) {
         findings_add(b->findings, FINDING_ERROR, b->document_line, 1,
@@ -72,56 +74,43 @@ static void place_document(struct builder *b, struct yaml_node *node) {
     }
 }
 
-/* The place of a node: the root, the next of a sequence, or a mapping's key and then its value. */
+/* Links a node into the tree: as the root, the next item of a sequence, or the value of the key
+ * that was read last. */
 static void place_node(struct builder *b, struct yaml_node *node) {
     if (b->depth == 0) {
         place_document(b, node);
         return;
     }
-    uint32_t top = b->depth - 1;
-    struct yaml_node *parent = b->stack[top];
-    if (parent->kind == YAML_MAPPING) {
-        bool drop = b->duplicate[top];
-        node->key = b->key[top];
-        b->key[top] = NULL;
-        b->duplicate[top] = false;
-        if (drop) {
-            return;
-        }
+    struct open_node *parent = &b->stack[b->depth - 1];
+    node->key = parent->key;
+    parent->key = NULL;
+    if (parent->is_duplicate) {
+        return;
     }
-    if (b->last[top] == NULL) {
-        parent->first = node;
+    if (parent->last_child == NULL) {
+        parent->node->first = node;
     } else {
-        b->last[top]->next = node;
+        parent->last_child->next = node;
     }
-    b->last[top] = node;
-    parent->count++;
+    parent->last_child = node;
+    parent->node->count++;
 }
 
 static bool waits_for_key(const struct builder *b) {
-    return b->depth > 0 && b->stack[b->depth - 1]->kind == YAML_MAPPING &&
-           b->key[b->depth - 1] == NULL;
-}
-
-struct yaml_node *yaml_find_entry(const struct yaml_node *mapping, const char *key) {
-    for (struct yaml_node *node = mapping->first; node != NULL; node = node->next) {
-        if (node->key != NULL && text_equal(node->key->text, key)) {
-            return node;
-        }
-    }
-    return NULL;
+    return b->depth > 0 && b->stack[b->depth - 1].node->kind == YAML_MAPPING &&
+           b->stack[b->depth - 1].key == NULL;
 }
 
 static void take_key(struct builder *b, struct yaml_node *key) {
-    uint32_t top = b->depth - 1;
-    if (b->stack[top]->count >= YAML_KEY_MAX) {
+    struct open_node *mapping = &b->stack[b->depth - 1];
+    if (mapping->node->count >= YAML_KEY_MAX) {
         findings_add(b->findings, FINDING_ERROR, key->line, key->column, "too many keys");
         b->failed = true;
         return;
     }
-    const struct yaml_node *first = yaml_find_entry(b->stack[top], key->text);
-    b->key[top] = key;
-    b->duplicate[top] = first != NULL;
+    const struct yaml_node *first = yaml_find_entry(mapping->node, key->text);
+    mapping->key = key;
+    mapping->is_duplicate = first != NULL;
     if (first != NULL) {
         findings_add_repeated(b->findings, key->line, key->column, first->key->line,
                               "key '%.64s' is here twice", key->text);
@@ -198,23 +187,23 @@ static void on_begin(struct builder *b, const yaml_event_t *event, enum yaml_kin
         return;
     }
     struct yaml_node *node = new_node(b, event, kind);
-    if (node == NULL) {
-        return;
+    if (node != NULL) {
+        place_node(b, node);
+        b->stack[b->depth++] = (struct open_node){.node = node};
     }
-    place_node(b, node);
-    b->stack[b->depth] = node;
-    b->last[b->depth] = NULL;
-    b->key[b->depth] = NULL;
-    b->duplicate[b->depth] = false;
-    b->depth++;
 }
 
-static void refuse_decoration(struct builder *b, const yaml_event_t *event, const void *anchor,
-                              const void *tag) {
+/* Handles an event that begins a node, which must have neither an anchor nor a tag. */
+static void on_node(struct builder *b, const yaml_event_t *event, enum yaml_kind kind,
+                    const void *anchor, const void *tag) {
     if (anchor != NULL) {
         fail_at(b, &event->start_mark, "anchors (&name) are not allowed: write it out");
     } else if (tag != NULL) {
         fail_at(b, &event->start_mark, "tags (!name) are not allowed: write the plain value");
+    } else if (kind == YAML_SCALAR) {
+        on_scalar(b, event);
+    } else {
+        on_begin(b, event, kind);
     }
 }
 
@@ -224,24 +213,15 @@ static void on_event(struct builder *b, const yaml_event_t *event) {
         b->document_line = (uint32_t)event->start_mark.line + 1;
         break;
     case YAML_SCALAR_EVENT:
-        refuse_decoration(b, event, event->data.scalar.anchor, event->data.scalar.tag);
-        if (!b->failed) {
-            on_scalar(b, event);
-        }
+        on_node(b, event, YAML_SCALAR, event->data.scalar.anchor, event->data.scalar.tag);
         break;
     case YAML_SEQUENCE_START_EVENT:
-        refuse_decoration(b, event, event->data.sequence_start.anchor,
-                          event->data.sequence_start.tag);
-        if (!b->failed) {
-            on_begin(b, event, YAML_SEQUENCE);
-        }
+        on_node(b, event, YAML_SEQUENCE, event->data.sequence_start.anchor,
+                event->data.sequence_start.tag);
         break;
     case YAML_MAPPING_START_EVENT:
-        refuse_decoration(b, event, event->data.mapping_start.anchor,
-                          event->data.mapping_start.tag);
-        if (!b->failed) {
-            on_begin(b, event, YAML_MAPPING);
-        }
+        on_node(b, event, YAML_MAPPING, event->data.mapping_start.anchor,
+                event->data.mapping_start.tag);
         break;
     case YAML_SEQUENCE_END_EVENT:
     case YAML_MAPPING_END_EVENT:
@@ -285,15 +265,12 @@ static void build(struct builder *b, const char *text, size_t size_bytes) {
 static enum error_code read_clean(const char *text, size_t size_bytes, struct yaml_tree *ret,
                                   struct spec_findings *findings) {
     struct arena *arena = malloc(sizeof *arena);
-    if (arena == NULL) {
-        return findings_add_no_memory(findings);
-    }
-    arena_init(arena, TREE_MEMORY_MAX);
     struct builder b = {.arena = arena, .findings = findings};
-    if (yaml_parser_initialize(&b.parser) == 0) {
+    if (arena == NULL || yaml_parser_initialize(&b.parser) == 0) {
         free(arena);
         return findings_add_no_memory(findings);
     }
+    arena_init(arena, TREE_MEMORY_MAX);
     build(&b, text, size_bytes);
     yaml_parser_delete(&b.parser);
     ret->memory = arena;
@@ -341,23 +318,36 @@ void yaml_tree_finish(struct yaml_tree *tree) {
     *tree = (struct yaml_tree){0};
 }
 
+const struct yaml_node *yaml_first_child(const struct yaml_node *node) {
+    return node == NULL ? NULL : node->first;
+}
+
+struct yaml_node *yaml_find_entry(const struct yaml_node *mapping, const char *key) {
+    struct yaml_node *node =
+        mapping != NULL && mapping->kind == YAML_MAPPING ? mapping->first : NULL;
+    while (node != NULL && !text_equal(node->key->text, key)) {
+        node = node->next;
+    }
+    return node;
+}
+
 struct yaml_node *yaml_find(const struct yaml_node *mapping, const char *key) {
     struct yaml_node *node = yaml_find_entry(mapping, key);
-    return node == NULL || yaml_says_null(node) ? NULL : node;
+    return yaml_says_null(node) ? NULL : node;
 }
 
 bool yaml_is_null(const struct yaml_node *node) {
-    return node->kind == YAML_SCALAR && !node->quoted &&
-           (node->text[0] == '\0' || text_equal(node->text, "~") || text_equal(node->text, "null"));
+    return node == NULL || yaml_says_null(node) ||
+           (node->kind == YAML_SCALAR && !node->quoted && node->text[0] == '\0');
 }
 
 bool yaml_says_null(const struct yaml_node *node) {
-    return yaml_is_null(node) && node->text[0] != '\0';
+    return node != NULL && !node->quoted &&
+           (text_equal(node->text, "~") || text_equal(node->text, "null"));
 }
 
 bool yaml_is_none(const struct yaml_node *node) {
-    return node == NULL || yaml_is_null(node) ||
-           (node->kind == YAML_SCALAR && text_equal(node->text, "none"));
+    return yaml_is_null(node) || text_equal(node->text, "none");
 }
 
 const struct yaml_node *yaml_first_item(const struct yaml_node *value) {

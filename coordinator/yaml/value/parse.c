@@ -12,10 +12,8 @@
 
 #include "base/guess.h"
 
-static const char *say(char message[VALUE_MESSAGE_SIZE], const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static const char *say(char message[VALUE_MESSAGE_SIZE], const char *format, ...) {
+__attribute__((format(printf, 2, 3))) static const char *say(char message[VALUE_MESSAGE_SIZE],
+                                                             const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(message, VALUE_MESSAGE_SIZE, format, arguments);
@@ -23,51 +21,43 @@ static const char *say(char message[VALUE_MESSAGE_SIZE], const char *format, ...
     return message;
 }
 
-static uint32_t count_words(const char *const *words) {
-    uint32_t count = 0;
-    while (words[count] != NULL) {
-        count++;
-    }
-    return count;
-}
-
-void value_format_range(const struct value_row *row, char text[VALUE_MESSAGE_SIZE]) {
-    char low[TEXT_DURATION_SIZE];
-    char high[TEXT_DURATION_SIZE];
-    size_t used = 0;
-    text[0] = '\0';
+const char *value_describe(const struct value_row *row, char text[VALUE_MESSAGE_SIZE]) {
+    static const char *const forms[VALUE_LATER + 1] = {
+        [VALUE_TEXT] = "a text",
+        [VALUE_NAME] = "a name",
+        [VALUE_PATH] = "an absolute path",
+        [VALUE_FILE] = "a file in `secrets`, or an absolute path",
+        [VALUE_PERCENT] = "0% to 100%",
+        [VALUE_BOOL] = "true or false",
+    };
+    char low[TEXT_DURATION_SIZE], high[TEXT_DURATION_SIZE];
     switch (row->type) {
     case VALUE_DURATION:
-        (void)say(text, "%s to %s", row->low == 0 ? "0s" : text_from_duration_ms(row->low, low),
-                  text_from_duration_ms(row->high, high));
-        break;
+        return say(text, "%s to %s", row->low == 0 ? "0s" : text_from_duration_ms(row->low, low),
+                   text_from_duration_ms(row->high, high));
     case VALUE_NUMBER:
-        (void)say(text, "%" PRIu64 " to %" PRIu64, row->low, row->high);
-        break;
+        return say(text, "%" PRIu64 " to %" PRIu64, row->low, row->high);
     case VALUE_NUMBER_OR_WORD:
-        (void)say(text, "%" PRIu64 " to %" PRIu64 " or %s", row->low, row->high, row->zero_word);
-        break;
-    case VALUE_PERCENT:
-        (void)say(text, "0%% to 100%%");
-        break;
-    case VALUE_BOOL:
-        (void)say(text, "true or false");
-        break;
+        return say(text, "%" PRIu64 " to %" PRIu64 " or %s", row->low, row->high, row->zero_word);
     case VALUE_WORD:
-        for (uint32_t i = 0, count = count_words(row->words); i < count; i++) {
-            const char *between = i == 0 ? "" : i + 1 == count ? " or " : ", ";
-            int length =
-                snprintf(text + used, VALUE_MESSAGE_SIZE - used, "%s%s", between, row->words[i]);
-            used += (size_t)length;
-            assert(used < VALUE_MESSAGE_SIZE);
+        (void)say(text, "%s", row->words[0]);
+        for (const char *const *word = row->words + 1; *word != NULL; word++) {
+            bool fits = text_append(text, VALUE_MESSAGE_SIZE, "%s%s",
+                                    word[1] == NULL ? " or " : ", ", *word);
+            assert(fits);
         }
-        break;
+        return text;
     case VALUE_ADDRESS:
-        (void)say(text, row->low == 0 ? "host:port or none" : "host:port");
-        break;
+        return row->low == 0 ? "host:port or none" : "host:port";
     default:
-        break;
+        return forms[row->type] != NULL ? forms[row->type] : "";
     }
+}
+
+bool value_parse_digits(const char *text, size_t length, uint64_t low, uint64_t high,
+                        uint64_t *ret) {
+    char digits[8] = "";
+    return length < sizeof digits && text_to_u64(memcpy(digits, text, length), low, high, ret);
 }
 
 static const char *parse_duration(const struct value_row *row, const char *text, void *to,
@@ -87,12 +77,10 @@ static const char *parse_duration(const struct value_row *row, const char *text,
                          text);
     }
     if (ms < row->low || ms > row->high) {
-        value_format_range(row, range);
-        return say(message, "%.40s is out of range: %.100s", text, range);
+        return say(message, "%.40s is out of range: %.100s", text, value_describe(row, range));
     }
     if (row->size == sizeof(uint32_t)) {
-        uint32_t ms32 = (uint32_t)ms;
-        memcpy(to, &ms32, sizeof ms32);
+        memcpy(to, &(uint32_t){(uint32_t)ms}, sizeof(uint32_t));
     } else {
         assert(row->size == sizeof ms);
         memcpy(to, &ms, sizeof ms);
@@ -105,8 +93,8 @@ static const char *parse_number(const struct value_row *row, const char *text, v
     uint64_t number;
     char range[VALUE_MESSAGE_SIZE];
     if (!text_to_u64(text, row->low, row->high, &number)) {
-        value_format_range(row, range);
-        return say(message, "'%.40s' is not a whole number from %.100s", text, range);
+        return say(message, "'%.40s' is not a whole number from %.100s", text,
+                   value_describe(row, range));
     }
     assert(row->size == sizeof(uint32_t));
     memcpy(to, &(uint32_t){(uint32_t)number}, sizeof(uint32_t));
@@ -116,7 +104,7 @@ static const char *parse_number(const struct value_row *row, const char *text, v
 /* Parses a number of at most eight digits that is followed by `unit`. */
 static const char *parse_count(const char *text, const char *unit, uint64_t low, uint64_t high,
                                void *to, char message[VALUE_MESSAGE_SIZE]) {
-    size_t digits = strspn(text, "0123456789");
+    size_t digits = strspn(text, DIGITS);
     uint32_t count = (uint32_t)strtoul(text, NULL, 10);
     if (digits == 0 || digits > 8 || !text_equal(text + digits, unit) || count < low ||
         count > high) {
@@ -147,15 +135,15 @@ static const char *parse_bool(const char *text, void *to, char message[VALUE_MES
 
 static const char *parse_word(const struct value_row *row, const char *text, void *to,
                               char message[VALUE_MESSAGE_SIZE]) {
-    uint32_t count = count_words(row->words);
-    for (uint32_t i = 0; i < count; i++) {
-        if (text_equal(row->words[i], text)) {
-            memcpy(to, &i, sizeof i);
+    uint32_t count = 0;
+    for (; row->words[count] != NULL; count++) {
+        if (text_equal(row->words[count], text)) {
+            memcpy(to, &count, sizeof count);
             return NULL;
         }
     }
-    char range[VALUE_MESSAGE_SIZE];
-    value_format_range(row, range);
+    char room[VALUE_MESSAGE_SIZE];
+    const char *range = value_describe(row, room);
     const char *near = guess_word(text, row->words, count);
     return near != NULL
                ? say(message, "'%.40s' is not %.100s; did you mean '%s'?", text, range, near)
@@ -164,12 +152,10 @@ static const char *parse_word(const struct value_row *row, const char *text, voi
 
 static const char *parse_text(const struct value_row *row, const char *text, void *to,
                               char message[VALUE_MESSAGE_SIZE]) {
-    char held[CONFIG_PATH_SIZE * 4];
-    assert(row->size <= sizeof held);
     if (text[0] == '\0') {
         return say(message, "must not be empty");
     }
-    if (!text_copy(held, row->size, text)) {
+    if (strlen(text) >= row->size) {
         return say(message, "is too long: at most %zu bytes", row->size - 1);
     }
     if (row->type == VALUE_NAME && !text_is_name(text, row->size - 1)) {
@@ -185,7 +171,7 @@ static const char *parse_text(const struct value_row *row, const char *text, voi
                    text + strlen("file:"));
     }
     memset(to, 0, row->size);
-    memcpy(to, held, strlen(held));
+    (void)text_copy(to, row->size, text);
     return NULL;
 }
 
@@ -195,18 +181,8 @@ static bool is_host(const char *host, bool v6) {
         return inet_pton(AF_INET6, host, binary) == 1;
     }
     size_t length = strlen(host);
-    if (length == 0 || length > 253 || host[0] == '-' || host[0] == '.') {
-        return false;
-    }
-    for (size_t i = 0; i < length; i++) {
-        char c = host[i];
-        bool fine = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                    c == '-' || c == '.' || c == '_';
-        if (!fine || (c == '.' && host[i + 1] == '.')) {
-            return false;
-        }
-    }
-    return true;
+    return length > 0 && length <= 253 && host[0] != '-' && host[0] != '.' &&
+           strspn(host, LETTERS DIGITS "-._") == length && strstr(host, "..") == NULL;
 }
 
 bool value_parse_address(const char *text, struct config_address *ret) {
@@ -275,8 +251,4 @@ const char *value_parse(const struct value_row *row, const char *text, void *int
     }
     assert(!"a value that the table reads");
     return "";
-}
-
-bool value_equal(const struct value_row *row, const void *a, const void *b) {
-    return memcmp((const char *)a + row->offset, (const char *)b + row->offset, row->size) == 0;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/guess.h"
+#include "yaml/secret.h"
 
 #define KEY_PATH_SIZE 128
 #define SIBLING_MAX 64
@@ -44,7 +45,7 @@ void find_warning(struct spec_findings *findings, const struct yaml_node *node, 
     va_end(arguments);
 }
 
-void value_table_set_defaults(const struct value_table *table, void *into) {
+static void set_defaults(const struct value_table *table, void *into) {
     for (uint32_t i = 0; i < table->count; i++) {
         const struct value_row *row = &table->rows[i];
         if (row->standard != NULL && row->type != VALUE_OTHER && row->type != VALUE_LATER) {
@@ -65,103 +66,86 @@ static const struct value_row *find_row(const struct value_table *table, const c
     return NULL;
 }
 
-static bool is_group(const struct value_table *table, const char *path) {
-    size_t length = strlen(path);
+/* Returns the first key directly below a prefix such as "listen.", or NULL if there is none. */
+static const char *first_key_below(const struct value_table *table, const char *prefix) {
     for (uint32_t i = 0; i < table->count; i++) {
-        if (text_starts_with(table->rows[i].key, path) && table->rows[i].key[length] == '.') {
-            return true;
+        if (text_starts_with(table->rows[i].key, prefix)) {
+            return table->rows[i].key + strlen(prefix);
         }
     }
-    return false;
+    return NULL;
 }
 
-/* The keys that may stand directly below `prefix` ("" or "listen."), each once. */
-static uint32_t list_siblings(const struct value_table *table, const char *prefix,
-                              char names[SIBLING_MAX][KEY_PATH_SIZE],
-                              const char *ret_names[SIBLING_MAX]) {
+/* Suggests a similar key among those directly below `prefix` ("" or "listen."), or lists them. */
+static void tell_unknown_key(const struct value_table *table, const char *prefix,
+                             const struct yaml_node *node, struct spec_findings *findings) {
+    char names[SIBLING_MAX][KEY_PATH_SIZE];
+    const char *siblings[SIBLING_MAX] = {NULL};
+    char list[FINDING_MESSAGE_SIZE / 2] = "";
     uint32_t count = 0;
     for (uint32_t i = 0; i < table->count && count < SIBLING_MAX; i++) {
         if (!text_starts_with(table->rows[i].key, prefix) || table->rows[i].unlisted) {
             continue;
         }
         const char *name = table->rows[i].key + strlen(prefix);
-        size_t length = strcspn(name, ".");
+        int length = snprintf(names[count], KEY_PATH_SIZE, "%.*s", (int)strcspn(name, "."), name);
         assert(length < KEY_PATH_SIZE);
-        memcpy(names[count], name, length);
-        names[count][length] = '\0';
-        bool known = count > 0 && text_equal(names[count - 1], names[count]);
-        ret_names[count] = names[count];
-        count += known ? 0 : 1;
+        /* The rows of a group such as `listen` are adjacent, and the group is named only once. */
+        if (count == 0 || !text_equal(names[count - 1], names[count])) {
+            (void)TEXT_APPEND(list, "%s%s", count == 0 ? "" : ", ", names[count]);
+            siblings[count] = names[count];
+            count++;
+        }
     }
-    return count;
+    const char *key = node->key->text;
+    const char *near = guess_word(key, siblings, count);
+    if (near != NULL) {
+        find_error_at_key(findings, node, "unknown key '%.64s'; did you mean '%s'?", key, near);
+    } else {
+        find_error_at_key(findings, node, "unknown key '%.64s' in %s; there are %s", key,
+                          table->what, list);
+    }
 }
 
-static void tell_unknown_key(const struct value_table *table, const char *prefix,
-                             const struct yaml_node *node, struct spec_findings *findings) {
-    char names[SIBLING_MAX][KEY_PATH_SIZE];
-    const char *siblings[SIBLING_MAX] = {NULL};
-    uint32_t count = list_siblings(table, prefix, names, siblings);
-    const char *near = guess_word(node->key->text, siblings, count);
-    if (near != NULL) {
-        find_error_at_key(findings, node, "unknown key '%.64s'; did you mean '%s'?",
-                          node->key->text, near);
-        return;
+void value_read_text(const struct value_row *row, const struct yaml_node *node, void *into,
+                     struct spec_findings *findings) {
+    char message[VALUE_MESSAGE_SIZE];
+    if (value_parse(row, node->text, into, message) != NULL) {
+        find_error(findings, node, "%s: %s", node->key->text, message);
     }
-    char list[FINDING_MESSAGE_SIZE / 2] = "";
-    for (uint32_t i = 0; i < count; i++) {
-        size_t used = strlen(list);
-        (void)snprintf(list + used, sizeof list - used, "%s%s", i == 0 ? "" : ", ", siblings[i]);
-    }
-    find_error_at_key(findings, node, "unknown key '%.64s' in %s; there are %s", node->key->text,
-                      table->what, list);
 }
 
 static void read_value(const struct value_row *row, const struct yaml_node *node, void *into,
                        struct spec_findings *findings) {
-    char message[VALUE_MESSAGE_SIZE];
     const char *key = node->key->text;
-    if (row->type == VALUE_OTHER || yaml_says_null(node)) {
+    /* Released specs may leave a value of these two types empty, which keeps the default. */
+    bool is_count = row->type == VALUE_NUMBER_OR_WORD || row->type == VALUE_PERCENT;
+    if (row->type == VALUE_OTHER || yaml_says_null(node) || (is_count && yaml_is_null(node)) ||
+        (row->type == VALUE_LATER && yaml_is_none(node))) {
         return;
     }
     if (row->type == VALUE_LATER) {
-        if (!yaml_is_none(node)) {
-            find_error_at_key(findings, node, "'%s' is not in this version of Noctua; %s", key,
-                              row->doc);
-        }
-        return;
-    }
-    if (node->kind != YAML_SCALAR) {
+        find_error_at_key(findings, node, "'%s' is not in this version of Noctua; %s", key,
+                          row->doc);
+    } else if (node->kind != YAML_SCALAR) {
         find_error(findings, node, "%s: a single value is wanted here, not a %s", key,
                    node->kind == YAML_MAPPING ? "mapping" : "list");
-        return;
-    }
-    /* Released specs may leave a value of these two types empty, which keeps the default. */
-    bool is_count = row->type == VALUE_NUMBER_OR_WORD || row->type == VALUE_PERCENT;
-    if (is_count && yaml_is_null(node)) {
-        return;
-    }
-    if (yaml_is_null(node) || (is_count && node->text[0] == '\0')) {
+    } else if (yaml_is_null(node) || (is_count && node->text[0] == '\0')) {
         find_error_at_key(findings, node, "%s has no value", key);
-        return;
-    }
-    const char *wrong = value_parse(row, node->text, into, message);
-    if (wrong != NULL) {
-        find_error(findings, node, "%s: %s", key, wrong);
+    } else {
+        value_read_text(row, node, into, findings);
     }
 }
 
 static bool read_group(const struct value_table *table, const char *prefix,
                        const struct yaml_node *mapping, void *into,
                        struct spec_findings *findings) {
-    if (mapping == NULL || yaml_is_null(mapping) || (prefix[0] != '\0' && yaml_is_none(mapping))) {
+    if (yaml_is_null(mapping) || (prefix[0] != '\0' && yaml_is_none(mapping))) {
         return true;
     }
     if (mapping->kind != YAML_MAPPING && prefix[0] != '\0') {
-        char names[SIBLING_MAX][KEY_PATH_SIZE];
-        const char *keys[SIBLING_MAX] = {NULL};
-        (void)list_siblings(table, prefix, names, keys);
         find_error(findings, mapping, "%s: keys and values are wanted here, as in %s: ...",
-                   mapping->key->text, keys[0]);
+                   mapping->key->text, first_key_below(table, prefix));
         return false;
     }
     if (mapping->kind != YAML_MAPPING) {
@@ -172,14 +156,12 @@ static bool read_group(const struct value_table *table, const char *prefix,
     }
     bool fine = true;
     for (const struct yaml_node *node = mapping->first; node != NULL; node = node->next) {
-        char path[KEY_PATH_SIZE];
-        int length = snprintf(path, sizeof path, "%s%s", prefix, node->key->text);
-        const struct value_row *row = (size_t)length < sizeof path ? find_row(table, path) : NULL;
+        char path[KEY_PATH_SIZE] = "";
+        bool fits = TEXT_APPEND(path, "%s%s", prefix, node->key->text);
+        const struct value_row *row = fits ? find_row(table, path) : NULL;
         if (row != NULL) {
             read_value(row, node, into, findings);
-        } else if ((size_t)length + 1 < sizeof path && is_group(table, path)) {
-            path[length] = '.';
-            path[length + 1] = '\0';
+        } else if (TEXT_APPEND(path, ".") && first_key_below(table, path) != NULL) {
             fine = read_group(table, path, node, into, findings) && fine;
         } else {
             tell_unknown_key(table, prefix, node, findings);
@@ -188,21 +170,17 @@ static bool read_group(const struct value_table *table, const char *prefix,
     return fine;
 }
 
-static bool is_given(const struct value_row *row, const struct yaml_node *mapping) {
-    return (row->may_be_null ? yaml_find_entry : yaml_find)(mapping, row->key) != NULL;
-}
-
 bool value_table_read(const struct value_table *table, const struct yaml_node *mapping,
                       const struct yaml_node *place, void *into, struct spec_findings *findings) {
-    value_table_set_defaults(table, into);
+    set_defaults(table, into);
     if (!read_group(table, "", mapping, into, findings)) {
         return false;
     }
-    bool empty = mapping == NULL || mapping->kind != YAML_MAPPING;
     for (uint32_t i = 0; i < table->count; i++) {
         const struct value_row *row = &table->rows[i];
         /* Only keys of the mapping itself are required, not those of groups in it. */
-        if (row->required && (empty || !is_given(row, mapping))) {
+        const struct yaml_node *entry = yaml_find_entry(mapping, row->key);
+        if (row->required && (entry == NULL || (yaml_says_null(entry) && !row->may_be_null))) {
             find_error_at_key(findings, place, "%s needs '%s': %s", table->what, row->key,
                               row->doc);
         }
@@ -210,11 +188,36 @@ bool value_table_read(const struct value_table *table, const struct yaml_node *m
     return true;
 }
 
-void value_read_name(const struct yaml_node *entry, const char *what, char name[NAME_SIZE],
+struct value_choice value_table_choose(const struct value_table *table, uint32_t count,
+                                       const struct yaml_node *mapping) {
+    struct value_choice choice = {0};
+    for (uint32_t i = 0; i < count && choice.second == NULL; i++) {
+        const struct yaml_node *value = yaml_find(mapping, table->rows[i].key);
+        if (choice.chosen == NULL) {
+            choice = (struct value_choice){.chosen = value, .row = i};
+        } else {
+            choice.second = value;
+        }
+    }
+    return choice;
+}
+
+bool value_read_name(const struct yaml_node *entry, const char *what, char name[NAME_SIZE],
                      struct spec_findings *findings) {
     const char *key = entry->key->text;
-    if (!text_is_name(key, NAME_SIZE - 1) || !text_copy(name, NAME_SIZE, key)) {
+    bool is_name = text_is_name(key, NAME_SIZE - 1) && text_copy(name, NAME_SIZE, key);
+    if (!is_name) {
         find_error_at_key(findings, entry, "'%.64s' is not %s's name: a-z, 0-9 and inside - _ .",
                           key, what);
     }
+    return is_name;
+}
+
+bool value_check_secret(const struct yaml_node *node, struct spec_findings *findings) {
+    struct error error;
+    bool is_reference = secret_reference_parse(node->text, NULL, &error) == ERROR_OK;
+    if (!is_reference) {
+        find_error(findings, node, "%s: %s", node->key->text, error.message);
+    }
+    return is_reference;
 }

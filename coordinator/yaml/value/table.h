@@ -69,8 +69,9 @@ struct value_table {
 
 #define VALUE_AT(type, member) .offset = offsetof(type, member), .size = sizeof(((type *)0)->member)
 
-/* Fills in the defaults. */
-void value_table_set_defaults(const struct value_table *table, void *into);
+/* Sets of characters, for strspn. */
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define DIGITS "0123456789"
 
 /* Reads a mapping's values over the defaults. Unknown keys, wrong values and missing ones become
  * findings; `into` keeps the default there. `mapping` NULL or empty is an empty mapping, whose
@@ -78,21 +79,40 @@ void value_table_set_defaults(const struct value_table *table, void *into);
 bool value_table_read(const struct value_table *table, const struct yaml_node *mapping,
                       const struct yaml_node *place, void *into, struct spec_findings *findings);
 
-/* Copies the key of an entry in a named list to `name`, or adds a finding if the key is not a name.
- * `what` is the kind of entry, such as "a backup". */
-void value_read_name(const struct yaml_node *entry, const char *what, char name[NAME_SIZE],
+/* Some mappings must have exactly one of several keys, such as `alias`, `cname` or `values`. */
+struct value_choice {
+    const struct yaml_node *chosen; /* the value of the first such key in the table, or NULL */
+    const struct yaml_node *second; /* the value of a second such key, which is a mistake */
+    uint32_t row;                   /* the row of `chosen` */
+};
+/* Looks for the keys of the table's first `count` rows in the mapping. */
+struct value_choice value_table_choose(const struct value_table *table, uint32_t count,
+                                       const struct yaml_node *mapping);
+
+/* Parses a node's text as the row says, and stores the value or adds a finding. */
+void value_read_text(const struct value_row *row, const struct yaml_node *node, void *into,
                      struct spec_findings *findings);
+
+/* Copies the key of an entry in a named list to `name`. If the key is not a name, adds a finding
+ * and returns false. `what` is the kind of entry, such as "a backup". */
+bool value_read_name(const struct yaml_node *entry, const char *what, char name[NAME_SIZE],
+                     struct spec_findings *findings);
+
+/* Returns whether a key's value is a reference to a secret, and adds a finding if it isn't. */
+bool value_check_secret(const struct yaml_node *node, struct spec_findings *findings);
 
 /* Parses one value. Returns NULL, or `message` with what is wrong. */
 #define VALUE_MESSAGE_SIZE 256
 const char *value_parse(const struct value_row *row, const char *text, void *into,
                         char message[VALUE_MESSAGE_SIZE]);
 
-/* A value as it would be written: for the reference and for comparing. */
-bool value_equal(const struct value_row *row, const void *a, const void *b);
+/* Parses the first `length` bytes of the text as a number from low to high, of at most 7 digits. */
+bool value_parse_digits(const char *text, size_t length, uint64_t low, uint64_t high,
+                        uint64_t *ret);
 
-/* "1 to 20", "200ms to 10m", "observe, advise or auto"; "" where there is nothing to say. */
-void value_format_range(const struct value_row *row, char text[VALUE_MESSAGE_SIZE]);
+/* Says which values the row takes, as in "1 to 20", "a name" or "observe, advise or auto". Returns
+ * "" if there is nothing to say. The result may lie in `text`. */
+const char *value_describe(const struct value_row *row, char text[VALUE_MESSAGE_SIZE]);
 
 /* A Markdown table of the keys, with a column that says which are read again at a reload. */
 void value_table_print(const struct value_table *table, struct buffer *out);

@@ -15,8 +15,9 @@ struct secret_reference {
     char name[SECRET_NAME_SIZE];
 };
 
-/* ERROR_INVALID, with what a reference looks like; the text itself is not repeated in the message:
- * it may be the secret. `ret` is untouched on failure. */
+/* Parses a reference. Returns ERROR_INVALID, with a message that says what a reference looks like.
+ * The message never repeats the text, which may be the secret itself. `ret` may be NULL, and is
+ * untouched on failure. */
 enum error_code secret_reference_parse(const char *text, struct secret_reference *ret,
                                        struct error *error);
 

@@ -20,7 +20,7 @@ enum yaml_kind { YAML_SCALAR, YAML_SEQUENCE, YAML_MAPPING };
 struct yaml_node {
     enum yaml_kind kind;
     uint32_t line, column; /* from 1 */
-    const char *text;      /* scalar: UTF-8 without control characters but tab and newline */
+    const char *text; /* UTF-8 without control characters but tab and newline; "" unless a scalar */
     /* Of a scalar, what YAML drops: the text as typed, if it has several lines; the comment behind
      * unquoted text, from the blank before its `#`. NULL: there is none. */
     const char *typed, *comment;
@@ -28,7 +28,6 @@ struct yaml_node {
     struct yaml_node *key; /* of a mapping's entry: a scalar; NULL elsewhere */
     struct yaml_node *first, *next; /* children in order; siblings */
     uint32_t count;                 /* children */
-    bool used;                      /* free for the reader: a key that it knows */
 };
 
 struct yaml_tree {
@@ -42,15 +41,19 @@ enum error_code yaml_tree_read(const char *text, size_t size_bytes, size_t limit
                                struct yaml_tree *ret, struct spec_findings *findings);
 void yaml_tree_finish(struct yaml_tree *tree);
 
-/* The value of a key. NULL: it isn't there, or is `null` in so many letters, as tools write what is
- * left out. */
+/* Returns the value of a key, or NULL if the key is missing or its value is written as `null` or
+ * `~`, which is how tools write a value that is left out. Also returns NULL if `mapping` is NULL or
+ * is no mapping, so calls can be nested. */
 struct yaml_node *yaml_find(const struct yaml_node *mapping, const char *key);
-/* The same, but a key whose value is `null` is found, too. */
+/* Like yaml_find, but also finds a key whose value is `null`. */
 struct yaml_node *yaml_find_entry(const struct yaml_node *mapping, const char *key);
+/* Returns the first entry of a mapping or item of a list. Returns NULL if `node` is NULL. */
+const struct yaml_node *yaml_first_child(const struct yaml_node *node);
 
-/* A scalar that says "nothing": empty, ~ or null, unquoted. */
+/* Whether the node is NULL, or an unquoted scalar that is empty, `~` or `null`. */
 bool yaml_is_null(const struct yaml_node *node);
-/* Not just empty, which may be an oversight. */
+/* Whether the node is written as `~` or `null`. An empty value doesn't count, because it may be an
+ * oversight. */
 bool yaml_says_null(const struct yaml_node *node);
 /* Whether an optional value is absent: the node is NULL, is null, or says `none`. */
 bool yaml_is_none(const struct yaml_node *node);
