@@ -23,7 +23,7 @@ static const struct service *service_of(const struct subject *subject) {
     return &subject->state->services[subject->service];
 }
 
-/* NULL: the spec has it no more. */
+/* Returns the run's runbook, or NULL if the runbook was removed from the spec. */
 static const struct spec_runbook *runbook_of(const struct subject *subject, const struct run *run) {
     const struct spec_service *service = &subject->state->spec.services[subject->service];
     uint32_t runbook = spec_find_runbook(service, run->runbook);
@@ -74,7 +74,7 @@ static void begin_message(const struct subject *subject, enum message_kind kind,
     (void)snprintf(ret->title, sizeof ret->title, "%s: %s", service->name, titles[ret->occasion]);
 }
 
-/* "30 minutes", "90s" */
+/* Writes an interval for customers, such as "30 minutes" or "90s". */
 static const char *write_interval(uint64_t every_ms, char text[TEXT_DURATION_SIZE]) {
     if (every_ms <= 60000 || every_ms % 60000 != 0) {
         return text_from_duration_ms(every_ms, text);
@@ -134,7 +134,8 @@ static void describe_progress(const struct state *state, const struct execution 
     }
 }
 
-/* A move may end in a region that is down, if the region that it left is dead. */
+/* Whether the message would say "resolved" although the new region isn't alive. A move may end in a
+ * region that is down, if the region that it left is dead. */
 static bool is_resolved_too_soon(const struct subject *subject, uint32_t number) {
     const struct execution *execution = &service_of(subject)->execution;
     return message_kind_of(subject->state, subject->service, number) == MESSAGE_RESOLUTION &&
@@ -194,7 +195,8 @@ static void write_run_id(const struct subject *subject, uint64_t step, uint32_t 
                    number);
 }
 
-/* A Statuspage has one incident for all that ails a service. */
+/* Whether the service has another outage, move or unresolved run. Statuspage has one incident for
+ * all of a service's trouble, so that incident must then stay open. */
 static bool has_other_trouble(const struct subject *subject) {
     const struct state *state = subject->state;
     const struct service *service = service_of(subject);
@@ -217,7 +219,8 @@ static bool compose_incident(const struct subject *subject, uint32_t number, str
         kind =
             incident.is_resolved || run->phase == RUN_DONE ? MESSAGE_RESOLUTION : MESSAGE_STOPPED;
     }
-    /* Only a step may say that a real incident is resolved: another runbook may have that step. */
+    /* Outside a drill, only a step `notify: resolution` may say that the incident is resolved. The
+     * end of the run isn't enough, because that step may be in another runbook. */
     if (kind == MESSAGE_RESOLUTION && !incident.is_resolved && !is_drill(subject, run)) {
         return false;
     }
@@ -238,7 +241,8 @@ bool compose_numbered(const struct subject *subject, uint32_t number, struct mes
         compose_move(subject, number, ret);
         return !is_resolved_too_soon(subject, number);
     }
-    /* A run whose runbook has left the spec may be a drill: only its end is told. */
+    /* If the runbook was removed from the spec, nobody can tell whether the run is a drill. So only
+     * the run's last message is sent. */
     return (number == MESSAGE_LAST || runbook_of(subject, subject->run) != NULL) &&
            compose_incident(subject, number, ret);
 }
@@ -269,7 +273,8 @@ void compose_step(const struct subject *subject, struct message *ret) {
         write_run_text(subject, notify_text(subject->own, kind, ret->occasion), ret);
         return;
     }
-    if (ret->occasion != OCCASION_DRILL) { /* it may say that a backup is done */
+    if (ret->occasion !=
+        OCCASION_DRILL) { /* a step's own text may be good news, so the title is neutral */
         (void)snprintf(ret->title, sizeof ret->title, "%s: update", run->service);
     }
     (void)TEXT_COPY(ret->text, step->what.text);

@@ -16,7 +16,7 @@
 enum delivery_result delivery_judge(const struct http_response *response) {
     long status = response->status;
     if (response->error.code != ERROR_OK) {
-        /* A status beside an error is SMTP's. */
+        /* Only SMTP reports a status together with an error. */
         return status / 100 == 5 ? DELIVERY_REFUSED : DELIVERY_AGAIN;
     }
     if (status / 100 == 2) {
@@ -55,14 +55,14 @@ static bool is_web_page(const char *body, size_t size) {
     return false;
 }
 
-/* Services that stand in for Slack or PagerDuty say so in JSON. */
+/* Services that imitate the API of Slack or PagerDuty report their success in JSON. */
 static bool says_success(const json_t *answer) {
     return json_is_true(json_object_get(answer, "ok")) ||
            json_is_true(json_object_get(answer, "success")) ||
            text_equal(json_member_text(answer, "status"), "success");
 }
 
-/* NULL: the answer has the proof. */
+/* Returns why the answer doesn't prove a delivery, or NULL if it does. */
 static const char *missing_proof(long status, const char *body, size_t size,
                                  enum delivery_proof proof) {
     json_t *answer = size == 0 ? NULL : json_loadb(body, size, 0, NULL);
@@ -92,8 +92,10 @@ enum delivery_result delivery_prove(const struct http_response *response, enum d
     bool is_page = is_web_page(body, size);
     *ret_why = is_page ? "a web page answers, perhaps to sign in; check the URL and the proxy"
                        : missing_proof(response->status, body, size, proof);
-    /* An unknown service may have taken the message, and would show each repeat. Statuspage is
-     * asked before each repeat, and neither Slack nor PagerDuty answers with a web page. */
+    /* Retry only if the retry can't show the message twice. An unknown service may have taken the
+     * message, and would show each repeat. A retry is safe for Statuspage, whose incidents are read
+     * first. It is also safe if a web page answered in place of Slack or PagerDuty, which never do
+     * that. */
     bool is_repeat_harmless =
         proof == PROOF_LIST || proof == PROOF_INCIDENT || (is_page && proof != PROOF_WEBHOOK);
     return *ret_why == NULL     ? DELIVERY_DONE

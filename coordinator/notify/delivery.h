@@ -1,4 +1,5 @@
-/* What pages and messages share: JSON on its way to a receiver, and what its answer means. */
+/* What the pager and the messenger share: sending JSON to a receiver, judging the receiver's
+ * answer, and closing. */
 #ifndef NOTIFY_DELIVERY_H
 #define NOTIFY_DELIVERY_H
 
@@ -17,10 +18,12 @@ enum delivery_result {
     DELIVERY_AGAIN
 };
 
-/* 2xx: done. 4xx of HTTP, other than 408, 420 and 429, and 5xx of SMTP: refused. */
+/* A 2xx status means done. A 4xx of HTTP, other than 408, 420 and 429, and a 5xx of SMTP mean
+ * refused. Anything else means that the request is tried again. */
 enum delivery_result delivery_judge(const struct http_response *response);
 
-/* Proxies and sign-in pages answer 200 as well, so each service has to answer in its own way. */
+/* What an answer must contain to count as a delivery. The status 200 isn't enough, because proxies
+ * and sign-in pages answer with 200 too. */
 enum delivery_proof {
     PROOF_WEBHOOK,   /* anything but a web page */
     PROOF_SLACK,     /* the body `ok` */
@@ -38,16 +41,18 @@ enum delivery_result delivery_prove(const struct http_response *response, enum d
  * where the receiver says so. */
 uint32_t delivery_longer_ms(uint32_t last_ms, const struct http_response *response);
 
-/* Sends the body (taken over; NULL: none) as JSON. authorization: a whole header line, or NULL.
- * False: no memory, and no callback. */
+/* Sends `body` as JSON, and takes over its reference. `body` is NULL for a request without a body.
+ * `authorization` is a whole header line, or NULL. Returns false, and never calls back, if jansson
+ * has no memory. */
 bool delivery_send(struct http_client *http, const char *method, const char *url,
                    const char *authorization, json_t *body, http_response_cb on_response,
                    void *context);
 
-/* How the pager and the messenger end: each has a timer and a client, and may have more. */
+/* Counts the parts of a pager or messenger that must close before it is freed. Each has a timer and
+ * an HTTP client. The messenger also counts each mail that is being sent. */
 struct delivery_end {
     int open_parts;              /* DELIVERY_PARTS, and one for each other part while it lives */
-    void *owner;                 /* NULL: it goes on */
+    void *owner;                 /* the pager or messenger; NULL until closing begins */
     void (*finish)(void *owner); /* frees what the owner holds, after the last part; or NULL */
     void (*on_closed)(void *context);
     void *context;
@@ -55,8 +60,9 @@ struct delivery_end {
 
 #define DELIVERY_PARTS 2
 
-/* Closes both, which ends what is on its way. With the last part `owner` is freed, which holds all
- * of this, and then on_closed fires (NULL: nobody waits for it). Once only. */
+/* Closes the timer and the client, which cancels the requests under way. When the last part has
+ * ended, frees `owner`, which contains `end` and the timer, and then calls on_closed unless it is
+ * NULL. Must be called only once. */
 void delivery_end_begin(struct delivery_end *end, void *owner, uv_timer_t *timer,
                         struct http_client *http, void (*on_closed)(void *context), void *context);
 /* Another part has ended. */

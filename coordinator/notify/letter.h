@@ -21,19 +21,20 @@ struct letter {
     struct {
         /* Bits of the receiver's components that another open incident names, too. */
         uint64_t shared;
-        char incident[NAME_SIZE]; /* the id of the open one; "": none */
-        bool has_looked;          /* both are known */
+        char incident[NAME_SIZE]; /* the id of the service's open incident, or "" */
+        bool has_looked;          /* the incidents were read, so the two members above are valid */
     } page;
     struct {
-        struct mail_call *call; /* on its way */
-        /* Bits of the receiver's addresses: in this try; have the mail; are refused for good. */
+        struct mail_call *call; /* the current try, or NULL */
+        /* Sets of the receiver's addresses, as bits: those in the current try, those that have the
+         * mail, and those that were refused permanently. */
         uint32_t asked, reached, refused;
         char refusals[REASON_SIZE];
     } mail;
     struct notify_receiver receiver;
     uint32_t delay_ms;
     bool sending;
-    bool is_partly; /* MESSAGE_PARTLY was told */
+    bool is_partly; /* the outcome MESSAGE_PARTLY was reported */
 };
 
 struct messenger {
@@ -49,7 +50,7 @@ struct messenger {
     struct delivery_end end;
 };
 
-#define LETTER_TEST_TIMEOUT_MS 15000 /* somebody waits */
+#define LETTER_TEST_TIMEOUT_MS 15000 /* short, because a person waits for a test */
 
 /* messenger.c: reports the letter's final outcome, and frees the letter. */
 void letter_end(struct letter *letter, enum message_outcome outcome, const char *words);
@@ -63,25 +64,27 @@ enum delivery_result letter_judge(const struct letter *letter, const struct http
 /* Whether `older` has to reach the receiver before `letter`. */
 bool letter_follows(const struct letter *letter, const struct letter *older);
 
-/* Each begins a try. False: no memory or no thread. */
+/* Each of these two functions begins a try. They return false if there is no memory or no
+ * thread. */
 bool letter_send_to_statuspage(struct letter *letter, const char *key);
 bool letter_send_mail(struct letter *letter, char *login);
-/* Bits of the addresses that lack this mail, and wait for no older one. */
+/* Returns the addresses that this mail can go to now, as bits. These still lack the mail, and
+ * aren't waiting for an older mail. */
 uint32_t letter_free_addresses(const struct letter *letter);
 
 /* messenger_body.c: how a message looks to each kind of receiver. A result of NULL, or a failed
  * buffer, means that memory ran out. */
 json_t *message_for_slack(const struct message *message);
 json_t *message_for_webhook(const struct message *message, uint64_t wall_ms);
-/* The incident as it is to be from now on. shared: bits of the receiver's components whose status
- * stays when the incident is closed. */
+/* Returns the request that creates or updates the incident. `shared` has a bit for each of the
+ * receiver's components that must keep its status when the incident is closed. */
 json_t *message_for_statuspage(const struct message *message,
                                const struct notify_receiver *receiver, uint64_t shared);
-/* Among the open incidents, the one of this message's service, which has an `id`; and whether it
- * has been told this message already. NULL: there is none. */
+/* Returns the open incident of the message's service, which always has an `id`, or NULL if there is
+ * none. *ret_told says whether the incident already has this message. */
 const json_t *message_find_incident(const struct message *message, const json_t *incidents,
                                     bool *ret_told);
-/* With its headers. */
+/* Appends the whole mail, including its headers. */
 void message_for_mail(const struct message *message, const struct notify_receiver *receiver,
                       uint64_t wall_ms, struct buffer *out);
 

@@ -1,5 +1,6 @@
-/* A mail server answers for each address. A mail is tried again for the addresses that were refused
- * for now, and for no others. Each address gets its mails in order, and holds up no other one. */
+/* Sends a letter by e-mail (letter.h). A mail server answers for each address separately. The mail
+ * is tried again only for addresses that were refused temporarily. Each address gets its mails in
+ * order, and doesn't delay the other addresses. */
 #include <stdio.h>
 #include <string.h>
 
@@ -47,8 +48,8 @@ static void append_words(char words[REASON_SIZE], const char *more) {
     }
 }
 
-/* Notes what became of each address of this try. False: the try failed for another reason than its
- * addresses. `deferrals` gets the refusals for now. */
+/* Records the server's answer for each address of this try, and appends the temporary refusals to
+ * `deferrals`. Returns false if the try failed for a reason other than its addresses. */
 static bool take_answers(struct letter *letter, bool is_taken, const struct mail_answer *answer,
                          char deferrals[REASON_SIZE]) {
     struct addresses addresses;

@@ -1,5 +1,6 @@
-/* Statuspage has no key against doubles, and people work on its incidents, too. So each try first
- * reads the open incidents, and then writes what is left to say. */
+/* Sends a letter to Statuspage (letter.h). Statuspage can't detect a repeated request, and people
+ * edit its incidents too. So each try first reads the open incidents, and writes only if the
+ * message isn't there yet. */
 #include <stdio.h>
 #include <string.h>
 
@@ -19,7 +20,8 @@ static bool has_id(const json_t *list, const char *id) {
     return false;
 }
 
-/* The list that the answer holds. NULL: there is none, and the try has failed. */
+/* Returns the JSON array in the response. If there is none, ends the try as failed and returns
+ * NULL. */
 static json_t *take_list(struct letter *letter, const struct http_response *response) {
     char words[REASON_SIZE];
     enum delivery_result result = letter_judge(letter, response, PROOF_LIST, words);
@@ -62,7 +64,7 @@ static void on_components(void *context, const struct http_response *response) {
     letter_end(letter, missing != NULL && is_whole ? MESSAGE_FAILED : MESSAGE_SENT, words);
 }
 
-/* --- first the look --- */
+/* --- a try first reads the open incidents --- */
 
 static uint64_t shared_components(const struct notify_receiver *receiver, const json_t *incidents,
                                   const json_t *ours) {
@@ -106,7 +108,7 @@ static void on_incidents(void *context, const struct http_response *response) {
     }
 }
 
-/* --- then the change --- */
+/* --- and then writes the message --- */
 
 static void on_written(void *context, const struct http_response *response) {
     struct letter *letter = context;

@@ -1,3 +1,4 @@
+/* Sends one e-mail with libcurl, for letter_mail.c (see mail.h). */
 #include "mail.h"
 
 #include <curl/curl.h>
@@ -20,7 +21,7 @@ struct mail_call {
     char *text;
     size_t size_bytes, sent_bytes;
     atomic_bool cancelled;
-    long answer; /* to the whole message; what the server says later changes nothing. 0: none yet */
+    long answer; /* the SMTP code for the whole message, or 0; later answers don't change it */
     char curl_text[CURL_ERROR_SIZE];
     struct http_response response;
     struct mail_answer answers[NOTIFY_EMAIL_MAX];
@@ -39,7 +40,7 @@ static size_t on_read(char *to, size_t unit_size, size_t unit_count, void *conte
     return count;
 }
 
-/* libcurl gives the server's lines as headers. */
+/* Records the server's answers. libcurl passes each line from the server to the header callback. */
 static size_t on_line(char *line, size_t unit_size, size_t unit_count, void *context) {
     struct mail_call *call = context;
     size_t size = unit_size * unit_count;
@@ -69,7 +70,8 @@ static int on_trace(CURL *easy, curl_infotype type, char *data, size_t size, voi
     return 0;
 }
 
-/* Also ends the wait for the answer to QUIT. */
+/* Aborts the transfer if it was cancelled. Also aborts once the message was answered, so that the
+ * thread doesn't wait for the answer to QUIT. */
 static int on_progress(void *context, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d) {
     struct mail_call *call = context;
     (void)a;
@@ -144,7 +146,8 @@ static void write_own_name(const char *from, char name[DNS_NAME_SIZE]) {
     uv_free_interface_addresses(interfaces, count);
 }
 
-/* libcurl greets with the path of the URL. A path that the spec gives stays. */
+/* libcurl sends the URL's path as the client's name in EHLO. If the spec's URL has no path, this
+ * machine's name is added as the path. */
 static bool set_url(CURL *easy, const struct mail *mail) {
     char name[DNS_NAME_SIZE] = "";
     char url[URL_SIZE + DNS_NAME_SIZE + 1];
@@ -169,7 +172,8 @@ static bool set_options(struct mail_call *call, const struct mail *mail) {
         ok = ok && curl_easy_setopt(easy, CURLOPT_USERNAME, mail->user) == CURLE_OK &&
              curl_easy_setopt(easy, CURLOPT_PASSWORD, mail->password) == CURLE_OK;
     }
-    /* `smtp` begins in the clear: without TLS from there on, nothing is said to another machine. */
+    /* smtp:// begins without encryption. Unless the server is on this machine, it must offer
+     * STARTTLS, or no mail is sent. */
     long tls = host_is_loopback_url(mail->url) ? (long)CURLUSESSL_NONE : (long)CURLUSESSL_ALL;
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L); /* waits for no resolver */
@@ -178,7 +182,7 @@ static bool set_options(struct mail_call *call, const struct mail *mail) {
     curl_easy_setopt(easy, CURLOPT_SERVER_RESPONSE_TIMEOUT, (long)(mail->timeout_ms / 1000));
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS);
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L); /* says goodbye on this thread */
+    curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L); /* sends QUIT on this thread */
     curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
     curl_easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)call->size_bytes);
     curl_easy_setopt(easy, CURLOPT_READFUNCTION, on_read);

@@ -1,5 +1,5 @@
-/* One e-mail by libcurl's SMTP, on a thread of its own: libcurl says goodbye to a mail server by
- * waiting for its answer, and the main loop must not wait. */
+/* Sends one e-mail with libcurl's SMTP, on a thread of its own. The thread is needed because
+ * libcurl blocks until the server has answered QUIT, and the main loop must not block. */
 #ifndef NOTIFY_MAIL_H
 #define NOTIFY_MAIL_H
 
@@ -31,10 +31,11 @@ typedef void (*mail_cb)(void *context, const struct http_response *response,
 
 struct mail_call;
 
-/* Copies all. on_end fires once, never from inside the call. NULL: no memory, and no callback. */
+/* Starts sending a copy of the mail. on_end fires once, and never inside this call. Returns NULL,
+ * and never calls back, if libcurl or the thread can't be set up. */
 struct mail_call *mail_send(uv_loop_t *loop, const struct mail *mail, mail_cb on_end,
                             void *context);
-/* It ends as CANCELLED within about a second, if it isn't over. */
+/* Makes the call end with ERROR_CANCELLED within about a second, unless it is already over. */
 void mail_cancel(struct mail_call *call);
 
 #endif

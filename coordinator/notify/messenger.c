@@ -1,3 +1,5 @@
+/* Queues letters, and decides when each is tried. A letter is one message to one receiver (see
+ * notify/messenger.h and letter.h). */
 #include "notify/messenger.h"
 
 #include <stdio.h>
@@ -76,7 +78,8 @@ enum delivery_result letter_judge(const struct letter *letter, const struct http
     const struct notify_receiver *receiver = &letter->receiver;
     const char *unproven;
     enum delivery_result result = delivery_prove(response, proof, &unproven);
-    /* Many servers repeat the URL. */
+    /* Many servers repeat the URL in their answer. So if the URL is a secret, the body isn't
+     * quoted. */
     bool is_secret = receiver->kind == RECEIVER_WEBHOOK && !config_is_url(receiver->webhook);
     size_t size = is_secret ? 0 : response->body_size_bytes;
     if (response->error.code != ERROR_OK) {
@@ -91,7 +94,7 @@ enum delivery_result letter_judge(const struct letter *letter, const struct http
     return result;
 }
 
-/* Of Slack and webhooks. */
+/* Handles the answer of Slack or of a webhook. */
 static void on_answer(void *context, const struct http_response *response) {
     struct letter *letter = context;
     char words[REASON_SIZE];
@@ -180,7 +183,7 @@ static void on_look(uv_timer_t *timer) {
     uint64_t now_ms = now_of(messenger);
     struct letter *next = NULL;
     for (struct letter *letter = messenger->letters; letter != NULL; letter = next) {
-        next = letter->next; /* a letter ends itself at most */
+        next = letter->next; /* a try may free this letter, but no other */
         uint64_t free_ms = pace_of(messenger, &letter->receiver)->next_ms;
         if (!letter->sending && now_ms >= letter->next_ms && now_ms >= free_ms &&
             !has_to_wait(letter)) {
@@ -255,7 +258,7 @@ enum error_code messenger_create(uv_loop_t *loop, const struct clock *clock, con
 
 void messenger_close(struct messenger *messenger, void (*on_closed)(void *context), void *context) {
     delivery_end_begin(&messenger->end, messenger, &messenger->timer, messenger->http, on_closed,
-                       context); /* the timer ends in the next turn of the loop: so does all */
+                       context); /* the messenger is freed in a later turn of the loop */
     for (const struct letter *letter = messenger->letters; letter != NULL; letter = letter->next) {
         if (letter->mail.call != NULL) {
             mail_cancel(letter->mail.call);

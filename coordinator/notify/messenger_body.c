@@ -11,7 +11,11 @@
 
 #define MAIL_LINE_BYTES 57 /* 76 characters of base64 */
 
-/* Both Slack and Statuspage read <...> as markup, and take these three for the characters. */
+static void set(json_t *object, const char *key, const char *value) {
+    (void)json_object_set_new(object, key, json_string(value));
+}
+
+/* Escapes &, < and >, because Slack and Statuspage both read <...> as markup. */
 static json_t *escaped(const char *text) {
     struct buffer out;
     buffer_init(&out, 0);
@@ -30,18 +34,32 @@ json_t *message_for_slack(const struct message *message) {
     char text[MESSENGER_TITLE_SIZE + MESSENGER_TEXT_SIZE + 8];
     (void)snprintf(text, sizeof text, "[%s] %s\n%s", severity_text(message->severity),
                    message->title, message->text);
-    return json_pack("{so sb}", "text", escaped(text), "mrkdwn", false);
+    json_t *body = json_object();
+    (void)json_object_set_new(body, "text", escaped(text));
+    (void)json_object_set_new(body, "mrkdwn", json_false());
+    return body;
+}
+
+static const char *kind_word(const struct message *message) {
+    static const char *const words[] = {"initial", "progress", "resolution", "stopped"};
+    return message->test ? "test" : words[message->kind];
 }
 
 json_t *message_for_webhook(const struct message *message, uint64_t wall_ms) {
-    static const char *const kinds[] = {"initial", "progress", "resolution", "stopped"};
     char at[CLOCK_TEXT_SIZE];
-    return json_pack("{ss ss ss ss ss ss ss sI ss ss ss}", "id", message->id, "kind",
-                     message->test ? "test" : kinds[message->kind], "severity",
-                     severity_text(message->severity), "cluster", message->cluster, "service",
-                     message->service, "from", message->from, "to", message->to, "epoch",
-                     (json_int_t)message->epoch, "title", message->title, "text", message->text,
-                     "at", clock_format_utc(wall_ms, at));
+    json_t *body = json_object();
+    set(body, "id", message->id);
+    set(body, "kind", kind_word(message));
+    set(body, "severity", severity_text(message->severity));
+    set(body, "cluster", message->cluster);
+    set(body, "service", message->service);
+    set(body, "from", message->from);
+    set(body, "to", message->to);
+    (void)json_object_set_new(body, "epoch", json_integer((json_int_t)message->epoch));
+    set(body, "title", message->title);
+    set(body, "text", message->text);
+    set(body, "at", clock_format_utc(wall_ms, at));
+    return body;
 }
 
 /* The end of a drill must not close the incident of a real outage. */
@@ -50,7 +68,7 @@ static void incident_key(const struct message *message, char key[MESSENGER_ID_SI
                    message->occasion == OCCASION_DRILL ? "/drill" : "");
 }
 
-/* NULL: the components keep their status. */
+/* Returns the new status of the incident's components, or NULL if they keep their status. */
 static const char *component_status(const struct message *message) {
     static const char *const outages[SEVERITY_COUNT] = {
         "major_outage", "partial_outage", "degraded_performance", "degraded_performance"};
@@ -72,7 +90,7 @@ static void set_components(json_t *incident, const struct message *message,
         }
         (void)json_array_append_new(ids, json_string(component->id));
         if (status != NULL && (kept >> i & 1) == 0) {
-            (void)json_object_set_new(statuses, component->id, json_string(status));
+            set(statuses, component->id, status);
         }
     }
     if (json_array_size(ids) > 0) {
@@ -89,18 +107,28 @@ json_t *message_for_statuspage(const struct message *message,
                                const struct notify_receiver *receiver, uint64_t shared) {
     char key[MESSENGER_ID_SIZE];
     incident_key(message, key);
-    /* An update has no name, so that it leaves alone what people may have changed meanwhile. */
-    json_t *incident = json_pack("{ss*}", "name", message->opens ? message->title : NULL);
+    json_t *ours = json_object();
+    set(ours, "incident", key);
+    set(ours, "told", message->id);
+    json_t *metadata = json_object();
+    (void)json_object_set_new(metadata, "noctua", ours);
+    json_t *incident = json_object();
+    /* An update leaves alone what people may have changed meanwhile. */
+    if (message->opens) {
+        set(incident, "name", message->title);
+    }
     if (message->opens || message->closes) {
         set_components(incident, message, receiver, message->closes ? shared : 0);
     }
-    const char *open_status = message->kind == MESSAGE_INITIAL ? "investigating" : "identified";
-    (void)json_object_update_new(incident,
-                                 json_pack("{ss so s{s{ss ss}}}", "status",
-                                           message->closes ? "resolved" : open_status, "body",
-                                           escaped(message->text), "metadata", "noctua", "incident",
-                                           key, "told", message->id));
-    return json_pack("{so}", "incident", incident);
+    set(incident, "status",
+        message->closes                    ? "resolved"
+        : message->kind == MESSAGE_INITIAL ? "investigating"
+                                           : "identified");
+    (void)json_object_set_new(incident, "body", escaped(message->text));
+    (void)json_object_set_new(incident, "metadata", metadata);
+    json_t *body = json_object();
+    (void)json_object_set_new(body, "incident", incident);
+    return body;
 }
 
 const json_t *message_find_incident(const struct message *message, const json_t *incidents,

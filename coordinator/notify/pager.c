@@ -1,3 +1,5 @@
+/* Keeps what each receiver knows of each incident, and sends beginnings, ends and heartbeats (see
+ * notify/pager.h). */
 #include "notify/pager.h"
 
 #include <stdio.h>
@@ -14,8 +16,9 @@
 #define SENDING_MAX 16 /* requests to one receiver at once */
 #define KEY_SIZE 256   /* PagerDuty's limit, with the NUL */
 #define SUMMARY_SIZE 1025
-/* Another node may have ended an inherited incident meanwhile, so its beginning is sent again. Not
- * at once: a node with a full disk starts every few seconds. */
+/* The beginning of an inherited incident is sent again, because another node may have ended the
+ * incident meanwhile. The pager waits this long first, because a node with a full disk restarts
+ * every few seconds and would repeat the page each time. */
 #define INHERITED_AGAIN_MS 12000
 /* Followers end an incident when they hear that the leader has none. If the leader begins it again
  * within this time, a follower's end may arrive last, so the beginning is sent once more. */
@@ -28,7 +31,7 @@ struct delivery {
     struct page *page;
     enum incident_receiver receiver;
     bool sending, sends_beginning;
-    enum incident_known known_before; /* the request that is under way */
+    enum incident_known known_before; /* what the receiver knew before the current request */
     uint32_t sent_edition;
     uint64_t next_ms;
     uint32_t delay_ms;
@@ -38,7 +41,7 @@ struct page {
     TAILQ_ENTRY(page) link;
     struct pager *pager;
     struct incident incident;
-    uint32_t edition; /* of detail and services; 0: inherited, so there are none */
+    uint32_t edition; /* counts changes of the two texts below; 0: inherited, without texts */
     char detail[PAGER_DETAIL_SIZE];
     char *services;    /* NULL: none */
     uint64_t again_ms; /* when the beginning is sent again; 0: never */
@@ -54,9 +57,9 @@ struct pager {
     TAILQ_HEAD(, page) pages; /* oldest first */
     uint32_t page_count;
     uint32_t sending_count[INCIDENT_RECEIVER_COUNT];
-    uint64_t echo_until_ms[ALARM_COUNT]; /* after this node has ended such an alarm */
+    uint64_t echo_until_ms[ALARM_COUNT]; /* ECHO_MS after this node last ended the alarm */
     bool well, beating;
-    uint64_t beat_ms; /* next */
+    uint64_t beat_ms; /* when the next heartbeat is due */
     struct delivery_end end;
 };
 
@@ -74,55 +77,73 @@ static const char *address_of(const struct pager_receivers *receivers,
 
 /* --- what receivers get --- */
 
-/* Returns the members that say whom the incident is about. `service` and `region` are null unless
- * the incident is about one service or one region. `services` lists all services that it covers. */
-static json_t *subject_of(const struct page *page) {
+static void set(json_t *object, const char *key, const char *value) {
+    (void)json_object_set_new(object, key, json_string(value));
+}
+
+/* Adds whom the incident is about. `service` and `region` are null unless the incident is about one
+ * service or one region. `services` lists all services that the incident covers. */
+static void set_subject(json_t *object, const struct page *page) {
     const char *subject = page->incident.key.subject;
     bool of_region = text_starts_with(subject, INCIDENT_REGION_PREFIX);
-    const char *service = of_region || subject[0] == '\0' ? NULL : subject;
-    const char *region = of_region ? subject + strlen(INCIDENT_REGION_PREFIX) : NULL;
-    const char *names = service != NULL ? service : page->services;
+    bool of_service = !of_region && subject[0] != '\0';
     json_t *services = json_array();
-    while (names != NULL && *names != '\0') {
+    const char *names = of_service ? subject : page->services != NULL ? page->services : "";
+    while (*names != '\0') {
         size_t length = strcspn(names, " ");
         (void)json_array_append_new(services, json_stringn(names, length));
         names += length + strspn(names + length, " ");
     }
-    return json_pack("{ss? ss? so}", "service", service, "region", region, "services", services);
+    (void)json_object_set_new(object, "service", of_service ? json_string(subject) : json_null());
+    (void)json_object_set_new(object, "region",
+                              of_region ? json_string(subject + strlen(INCIDENT_REGION_PREFIX))
+                                        : json_null());
+    (void)json_object_set_new(object, "services", services);
 }
 
 static const char *action_of(const struct delivery *delivery) {
     return delivery->sends_beginning ? "trigger" : "resolve";
 }
 
-/* Every alarm is critical: rules at the receiver can lower that, by `class`. */
+/* Every alarm is sent as critical. Rules in PagerDuty can lower the severity by `class`. */
 static json_t *pagerduty_body(const struct delivery *delivery, const char *key,
                               const char *summary) {
     const struct page *page = delivery->page;
     const struct pager *pager = page->pager;
-    json_t *payload = NULL;
+    json_t *body = json_object();
+    set(body, "routing_key", pager->receivers.pagerduty_key);
+    set(body, "event_action", action_of(delivery));
+    set(body, "dedup_key", key);
     if (delivery->sends_beginning) {
-        json_t *details = json_pack("{ss}", "detail", page->detail);
-        (void)json_object_update_new(details, subject_of(page));
-        payload =
-            json_pack("{ss ss ss ss ss ss so}", "summary", summary, "source", pager->node,
-                      "severity", "critical", "component", "noctua", "group", pager->cluster,
-                      "class", alarm_word(page->incident.key.alarm), "custom_details", details);
+        json_t *payload = json_object();
+        json_t *details = json_object();
+        set(payload, "summary", summary);
+        set(payload, "source", pager->node);
+        set(payload, "severity", "critical");
+        set(payload, "component", "noctua");
+        set(payload, "group", pager->cluster);
+        set(payload, "class", alarm_word(page->incident.key.alarm));
+        set(details, "detail", page->detail);
+        set_subject(details, page);
+        (void)json_object_set_new(payload, "custom_details", details);
+        (void)json_object_set_new(body, "payload", payload);
     }
-    return json_pack("{ss ss ss so*}", "routing_key", pager->receivers.pagerduty_key,
-                     "event_action", action_of(delivery), "dedup_key", key, "payload", payload);
+    return body;
 }
 
 static json_t *webhook_body(const struct delivery *delivery, const char *key, const char *summary) {
     const struct page *page = delivery->page;
     const struct pager *pager = page->pager;
     char at[CLOCK_TEXT_SIZE];
-    (void)clock_format_utc(clock_wall_ms(&pager->clock), at);
-    json_t *body = json_pack("{ss ss ss ss ss}", "action", action_of(delivery), "alarm",
-                             alarm_word(page->incident.key.alarm), "key", key, "cluster",
-                             pager->cluster, "node", pager->node);
-    (void)json_object_update_new(body, subject_of(page));
-    (void)json_object_update_new(body, json_pack("{ss ss}", "summary", summary, "at", at));
+    json_t *body = json_object();
+    set(body, "action", action_of(delivery));
+    set(body, "alarm", alarm_word(page->incident.key.alarm));
+    set(body, "key", key);
+    set(body, "cluster", pager->cluster);
+    set(body, "node", pager->node);
+    set_subject(body, page);
+    set(body, "summary", summary);
+    set(body, "at", clock_format_utc(clock_wall_ms(&pager->clock), at));
     return body;
 }
 
@@ -176,7 +197,8 @@ static void log_answer(const struct delivery *delivery, const struct http_respon
               LOG_U64("again_ms", delivery->delay_ms));
 }
 
-/* What was refused counts as told, and the log says so. */
+/* A permanent refusal is logged, and then treated like a delivery, because a retry would be refused
+ * too. */
 static void on_answer(void *context, const struct http_response *response) {
     struct delivery *delivery = context;
     struct page *page = delivery->page;
@@ -221,7 +243,7 @@ static void send_if_due(struct delivery *delivery, uint64_t now_ms) {
     }
 }
 
-/* The receiver gets the beginning again, and at once. */
+/* Makes the next pager_send repeat the incident's beginning to this receiver, without a delay. */
 static void tell_again(struct delivery *delivery) {
     enum incident_known *known = &delivery->page->incident.known[delivery->receiver];
     *known = *known == INCIDENT_TOLD ? INCIDENT_MAYBE_TOLD : *known;
@@ -273,7 +295,8 @@ static struct page *find_page(const struct pager *pager, const struct incident_k
     return page;
 }
 
-/* NULL: there is no room; the caller's next look tries again. */
+/* Returns NULL if the pager already has INCIDENT_MAX incidents. The caller's next round tries
+ * again. */
 static struct page *find_or_add_page(struct pager *pager, const struct incident_key *key) {
     struct page *page = find_page(pager, key);
     if (page != NULL || pager->page_count == INCIDENT_MAX) {
@@ -338,7 +361,7 @@ void pager_inherit(struct pager *pager, const struct incident *incident) {
 void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail) {
     struct page *page = find_or_add_page(pager, key);
     if (page != NULL) {
-        page->incident.holds = false; /* for pager_begin alone: no end is sent */
+        page->incident.holds = false; /* makes pager_begin take the new text; no end is sent */
         pager_begin(pager, key, detail, NULL);
     }
 }

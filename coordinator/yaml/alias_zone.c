@@ -50,7 +50,7 @@ static const struct {
     {"cn-northwest-1", "ZM7IZAIOVVDZF", "ZQEIKTCZ8352D"},
 };
 
-/* One zone for the whole world. */
+/* These services have the same hosted zone in all regions. */
 static const struct {
     const char *suffix, *zone_id;
 } global_table[] = {
@@ -59,7 +59,7 @@ static const struct {
     {".awsglobalaccelerator.com", "Z2BJ6XQ5FK7U4H"},
 };
 
-/* Something stands before the suffix, too. */
+/* Whether the name ends with the suffix, and is longer than the suffix. */
 static bool lies_under(const char *name, size_t length, const char *suffix) {
     size_t suffix_length = strlen(suffix);
     return length > suffix_length &&

@@ -1,3 +1,5 @@
+/* The table of noctuad.yaml's keys, and the checks that compare several keys (see
+ * yaml/config.h). */
 #include "yaml/config.h"
 
 #include <arpa/inet.h>
@@ -148,7 +150,7 @@ static void read_peers(const struct yaml_node *root, struct node_config *config,
                        struct spec_findings *findings) {
     const struct yaml_node *peers = yaml_find(root, "peers");
     if (peers == NULL) {
-        return; /* told as a missing key */
+        return; /* already reported as a missing key */
     }
     if (peers->kind != YAML_MAPPING || peers->first == NULL) {
         find_error(findings, peers, "peers: every node of the group, as NAME: host:port");
@@ -227,7 +229,8 @@ static void check_raft(const struct yaml_node *root, const struct node_config *c
     }
 }
 
-/* Two listeners on one port of one host, or of all hosts. */
+/* Refuses two listeners with the same port, if they have the same host or one of them listens on
+ * all addresses. */
 static void check_listeners(const struct yaml_node *root, const struct node_config *config,
                             struct spec_findings *findings) {
     const struct {

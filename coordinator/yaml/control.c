@@ -12,7 +12,7 @@ uint32_t control_need(uint32_t total) {
     return (total + 1) / 2;
 }
 
-/* Two letters, words, a number. */
+/* An AWS region's name is two letters, some words and a digit, joined by hyphens. */
 bool control_is_aws_region(const char *name) {
     size_t length = strlen(name);
     bool ends =
@@ -20,7 +20,8 @@ bool control_is_aws_region(const char *name) {
     return ends && name[2] == '-' && strspn(name, "abcdefghijklmnopqrstuvwxyz-") == length - 1;
 }
 
-/* The part of the host's name that begins at *at, which moves to the next; false: no more. */
+/* Copies the label of a host name that begins at *at, and moves *at to the next label. Returns
+ * false if no label is left. */
 static bool next_part(const char **at, char part[NAME_SIZE]) {
     size_t length = strcspn(*at, ".");
     if (length == 0) {

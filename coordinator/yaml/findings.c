@@ -1,3 +1,4 @@
+/* Collects, sorts and prints findings (see yaml/findings.h). */
 #include "yaml/findings.h"
 
 #include <inttypes.h>
@@ -16,7 +17,7 @@ void findings_init(struct spec_findings *findings, const char *file_name) {
 static void add(struct spec_findings *findings, struct finding *finding, const char *format,
                 va_list arguments) {
     (void)vsnprintf(finding->message, sizeof finding->message, format, arguments);
-    /* What it quotes was cut anywhere, and JSON takes no half character. */
+    /* Quoted text may have been cut within a character, and JSON needs valid UTF-8. */
     (void)text_clean(finding->message);
     for (uint32_t i = 0; i < findings->count; i++) {
         const struct finding *old = &findings->items[i];
@@ -25,7 +26,8 @@ static void add(struct spec_findings *findings, struct finding *finding, const c
             return;
         }
     }
-    /* Counted also when they don't fit: a file with errors must not pass for a good one. */
+    /* A finding is counted even if it doesn't fit into the list, so that a file with errors never
+     * passes as valid. */
     *(finding->severity == FINDING_ERROR ? &findings->error_count : &findings->warning_count) += 1;
     if (findings->count < FINDING_MAX) {
         findings->items[findings->count++] = *finding;
@@ -34,7 +36,7 @@ static void add(struct spec_findings *findings, struct finding *finding, const c
     findings->left_out++;
     for (uint32_t i = FINDING_MAX; i-- > 0 && finding->severity == FINDING_ERROR;) {
         if (findings->items[i].severity == FINDING_WARNING) {
-            findings->items[i] = *finding; /* the warning is left out */
+            findings->items[i] = *finding; /* in a full list, an error replaces a warning */
             return;
         }
     }
@@ -68,7 +70,7 @@ static bool stands_after(const struct finding *a, const struct finding *b) {
 }
 
 void findings_sort(struct spec_findings *findings) {
-    /* Insertion keeps the order of ties; there are 64 at most. */
+    /* An insertion sort keeps the order of ties, and is fast enough for FINDING_MAX items. */
     for (uint32_t i = 1; i < findings->count; i++) {
         struct finding held = findings->items[i];
         uint32_t j = i;

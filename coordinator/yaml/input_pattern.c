@@ -7,9 +7,9 @@
 #include "base/text.h"
 #include "core/limits.h"
 
-#define COUNTS_MAX 255 /* of all {N} together: regcomp makes N copies */
+#define COUNTS_MAX 255 /* limits the sum of all {N}, because regcomp makes N copies */
 
-/* The end of the bracket expression that begins at `at`; NULL: it has none. */
+/* Returns the `]` that ends the bracket expression at `at`, or NULL if there is none. */
 static const char *end_of_brackets(const char *at) {
     at += at[1] == '^' ? 2 : 1;
     for (at += *at == ']'; *at != ']'; at++) {
@@ -24,7 +24,8 @@ static const char *end_of_brackets(const char *at) {
     return at;
 }
 
-/* The end of the count that begins at `at`; NULL: it is none. Adds its highest number to *sum. */
+/* Returns the `}` that ends a count such as {1,8}, or NULL if no count begins at `at`. Adds the
+ * count's highest number to *sum. */
 static const char *end_of_count(const char *at, unsigned long *sum) {
     size_t length = strspn(at + 1, "0123456789,");
     const char *comma = memchr(at, ',', length + 1);
@@ -77,7 +78,8 @@ static const char *element_mistake(struct scan *scan) {
     }
 }
 
-/* NULL: *ret is to be freed by regfree. */
+/* Returns what is wrong with the pattern, or NULL. After NULL, the caller frees *ret with
+ * regfree. */
 static const char *compile(const char *pattern, regex_t *ret) {
     char bare[RUN_INPUT_SIZE];
     if (!TEXT_COPY(bare, pattern + (pattern[0] == '^'))) {
@@ -105,7 +107,8 @@ const char *input_pattern_mistake(const char *pattern) {
     return mistake;
 }
 
-/* POSIX finds the longest of the leftmost matches, so the whole value if that matches. */
+/* POSIX returns the longest of the leftmost matches. So if the whole value matches, the whole value
+ * is the match that regexec returns. */
 bool input_pattern_matches(const char *pattern, const char *value) {
     regex_t compiled;
     regmatch_t match;

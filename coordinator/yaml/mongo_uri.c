@@ -1,3 +1,5 @@
+/* Parses a replica set's connection string: first the hosts, then each option, then the rules
+ * between options (see yaml/mongo_uri.h). */
 #include "yaml/mongo_uri.h"
 
 #include <stdarg.h>
@@ -36,7 +38,8 @@ static bool decode(const char *text, size_t size, char *to, size_t to_size) {
     return text_is_line(to);
 }
 
-/* Of names that are compared with what servers say, or shown to people. */
+/* Whether the text is printable ASCII without blanks. This is required of names that are compared
+ * with the answers of servers, or are shown to people. */
 static bool is_plain(const char *text) {
     while (*text > ' ' && *text < 0x7f) {
         text++;
@@ -44,7 +47,7 @@ static bool is_plain(const char *text) {
     return *text == '\0';
 }
 
-/* One of the list, with its port, into the next seed. */
+/* Adds one host of the URI's list, with its port, to the seeds. Returns NULL, or what is wrong. */
 static const char *add_seed(struct mongo_uri *uri, const char *text, size_t size) {
     size_t name; /* the length of the host without its port */
     uint64_t port = DEFAULT_PORT;
@@ -80,7 +83,7 @@ static const char *add_seed(struct mongo_uri *uri, const char *text, size_t size
     return length >= MONGO_HOST_SIZE ? "has a host that is too long" : NULL;
 }
 
-/* Of a seed, "name:port". */
+/* Whether a seed, written as "name:port", is a host of MongoDB Atlas. */
 static bool is_of_atlas(const char *seed) {
     static const char domain[] = ".mongodb.net";
     size_t length = strcspn(seed, ":");
@@ -111,7 +114,7 @@ static const char *parse_hosts(struct mongo_uri *uri, const char *text, size_t s
 
 /* --- options --- */
 
-/* The first that was found is kept. */
+/* Records a reason why a new spec must not use this URI. Only the first reason is kept. */
 __attribute__((format(printf, 2, 3))) static void object(struct mongo_uri *uri, const char *format,
                                                          ...) {
     va_list arguments;
@@ -129,7 +132,7 @@ enum option_kind {
     OPTION_FLAG,
     OPTION_LOGIN,
     OPTION_REFERENCE, /* to a secret */
-    OPTION_UNUSED,    /* of no use, but what it stands beside is looked at */
+    OPTION_UNUSED,    /* has no effect, but may contradict other options */
     OPTION_REFUSED,
 };
 
@@ -143,7 +146,7 @@ enum option_id {
     DIRECT_CONNECTION,
     LOAD_BALANCED,
     TLS,
-    TLS_INSECURE, /* from here on: what means TLS by itself */
+    TLS_INSECURE, /* this option and all below it imply TLS */
     TLS_ANY_CERTIFICATE,
     TLS_ANY_HOST,
     TLS_NO_OCSP,
@@ -194,7 +197,7 @@ static enum option_id find_option(const char *name) {
     return (enum option_id)id;
 }
 
-/* DEFAULT is no word of the specification, but of Compass and the Node driver. */
+/* MongoDB's specification doesn't have the word DEFAULT, but Compass and the Node driver use it. */
 static const char *read_login(const char *value, enum mongo_login *ret) {
     static const char *const words[] = {
         [MONGO_LOGIN_SCRAM] = "DEFAULT",
@@ -250,7 +253,8 @@ static void ignore(struct mongo_uri *uri, const char *name) {
     }
 }
 
-/* What isn't known here mostly says how an application wants to be served. */
+/* Most unknown options only tune an application's driver, and are ignored. Those about passwords,
+ * proxies or TLS are refused. */
 static void take_unknown(struct mongo_uri *uri, const char *name) {
     if (strcasestr(name, "pass") != NULL || strncasecmp(name, "proxyUser", 9) == 0) {
         object(uri, "must not hold a password: it can only name one, as "
@@ -301,7 +305,7 @@ static const char *take_option(struct mongo_uri *uri, const char *name, const ch
 static const char *parse_options(struct mongo_uri *uri, const char *text, uint32_t *seen) {
     const char *at_sign = strchr(text, '@');
     if (at_sign != NULL && strchr(at_sign, '?') != NULL) {
-        object(uri, "%s", has_login); /* the first ? was one of the password */
+        object(uri, "%s", has_login); /* the first ? was a part of the password */
     } else if (strpbrk(text, ";?") != NULL) {
         object(uri, "has a ; or a second ?: options are separated by &");
     }
@@ -331,7 +335,7 @@ static bool has_several(uint32_t bits) {
     return (bits & (bits - 1)) != 0;
 }
 
-/* As in the drivers: whoever sets anything of TLS wants TLS. */
+/* Any TLS option turns TLS on, as it does in MongoDB's drivers. */
 static void settle_tls(struct mongo_uri *uri, uint32_t seen) {
     uint32_t any = seen >> TLS_INSECURE;
     uint32_t relaxing = seen & (BIT(TLS_INSECURE) | BIT(TLS_ANY_CERTIFICATE) | BIT(TLS_NO_OCSP) |
@@ -383,7 +387,7 @@ static bool names_variable(const char *text) {
     return at != NULL;
 }
 
-/* Between the hosts and the options. */
+/* Parses the database name between the hosts and the options. */
 static void parse_path(struct mongo_uri *uri, const char *text, size_t size) {
     if (memchr(text, '@', size) != NULL) {
         object(uri, "%s", has_login);
@@ -409,7 +413,8 @@ const char *mongo_uri_parse(const char *text, struct mongo_uri *ret) {
     size_t size = strcspn(text, "/?");
     const char *wrong = parse_hosts(ret, text, size);
     if (wrong != NULL) {
-        /* A sign of the password may have ended the hosts. */
+        /* A / or ? in a password ends the list of hosts too early. Then report the password, not
+         * the hosts. */
         return strchr(text, '@') != NULL ? has_login : wrong;
     }
     if (names_variable(text)) {

@@ -85,7 +85,7 @@ struct list_reader {
     const char *key;
     const char *service; /* of components; "": every service */
     uint32_t count;
-    /* Takes one word of the list. False, with a finding: the list is wrong. */
+    /* Stores one word of the list. If the word is wrong, adds a finding and returns false. */
     bool (*take)(struct list_reader *reader, const struct yaml_node *node, const char *word,
                  size_t length);
 };
@@ -124,7 +124,7 @@ static int shown(size_t length) {
 
 /* --- addresses --- */
 
-/* What can stand in a header and in an SMTP command as it is. */
+/* Whether the text is an address that needs no quoting in a mail's header or in an SMTP command. */
 static bool is_address(const char *text, size_t length) {
     const char *at = memchr(text, '@', length);
     bool good = at != NULL && at != text && (size_t)(at - text) + 1 < length;
@@ -247,7 +247,7 @@ static void check_secret(const struct yaml_node *value, struct spec_findings *fi
     }
 }
 
-/* The keys that mean something with this kind only. */
+/* Checks that the receiver has the keys that its kind requires, and no keys of other kinds. */
 static void check_keys(const struct yaml_node *node, enum receiver_kind kind,
                        struct spec_findings *findings) {
     static const struct {
@@ -375,7 +375,7 @@ void read_receivers(const struct yaml_node *node, struct notify *notify,
 void read_service_notify(const char *service, const struct yaml_node *node, struct notify *notify,
                          struct spec_findings *findings) {
     if (notify->service_count == SERVICE_MAX) {
-        return; /* told by whoever reads services */
+        return; /* spec.c reports that there are too many services */
     }
     struct notify_service *row = &notify->services[notify->service_count++];
     (void)TEXT_COPY(row->name, service);

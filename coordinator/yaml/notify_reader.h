@@ -7,10 +7,11 @@
 
 extern const struct value_table notify_receiver_keys, notify_service_keys;
 
-/* NULL: not given. After the services, which receivers may name. */
+/* Reads the receivers. `node` is NULL if the spec has none. Must be called after the services were
+ * read, because a receiver's `components` may name them. */
 void read_receivers(const struct yaml_node *node, struct notify *notify,
                     struct spec_findings *findings);
-/* service: its name; every service gets a row. */
+/* Adds the named service to `notify`. This is done for every service, even if `node` is NULL. */
 void read_service_notify(const char *service, const struct yaml_node *node, struct notify *notify,
                          struct spec_findings *findings);
 

@@ -1,12 +1,13 @@
-/* What is said of a move, when a service has no words of its own. */
+/* The standard texts of messages, for services without their own texts, and the variables that any
+ * text may use. */
 #include "yaml/notify.h"
 
 #include <string.h>
 
 #include "notify_reader.h"
 
-/* A failover's texts are those of the usual disaster-recovery plan. What is planned is no outage.
- */
+/* For each kind of message, the texts for an outage, a planned move and a drill. The texts for an
+ * outage follow the usual disaster-recovery plan. The other texts must not sound like an outage. */
 static const char *const standard[MESSAGE_KIND_COUNT][OCCASION_COUNT] = {
     [MESSAGE_INITIAL] =
         {"We are currently experiencing issues with $service. Our team is investigating and "
@@ -49,7 +50,7 @@ const char *receiver_kind_text(enum receiver_kind kind) {
     return (unsigned)kind < RECEIVER_KIND_COUNT ? words[kind] : "?";
 }
 
-/* Place among the variables of the name behind a `$`; -1: none has it. */
+/* Returns the index of the variable with this name, or -1 if there is no such variable. */
 static int find_variable(const char *name, size_t length) {
     for (size_t i = 0; i < ARRAY_LENGTH(variables); i++) {
         if (strlen(variables[i].name) == length && memcmp(variables[i].name, name, length) == 0) {

@@ -1,3 +1,4 @@
+/* Parses and writes the schedules of runbooks (see yaml/schedule_text.h). */
 #include "yaml/schedule_text.h"
 
 #include <inttypes.h>
@@ -12,7 +13,8 @@ static const char *const weeks[] = {"", "1st", "2nd", "3rd", "4th", "last"};
 static const char *const months[] = {"jan", "feb", "mar", "apr", "may", "jun",
                                      "jul", "aug", "sep", "oct", "nov", "dec"};
 
-/* The place of the word that the text begins with; *text is then behind it and its blanks. */
+/* If *text begins with one of the words, stores that word's index in *ret, and moves *text past the
+ * word and the blanks after it. */
 static bool take_word(const char *const *words, uint32_t count, const char **text, uint32_t *ret) {
     size_t length = strcspn(*text, " ,");
     for (uint32_t i = 0; i < count; i++) {
@@ -40,7 +42,7 @@ static bool take_keyword(const char *word, const char **text) {
     return take_word(&word, 1, text, &place);
 }
 
-/* "15 " */
+/* Reads a day of the month, such as "15 ". */
 static bool take_day(const char **text, uint32_t *ret) {
     size_t length = strcspn(*text, " ");
     uint64_t day;
@@ -52,7 +54,7 @@ static bool take_day(const char **text, uint32_t *ret) {
     return true;
 }
 
-/* "jan,apr, jul " */
+/* Reads a list of months, such as "jan,apr, jul ", into the bits of *ret. */
 static bool take_months(const char **text, uint32_t *ret) {
     uint32_t month;
     while (take_word(months, ARRAY_LENGTH(months), text, &month)) {
@@ -81,7 +83,7 @@ bool schedule_parse(const char *text, struct spec_schedule *ret) {
            parse_clock(text, &ret->minute);
 }
 
-/* Every schedule fits. */
+/* SCHEDULE_TEXT_SIZE is enough for every schedule, so nothing is cut. */
 static void append(char text[SCHEDULE_TEXT_SIZE], const char *first, const char *second) {
     (void)text_append(text, SCHEDULE_TEXT_SIZE, "%s%s", first, second);
 }

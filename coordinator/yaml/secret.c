@@ -1,3 +1,4 @@
+/* Parses references to secrets, and reads the secrets (see yaml/secret.h). */
 #include "yaml/secret.h"
 
 #include <stdio.h>
@@ -9,7 +10,7 @@
 #include "base/saved_text.h"
 #include "value/table.h"
 
-#define SECRET_FILE_MAX (64 * 1024) /* a longer one is another file */
+#define SECRET_FILE_MAX (64 * 1024) /* a larger file can't be meant as a secret */
 #define PATH_SIZE 4096
 
 static bool is_secret_name(const char *name, bool file) {
@@ -40,7 +41,8 @@ enum error_code secret_reference_parse(const char *text, struct secret_reference
     return ERROR_OK;
 }
 
-/* Without what surrounds it: white space, also that of web pages, and what can't be seen. */
+/* Removes white space and invisible characters from both ends, including the no-break spaces that
+ * are pasted from web pages. Updates *length. */
 static const char *trim(const char *text, size_t *length) {
     size_t begin = *length, end = *length;
     for (size_t at = 0, step; at < *length; at += step) {

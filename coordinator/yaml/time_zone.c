@@ -1,3 +1,4 @@
+/* Reads a time zone's yearly rule from the machine's database (see yaml/time_zone.h). */
 #include "yaml/time_zone.h"
 
 #include <stdio.h>
@@ -27,7 +28,7 @@ static bool take_number(const char **text, uint32_t highest, uint32_t *ret) {
     return length > 0 && *ret <= highest;
 }
 
-/* "CET", "<+0545>" */
+/* Skips a zone's abbreviation, such as "CET" or "<+0545>". */
 static bool take_abbreviation(const char **text) {
     bool is_quoted = take(text, '<');
     size_t length = strspn(*text, is_quoted ? LETTERS DIGITS "+-" : LETTERS);
@@ -35,7 +36,8 @@ static bool take_abbreviation(const char **text) {
     return length > 0 && (!is_quoted || take(text, '>'));
 }
 
-/* "-5:45". POSIX counts offsets westwards, and the spec eastwards. */
+/* Reads a time or an offset, such as "-5:45". An offset changes its sign, because POSIX counts
+ * offsets westwards and the spec counts them eastwards. */
 static bool take_minutes(const char **text, bool is_offset, uint32_t *ret) {
     bool is_negative = !take(text, '+') && take(text, '-');
     uint32_t hours;
@@ -49,7 +51,7 @@ static bool take_minutes(const char **text, bool is_offset, uint32_t *ret) {
     return true;
 }
 
-/* ",M10.5.0/3" */
+/* Reads when the clocks change, such as ",M10.5.0/3": month, week, weekday and time. */
 static bool take_change(const char **text, struct spec_clock_change *ret) {
     ret->minute = ZONE_MINUTES_ZERO + 120;
     return take(text, ',') && take(text, 'M') && take_number(text, 12, &ret->month) &&
@@ -70,7 +72,7 @@ bool time_zone_parse_rule(const char *text, struct spec_time_zone *ret) {
            (*text == '\0' || take_summer(&text, ret)) && *text == '\0' && time_zone_is_valid(ret);
 }
 
-/* The file's last line; NULL: it is no file of the database. */
+/* Returns the rule in the file's last line, or NULL if the file isn't a time zone file. */
 static const char *find_rule(char *bytes, size_t size_bytes) {
     if (!text_starts_with(bytes, "TZif") || bytes[size_bytes - 1] != '\n') {
         return NULL;
@@ -90,7 +92,8 @@ const char *time_zone_read(const char *name, struct spec_time_zone *ret) {
         *ret = zone;
         return NULL;
     }
-    /* No dot: the name stays within the directory. `localtime` would differ between machines. */
+    /* A name has no dot, so the path can't leave the directory. A name begins with a capital
+     * letter, which excludes `localtime`, a zone that differs between machines. */
     if (name[0] < 'A' || name[0] > 'Z' || name[strspn(name, LETTERS DIGITS "/_+-")] != '\0' ||
         !TEXT_COPY(zone.name, name)) {
         return "is no name of a time zone: write one such as America/New_York";

@@ -1,4 +1,5 @@
-/* The checks of a service. */
+/* Reads the checks of a service: their URLs, accepted statuses, headers and limit of errors.
+ * sources.c reads the parts for Prometheus and CloudWatch. */
 #include "reader.h"
 
 #include <inttypes.h>
@@ -185,8 +186,8 @@ void read_expect(const struct service_reader *s, const struct yaml_node *node,
 
 #define NAME_MAX_BYTES 64
 
-/* Of the connection, or of how the answer comes: with others the request breaks, or `match` is not
- * found. */
+/* Headers that control the connection or the response's encoding. With a value from the spec, the
+ * request could break, or `match` could miss its text. */
 static const char *const own_headers[] = {
     "Accept-Encoding",   "Connection", "Content-Length",   "Expect",
     "HTTP2-Settings",    "Keep-Alive", "Proxy-Connection", "TE",
@@ -213,7 +214,7 @@ static bool is_header_name(const char *text) {
 
 static bool is_header_value(const char *text) {
     for (const char *at = text; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~') { /* also what is no ASCII */
+        if (*at < ' ' || *at > '~') { /* also refuses bytes outside ASCII */
             return false;
         }
     }
@@ -403,7 +404,7 @@ static void check_values(const struct service_reader *s, const struct spec_check
     }
 }
 
-/* Of a check that has a URL. */
+/* Reads the URL of a check, and the keys whose meaning depends on the URL's scheme. */
 static void read_request(const struct service_reader *s, struct spec_check *check,
                          const struct yaml_node *node) {
     const struct yaml_node *url = yaml_find(node, "url");
@@ -416,7 +417,7 @@ static void read_request(const struct service_reader *s, struct spec_check *chec
     }
     read_url(s, check, url);
     if (!has_url(check)) {
-        return; /* what the other keys mean depends on it */
+        return; /* the meaning of the other keys depends on the scheme */
     }
     const struct yaml_node *expect = yaml_find(node, "expect");
     if (check->type != CHECK_TCP || expect != NULL) {
@@ -445,7 +446,7 @@ static void read_check(const struct service_reader *s, const struct yaml_node *n
     }
     uint32_t errors_before = s->findings->error_count;
     if (!value_table_read(&spec_check_keys, node, node, check, s->findings)) {
-        check->critical = true; /* for all we know */
+        check->critical = true; /* avoids a second error that no check is critical */
         return;
     }
     if (yaml_find(node, "cloudwatch") != NULL) {

@@ -1,4 +1,4 @@
-/* Rules between the parts of a spec: what each part alone can't show. */
+/* Checks the rules that compare the parts of a spec with each other, after all parts were read. */
 #include "reader.h"
 
 #include <string.h>
@@ -6,7 +6,8 @@
 #include "core/pace.h"
 #include "yaml/spec.h"
 
-/* A check that follows the moved name tests whichever region is active, never the one it names. */
+/* Refuses a check that probes a DNS name which the service moves. Such a check would always test
+ * the active region, instead of the region that it is meant for. */
 static void check_probed_names(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
     const struct service_places *places = &reader->services[service];
@@ -86,8 +87,9 @@ static void check_urls_differ(const struct spec_reader *reader, uint32_t service
     }
 }
 
-/* Names that a wildcard record answers for, as far as they have no record of their own, which only
- * the zone can tell. */
+/* Warns of a check that probes a name below a wildcard record of the service. The name moves with
+ * the wildcard unless it has its own record. The spec doesn't show that, so this is only a
+ * warning. */
 static void check_covered_names(const struct spec_reader *reader, uint32_t service,
                                 const struct spec_record *record) {
     const struct spec_service *s = &reader->spec->services[service];
@@ -113,7 +115,8 @@ static void check_covered_names(const struct spec_reader *reader, uint32_t servi
     }
 }
 
-/* One zone's record sets are one batch: each simple record is one, of the others each region. */
+/* A move changes all record sets of a zone in one batch, whose size is limited. A simple record is
+ * one set. A weighted or failover record is one set for each region. */
 static void check_set_counts(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
     for (uint32_t zone = 0; zone < s->zone_count; zone++) {
@@ -126,7 +129,7 @@ static void check_set_counts(const struct spec_reader *reader, uint32_t service)
     }
 }
 
-/* The last two labels. */
+/* Returns the last two labels of a DNS name, such as "example.com". */
 static const char *common_suffix(const char *name) {
     const char *at = name + strlen(name);
     for (int dots = 0; at > name; at--) {
@@ -226,7 +229,8 @@ static void check_zone_owner(const struct spec_reader *reader, uint32_t service,
     }
 }
 
-/* Two moves would undo each other's numbers. */
+/* Refuses a capacity that is in the spec twice, because two moves would overwrite each other's
+ * number of replicas. */
 static void check_capacity_owner(const struct spec_reader *reader, uint32_t service,
                                  uint32_t place) {
     const struct spec *spec = reader->spec;
@@ -250,7 +254,8 @@ static void check_capacity_owner(const struct spec_reader *reader, uint32_t serv
     }
 }
 
-/* A decision rests on recent probes (core/limits.h). */
+/* Limits the interval of critical checks, because a decision to move needs recent probes
+ * (core/limits.h). */
 static void check_intervals(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
     for (uint32_t i = 0; i < s->check_count && s->mode != MODE_OBSERVE; i++) {
@@ -274,7 +279,9 @@ static void check_rpo(const struct spec_reader *reader, uint32_t service) {
     }
 }
 
-/* Users wait until the last resolver has the new answer. Writes don't wait for DNS. */
+/* Warns if a move can take longer than an objective. The API's outage includes the records' TTL,
+ * because users wait for the last resolver. The database's outage doesn't, because writes don't
+ * depend on these records. */
 static void check_rto(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
     const struct service_places *places = &reader->services[service];
@@ -297,7 +304,8 @@ static void check_rto(const struct spec_reader *reader, uint32_t service) {
     }
 }
 
-/* A move between two values that are the same changes nothing for users. */
+/* Warns of a record that has the same value at home and in a target, because a move between the two
+ * changes nothing for users. */
 static void check_values_differ(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
     const struct service_places *places = &reader->services[service];

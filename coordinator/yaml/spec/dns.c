@@ -32,7 +32,8 @@ const struct value_table spec_zone_keys = {zone_rows, ARRAY_LENGTH(zone_rows), "
 
 #define BUCKET_MIN 3 /* S3 user guide, "Bucket naming rules" */
 
-/* Dots are allowed there, and no certificate of S3's is for a host name with them. */
+/* Whether the text is a bucket's name without dots. S3 allows dots, but its certificates don't
+ * cover the host name of such a bucket. */
 static bool is_bucket(const char *text) {
     size_t length = strnlen(text, NAME_SIZE);
     return length >= BUCKET_MIN && length < NAME_SIZE && text[0] != '-' &&
@@ -40,7 +41,8 @@ static bool is_bucket(const char *text) {
            strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-") == length;
 }
 
-/* The records become a pair, whose roles and sets are Noctua's. */
+/* With a latch, Noctua turns each record into a failover pair and chooses the pair's roles and set
+ * identifiers. So the spec must not give its own routing. */
 static void check_routing(const struct service_reader *s) {
     for (uint32_t i = 0; i < s->service->record_count; i++) {
         const struct yaml_node *record = s->places->records[i];
@@ -75,7 +77,7 @@ static void store(const struct service_reader *s, uint32_t region, const char *b
                    text_starts_with(name, "cn-") ? ".cn" : "");
 }
 
-/* One region with its bucket. */
+/* Reads the latch's only entry, REGION: BUCKET. */
 static void read_bucket(const struct service_reader *s, const struct yaml_node *node,
                         const struct spec_zone *zone) {
     uint32_t region = reader_find_region(s, node->key, node->key->text, "latch");

@@ -10,12 +10,12 @@
 #include "base/guess.h"
 #include "base/saved_text.h"
 
-/* The keys above a value. */
+/* Where a value stands in the spec. */
 struct path {
     const struct yaml_node *root;
     const struct yaml_node *inputs; /* of its runbook; NULL: none */
     const char *section; /* of its service: "checks"; "": the value is outside of the services */
-    const char *key;     /* the nearest one */
+    const char *key;     /* the innermost key above the value */
     bool has_region;     /* $region and $service are replaced in the value */
 };
 
@@ -39,7 +39,8 @@ static bool is_prose(const struct path *path) {
     return is_message(path) || is_step(path, "approve") || is_step(path, "notify");
 }
 
-/* Also of the full-width letters of East Asian keyboards, U+FF21 to U+FF5A. length < NAME_SIZE. */
+/* Copies the text in lower case. The full-width letters of East Asian keyboards, U+FF21 to U+FF5A,
+ * become ASCII letters. `length` must be less than NAME_SIZE. */
 static void copy_in_lower_case(char to[NAME_SIZE], const char *text, size_t length) {
     const unsigned char *at = (const unsigned char *)text;
     for (const unsigned char *end = at + length; at < end; at++) {
@@ -57,13 +58,14 @@ static void copy_in_lower_case(char to[NAME_SIZE], const char *text, size_t leng
 
 static const struct placeholder {
     const char *open, *close;
-    bool is_always_one; /* whatever name stands in it */
+    bool is_always_one; /* this form is a placeholder, whichever name is in it */
 } placeholders[] = {
     {"${{", "}}", true}, {"${", "}", true}, {"{{", "}}", true}, {"$(", ")", false},
     {"{", "}", false},   {"<", ">", false}, {"[", "]", false},  {"%", "%", false},
 };
 
-/* The length of the placeholder that begins the text, and its name; 0: there is none. */
+/* If the text begins with a placeholder of this form, stores its name and returns its length.
+ * Otherwise returns 0. */
 static size_t read_placeholder(const char *text, const struct placeholder *form,
                                char name[NAME_SIZE]) {
     if (!text_starts_with(text, form->open)) {
@@ -80,7 +82,8 @@ static size_t read_placeholder(const char *text, const struct placeholder *form,
     return (size_t)(end - text) + strlen(form->close);
 }
 
-/* False: the placeholder may well be meant as it stands. */
+/* Warns that the placeholder isn't replaced. Returns false, without a warning, if the text is
+ * probably meant literally. */
 static bool tell_placeholder(const struct yaml_node *node, const struct path *path, const char *at,
                              size_t length, const char *name, bool is_always_one,
                              struct spec_findings *findings) {
@@ -89,7 +92,7 @@ static bool tell_placeholder(const struct yaml_node *node, const struct path *pa
         (is_step(path, "run") || is_step(path, "approve")) && yaml_find(path->inputs, name) != NULL;
     bool works =
         is_message(path) ? notify_is_variable(name) : is_input || (path->has_region && is_regional);
-    /* Answers and PromQL have braces of their own. */
+    /* Response bodies and PromQL use braces for their own purposes. */
     bool is_foreign = IS_ONE_OF(path->key, "match", "query");
     char cure[160] = "write the value itself, or render the template first";
     if (is_foreign ? !is_regional || !is_always_one : !works && !is_regional && !is_always_one) {
@@ -122,7 +125,8 @@ static void doubt_placeholders(const struct yaml_node *node, const struct path *
 
 /* --- text that YAML has cut --- */
 
-/* People begin a comment with "# ". Text goes on as in "backup #12", "#incidents" or "# 12". */
+/* Warns if what YAML took for a comment looks like the rest of the text, as in "backup #12",
+ * "#incidents" or "# 12". A real comment usually begins with "# ". */
 static void doubt_comment(const struct yaml_node *node, const struct path *path,
                           struct spec_findings *findings) {
     const char *sign = strchr(node->comment, '#');
@@ -141,7 +145,9 @@ static void doubt_comment(const struct yaml_node *node, const struct path *path,
 
 /* --- quotes and dashes of a word processor --- */
 
-/* The tree warns of those in a single word and at the beginning, since prose may have others. */
+/* Warns of a curly quote or long dash inside a command or query of several words. tree/syntax.c
+ * already warns of one in a single word or at the start of a value. It allows the others, because
+ * they are normal in sentences. */
 static void doubt_typography(const struct yaml_node *node, const struct path *path,
                              struct spec_findings *findings) {
     size_t length = strlen(node->text);
@@ -161,7 +167,8 @@ static void doubt_typography(const struct yaml_node *node, const struct path *pa
 
 /* --- messages --- */
 
-/* One word is more likely a name than a message. */
+/* Warns of a step `notify` whose text is a single word. Such a word is probably the misspelt name
+ * of a message, or the name of a receiver. */
 static void doubt_message_name(const struct yaml_node *node, const struct path *path,
                                struct spec_findings *findings) {
     static const char *const names[] = {"initial", "progress", "resolution"};
@@ -209,7 +216,8 @@ static void doubt_reason(const struct yaml_node *node, const struct path *path,
     }
 }
 
-/* Whether a key anywhere below has this text; NULL: any text. */
+/* Whether the node, or any node below it, is the key `key` with the value `text`. If `text` is
+ * NULL, any single value counts. */
 static bool has_below(const struct yaml_node *node, const char *key, const char *text) {
     bool has = node->kind == YAML_SCALAR && node->key != NULL && text_equal(node->key->text, key) &&
                (text == NULL || text_equal(node->text, text));
@@ -219,7 +227,8 @@ static bool has_below(const struct yaml_node *node, const char *key, const char 
     return has;
 }
 
-/* A drill and a failover tell of their own end. */
+/* Warns of a runbook that opens an incident, if no runbook closes one. Drills and runbooks with a
+ * failover are exempt, because they send their own last message. */
 static void doubt_open_incidents(const struct yaml_node *runbooks, struct spec_findings *findings) {
     if (runbooks == NULL || has_below(runbooks, "notify", "resolution")) {
         return;
@@ -265,7 +274,8 @@ static const struct sign {
     {"#", "move the comment above the step", WORD_BEGIN},
 };
 
-/* quote: the one that is open, or NUL. */
+/* Returns the shell's special sign at `at`, or NULL. `quote` is the quote that is open there, or
+ * NUL. */
 static const struct sign *find_sign(const char *text, const char *at, char quote) {
     for (size_t i = 0; i < ARRAY_LENGTH(signs); i++) {
         const struct sign *sign = &signs[i];
@@ -289,7 +299,8 @@ static void tell_of_line(const struct yaml_node *node, const char *line,
         length < 64 ? (int)length : 64, line);
 }
 
-/* Tells of the first sign, or of the first further line that isn't an option. */
+/* Warns of the first special sign of the shell, or of the first further line that doesn't begin
+ * with an option. Returns whether it warned. */
 static bool doubt_signs(const struct yaml_node *node, struct spec_findings *findings) {
     const char *text = node->text + strspn(node->text, BLANKS);
     char quote = '\0';
@@ -319,8 +330,9 @@ static bool doubt_signs(const struct yaml_node *node, struct spec_findings *find
     return false;
 }
 
-/* YAML makes one line of these. Long commands are wrapped so, too: only a script's name, or the
- * program's own name again, gives a second command away. */
+/* Warns of a second command on a line that YAML has joined to the line before. A long command is
+ * wrapped in the same way, so a line counts as a second command only if it begins with a script's
+ * name, or with the program's name again. */
 static void doubt_folded_lines(const struct yaml_node *node, struct spec_findings *findings) {
     size_t program_length = strcspn(node->text, BLANKS);
     const char *at = strchr(node->typed, '\n');

@@ -176,7 +176,8 @@ void read_mongo(const struct service_reader *s, const struct yaml_node *node) {
         return;
     }
     uint32_t errors_before = s->findings->error_count;
-    s->service->mongo.used = true; /* for all we know, also when it is wrong */
+    s->service->mongo.used =
+        true; /* even if it has errors, so that other keys don't report it as missing */
     if (!value_table_read(&spec_mongo_keys, node, node, &s->service->mongo, s->findings)) {
         return;
     }
@@ -190,7 +191,8 @@ void read_mongo(const struct service_reader *s, const struct yaml_node *node) {
     }
 }
 
-/* Names don't tell sets apart, since many are called rs0. A common host does. */
+/* Whether two URIs name the same replica set. The sets' names don't show that, because many sets
+ * are called rs0. A host that both URIs have does show it. */
 static bool name_one_set(const struct spec_mongo *a, const struct spec_mongo *b) {
     struct mongo_uri first, second;
     if (mongo_uri_parse(a->uri, &first) != NULL || mongo_uri_parse(b->uri, &second) != NULL) {

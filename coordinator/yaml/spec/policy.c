@@ -142,7 +142,8 @@ static bool has_value(const struct yaml_node *mapping, const char *key, const ch
     return node != NULL && text_equal(node->text, text);
 }
 
-/* The plan may be written down as it is derived, and not otherwise. */
+/* Noctua derives the plan itself. A spec may spell out the steps of that plan, but no other
+ * steps. */
 static bool is_derived_step(const struct yaml_node *step) {
     bool empty = yaml_is_null(step) || (step->kind == YAML_MAPPING && step->first == NULL);
     if (text_equal(step->key->text, "switch")) {

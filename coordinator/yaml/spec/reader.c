@@ -46,7 +46,8 @@ uint32_t reader_by_region(const struct service_reader *s, const struct yaml_node
     const char *what = mapping->key->text;
     uint32_t count = 0;
     bool seen[REGION_MAX] = {false};
-    bool misspelt = false; /* then the missing one has been told in other words */
+    bool misspelt =
+        false; /* if so, a missing region is probably the misspelt one, and isn't reported again */
     for (const struct yaml_node *node = mapping->first; node != NULL; node = node->next) {
         uint32_t region = reader_find_region(s, node->key, node->key->text, what);
         if (region == NONE_INDEX) {
@@ -130,7 +131,8 @@ void reader_refuse_keys(const struct service_reader *s, const struct yaml_node *
     }
 }
 
-/* The next variable from `text` on: its name's begin and length; NULL: none. */
+/* Finds the next $variable. Returns the start of its name and stores the name's length, or returns
+ * NULL. */
 static const char *next_variable(const char *text, size_t *ret_length) {
     for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
         size_t length = strspn(at + 1, LETTERS "_");

@@ -1,5 +1,6 @@
-/* What the parts of the spec's reader share: the spec in the making, and where each part of it
- * stands in the text, for rules that compare one part with another. */
+/* What the files of the spec's reader share: the spec that is being built, and the YAML node of
+ * each of its parts. Rules that compare one part with another use these nodes to point at a
+ * line. */
 #ifndef YAML_SPEC_READER_H
 #define YAML_SPEC_READER_H
 
@@ -24,7 +25,8 @@ struct service_places {
     const struct yaml_node *node;
     const struct yaml_node *checks[CHECK_MAX];
     const struct yaml_node *zones[ZONE_MAX];
-    const struct yaml_node *fences[ZONE_MAX]; /* where it is given; else the zone */
+    const struct yaml_node
+        *fences[ZONE_MAX]; /* the key `fence`, or the zone if that key is left out */
     const struct yaml_node *records[RECORD_MAX];
     const struct yaml_node *capacity[CAPACITY_MAX];
     const struct yaml_node *mongo, *confirm, *rto, *database_rto, *rpo; /* NULL: not given */
@@ -36,7 +38,7 @@ struct spec_reader {
     struct spec *spec;
     struct spec_findings *findings;
     struct service_places services[SERVICE_MAX];
-    struct notify notify; /* checked here; whoever leads reads it again */
+    struct notify notify; /* only for checking; the leader parses it again */
 };
 
 /* The service that is being read. `spec` and `findings` are those of `reader`. */
@@ -96,7 +98,8 @@ bool reader_is_mapping(struct spec_findings *findings, const struct yaml_node *n
 void reader_refuse_keys(const struct service_reader *s, const struct yaml_node *mapping,
                         const char *const *keys, const char *why);
 
-/* Expands $region and $service; false when it doesn't fit. Unknown variables: check first. */
+/* Replaces $region and $service. Returns false if the result doesn't fit. The text must have no
+ * other variables: reader_template checks that. */
 bool reader_expand(const char *text, const char *region, const char *service, char *to,
                    size_t to_size);
 
@@ -137,8 +140,8 @@ void read_runbooks(const struct service_reader *s, const struct yaml_node *node)
 /* records.c: reads one entry of `records`. `zone` is the index of the record's zone. */
 void read_record(const struct service_reader *s, uint32_t zone, const struct yaml_node *node);
 
-/* capacity.c reads a capacity; each kind reads the keys below its own word, in
- * driver/KIND/section.c. `read` fills in the settings (core/spec.h), or tells a finding. */
+/* capacity.c reads the keys that every capacity has. Each kind reads the keys below its own word,
+ * in driver/KIND/section.c. `read` fills in the settings (core/spec.h), or adds a finding. */
 struct capacity_section {
     enum target_kind kind;
     const char *word;
@@ -152,22 +155,23 @@ struct capacity_section {
 #include "core/target_kinds.def"
 #undef CAPACITY_KINDS_ONLY
 
-/* check.c: the accepted statuses; node NULL: 200-399. */
+/* check.c: reads the accepted HTTP statuses. If `node` is NULL, they are 200-399. */
 void read_expect(const struct service_reader *s, const struct yaml_node *node,
                  struct status_range expect[STATUS_RANGE_MAX], uint32_t *count);
 
-/* sources.c: `node` is the check, which has that key. */
+/* sources.c: read the key `prometheus` or `cloudwatch`. `node` is the check that has the key. */
 void read_prometheus(const struct service_reader *s, struct spec_check *check,
                      const struct yaml_node *node);
 void read_cloudwatch(const struct service_reader *s, struct spec_check *check,
                      const struct yaml_node *node);
-/* `role` and `external_id` of a section that asks AWS. */
+/* Reads the keys `role` and `external_id` of a mapping whose requests go to AWS. */
 void read_aws_role(const struct service_reader *s, const struct yaml_node *section,
                    char ret_role[ARN_SIZE], char ret_external_id[EXTERNAL_ID_SIZE]);
 
-/* cross.c: rules between the parts, once all is read. */
+/* cross.c: checks the rules between the parts of the spec, after all parts were read. */
 void check_spec(const struct spec_reader *reader);
-/* mongo.c: likewise, of a service whose keys are all right. */
+/* mongo.c: checks a service's `steer` against its checks and against the other services. Called
+ * only if the spec has no errors so far. */
 void check_steering(const struct spec_reader *reader, uint32_t service);
 /* doubts.c: warns of texts anywhere in a spec that are valid, but don't mean what they seem to
  * mean. `root` is a mapping. */

@@ -16,7 +16,7 @@
 static const char *const type_words[] = {"A", "AAAA", "TXT", NULL};
 static const char *const routing_words[] = {"simple", "weighted", "failover", NULL};
 
-/* A record as it is written; one spec_record a type is made of it. */
+/* Values of a record that the table reads, before they are converted for struct spec_record. */
 struct record_text {
     uint64_t ttl_ms;
     enum record_routing routing;
@@ -50,7 +50,7 @@ const struct value_table spec_record_keys = {record_rows, ARRAY_LENGTH(record_ro
 struct record_reader {
     const struct service_reader *s;
     const struct yaml_node *node;
-    struct spec_record record; /* but for its type */
+    struct spec_record record; /* without its type; a copy is stored for each of `types` */
     const char *types[TYPE_MAX];
     uint32_t type_count;
 };
@@ -88,7 +88,8 @@ static void read_target(struct record_reader *r, uint32_t region, const struct y
     }
 }
 
-/* Route 53 wants the hosted zone of an alias' target; a move is no time to find that out. */
+/* Route 53 needs the hosted zone of an alias's target. An unknown zone is refused now, so that it
+ * can't make a move fail later. */
 static void check_alias_zone(const struct record_reader *r, uint32_t region,
                              const struct yaml_node *node) {
     const char *name = r->record.value[region].text;
@@ -100,7 +101,7 @@ static void check_alias_zone(const struct record_reader *r, uint32_t region,
     }
 }
 
-/* An alias' target: its name, or {name, zone_id}. */
+/* Reads an alias's target, which is a DNS name or {name, zone_id}. */
 static void read_alias(struct record_reader *r, uint32_t region, const struct yaml_node *node) {
     if (node->kind != YAML_MAPPING) {
         read_target(r, region, node, "alias");
@@ -130,7 +131,8 @@ static void read_alias(struct record_reader *r, uint32_t region, const struct ya
     }
 }
 
-/* A TXT value without quotes is quoted when it is sent; one that brings them must be right. */
+/* A TXT value without quotes is always valid, because Noctua quotes it when it is sent. A value
+ * that begins with a quote must be a list of well-formed quoted strings. */
 static bool is_text_value(const char *text) {
     if (text[0] != '"') {
         return true;
@@ -166,7 +168,7 @@ static const char *address_name(const char *type) {
     return text_equal(type, "A") ? "IPv4" : "IPv6";
 }
 
-/* Of one of the record's types; a TXT value is none. */
+/* Checks that the value is an address of one of the record's types. Any value passes for TXT. */
 static bool check_address(const struct record_reader *r, const struct yaml_node *node,
                           const char *text) {
     const char *type = r->types[0];
@@ -297,7 +299,8 @@ static void add_type(struct record_reader *r, const struct yaml_node *node) {
     }
 }
 
-/* False: what the values are can't be told. */
+/* Reads `type` or `types`. Returns false if the type stays unknown, so that the values can't be
+ * checked. */
 static bool read_types(struct record_reader *r) {
     const struct yaml_node *type = yaml_find(r->node, "type");
     const struct yaml_node *types = yaml_find(r->node, "types");
@@ -381,7 +384,8 @@ static void check_ttl(const struct record_reader *r, const struct record_text *t
     }
 }
 
-/* Of addresses of both types, each record has its own. */
+/* With `types: [A, AAAA]`, the values mix IPv4 and IPv6. Keeps only the addresses that fit this
+ * record's type. */
 static void keep_own_values(const struct record_reader *r, struct spec_record *record) {
     const struct spec *spec = r->s->spec;
     for (uint32_t region = 0; region < spec->region_count; region++) {

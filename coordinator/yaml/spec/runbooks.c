@@ -1,4 +1,5 @@
-/* The runbooks of a service: lists of steps (docs/topics/runbooks.md). */
+/* Reads the runbooks of a service: their inputs, what starts them, and their steps
+ * (docs/topics/runbooks.md). */
 #include "reader.h"
 
 #include <stdio.h>
@@ -20,7 +21,7 @@ static const char *const failure_words[] = {"ask", "stop", "continue", NULL};
 static const char *const approver_words[] = {"anybody", "another", NULL};
 static const char *const outage_words[] = {"refuse", "accept", NULL};
 
-/* What a step does comes first, in the order of enum run_step_kind. */
+/* The keys that say what a step does come first, in the order of enum run_step_kind. */
 static const struct value_row step_rows[] = {
     {"approve", VALUE_OTHER, .doc = "asks a person this question, and waits for the answer",
      .schema = SCHEMA_TEXT},
@@ -197,7 +198,8 @@ static bool is_used(const struct spec_runbook *runbook, const char *name) {
     return false;
 }
 
-/* A person who sets an input that no step reads would restore something else than intended. */
+/* Refuses an input that no step uses. A person who set that input would believe that it has an
+ * effect, and might restore the wrong backup, for example. */
 static void check_inputs_are_used(const struct service_reader *s, const struct yaml_node *node,
                                   const struct spec_runbook *runbook) {
     for (uint32_t i = 0; i < runbook->input_count; i++) {
@@ -357,7 +359,7 @@ static void check_region(const struct service_reader *s, const struct yaml_node 
     }
 }
 
-/* What stands behind the step's first word. */
+/* Reads the value of the key that says what the step does, such as the URL of `http`. */
 static void read_work(const struct service_reader *s, const struct yaml_node *node,
                       const struct spec_runbook *runbook, struct spec_run_step *step) {
     const char *key = node->key->text;
@@ -382,7 +384,7 @@ static void read_work(const struct service_reader *s, const struct yaml_node *no
     }
 }
 
-/* Keys that say something of other steps only would be a mistake that nobody notices. */
+/* Refuses keys that belong to other kinds of steps. Ignoring such a key would hide a mistake. */
 static void check_keys(const struct service_reader *s, const struct yaml_node *node,
                        enum run_step_kind kind) {
     enum { ACTIONS = 1u << RUN_HTTP | 1u << RUN_SCALE | 1u << RUN_RESTART | 1u << RUN_PROGRAM };
@@ -451,12 +453,13 @@ static void read_step(const struct service_reader *s, const struct yaml_node *no
                           work->key->text);
     }
     if (spec_runbook_begins_by_itself(runbook) && yaml_find(node, "on_failure") == NULL) {
-        step->on_failure = FAILURE_STOP; /* nobody waits for it */
+        step->on_failure = FAILURE_STOP; /* no person is there to be asked */
     }
     check_step_of_moves(s, node, work, runbook);
 }
 
-/* A runbook that says more than its steps. */
+/* Reads a runbook that is written as a mapping instead of a plain list of steps. Returns false
+ * after an error. */
 static bool read_runbook_keys(const struct service_reader *s, const struct yaml_node *node,
                               struct spec_runbook *runbook) {
     uint32_t errors_before = s->findings->error_count;

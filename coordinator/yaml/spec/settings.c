@@ -1,3 +1,5 @@
+/* Writes a capacity's settings from the spec, and reads them again for a driver (see
+ * settings.h). */
 #include "settings.h"
 
 #include <string.h>
@@ -33,7 +35,7 @@ enum error_code settings_check(const struct settings_table *table, const char *k
     return error_set(error, ERROR_INVALID, "%s: '%.64s' is %s", key, value, setting->words);
 }
 
-/* One line without its end. */
+/* Reads one line "KEY VALUE", which has no newline. */
 static enum error_code read_line(const struct settings_table *table, char *line, const char *region,
                                  char *into, struct error *error) {
     char value[CAPACITY_SETTINGS_SIZE];
@@ -67,7 +69,7 @@ enum error_code settings_read(const struct settings_table *table, const char *se
 
 /* --- from the spec --- */
 
-/* As it will be in each region. */
+/* Checks the value for each region, with $region replaced. */
 static bool check_value(const struct service_reader *s, const struct yaml_node *node,
                         const struct settings_table *table, const char *key, const char *text) {
     char value[CAPACITY_SETTINGS_SIZE];

@@ -87,7 +87,8 @@ static void read_query(const struct service_reader *s, const struct yaml_node *n
     }
 }
 
-/* NAN: it is not given, or wrong. */
+/* Stores the threshold's text and returns its value. Returns NAN if the threshold is left out or
+ * wrong. */
 static double read_threshold(const struct service_reader *s, const struct yaml_node *node,
                              char to[THRESHOLD_SIZE]) {
     char *end = NULL;

@@ -1,3 +1,5 @@
+/* Reads the top level of a spec, its regions and its services. The other files of this folder read
+ * the parts of a service (reader.h). */
 #include "yaml/spec.h"
 
 #include <inttypes.h>
@@ -136,7 +138,7 @@ static void read_region(struct spec_reader *reader, const struct yaml_node *node
 
 static void read_regions(struct spec_reader *reader, const struct yaml_node *node) {
     if (node == NULL) {
-        return; /* told as a missing key */
+        return; /* already reported as a missing key */
     }
     if (node->kind != YAML_MAPPING || node->first == NULL) {
         find_error_at_key(reader->findings, node, "regions: at least one, as NAME: {}");
@@ -187,7 +189,8 @@ static void add_target(const struct service_reader *s, const struct yaml_node *n
     }
 }
 
-/* Keys of a mapping have no order to most tools, and some sort them: `targets` is what says it. */
+/* Without `targets`, the order of `regions` decides where the service moves first. Most tools treat
+ * a mapping's keys as unordered, and some sort them, so ask for `targets`. */
 static void warn_of_order(const struct service_reader *s) {
     const struct spec_service *service = s->service;
     char order[FINDING_MESSAGE_SIZE] = "";
@@ -275,7 +278,7 @@ static void read_spec(struct spec_reader *reader, const struct yaml_node *root) 
     if (version != NULL && !text_equal(version->text, SPEC_VERSION)) {
         find_error(reader->findings, version, "version: this Noctua reads version %s",
                    SPEC_VERSION);
-        return; /* whatever else is there may mean something else */
+        return; /* in another version, the other keys may have other meanings */
     }
     (void)value_table_read(&spec_keys, root, NULL, NULL, reader->findings);
     read_regions(reader, yaml_find(root, "regions"));

@@ -19,7 +19,8 @@ void yaml_place_advance(struct yaml_place *place, size_t index) {
     }
 }
 
-/* The character here, with what it is and what to do. NULL: it is no lookalike. */
+/* If the character at `place` is a lookalike, returns its description and stores its kind.
+ * Otherwise returns NULL. */
 static const char *lookalike_at(const struct yaml_place *place, enum lookalike *ret_kind) {
     return text_lookalike(place->next, (size_t)(place->end - place->next), ret_kind);
 }
@@ -35,8 +36,8 @@ static void tell(struct spec_findings *findings, enum finding_severity severity,
     findings_add(findings, severity, place->line, place->column, "%s: %s", words, cures[kind]);
 }
 
-/* Blanks that are none, and hidden characters, always mislead. Curly quotes and long dashes belong
- * into prose, but not before it, nor into a single word. */
+/* Unusual blanks and invisible characters always mislead. Curly quotes and long dashes are normal
+ * inside a sentence, so they mislead only at the start of a value, or in a value of one word. */
 static bool misleads(enum lookalike kind, const yaml_event_t *scalar) {
     const char *value = (const char *)scalar->data.scalar.value;
     size_t length = scalar->data.scalar.length;
@@ -46,7 +47,8 @@ static bool misleads(enum lookalike kind, const yaml_event_t *scalar) {
     return kind == LOOKALIKE_BLANK || kind == LOOKALIKE_HIDDEN || is_word || is_before;
 }
 
-/* Reads the text, not the value: what was written as an escape ("\u00a0") is meant. */
+/* Scans the source text instead of the parsed value, because a character that was written as an
+ * escape ("\u00a0") is intended. */
 void yaml_warn_of_lookalike(struct yaml_place *place, const yaml_event_t *scalar,
                             struct spec_findings *findings) {
     yaml_place_advance(place, scalar->start_mark.index);
@@ -76,8 +78,8 @@ void yaml_warn_of_separator(struct yaml_place begin, struct spec_findings *findi
  * error. Returns false if these lines have none. */
 static bool tell_lookalike(struct yaml_place begin, const yaml_parser_t *parser,
                            struct spec_findings *findings) {
-    /* The reader refuses a character before any line is known. What the parser complains of without
-     * a context may have begun on the line before. */
+    /* An error of libyaml's reader has no line, so all lines are searched. A parser error without a
+     * context may have its cause on the line before. */
     bool is_reader = parser->error == YAML_READER_ERROR;
     size_t last = is_reader ? SIZE_MAX : parser->problem_mark.line + 1;
     size_t context = parser->context != NULL ? parser->context_mark.line + 1 : last - 1;
@@ -96,10 +98,10 @@ static bool tell_lookalike(struct yaml_place begin, const yaml_parser_t *parser,
 
 /* --- syntax errors --- */
 
-/* What libyaml says, and what it comes from in a file that a person wrote. */
+/* libyaml's error messages, each with its usual cause in a file that a person wrote. */
 static const struct {
     const char *problem, *words;
-    bool at_begin; /* of the key, quote or value, not where libyaml gave up */
+    bool at_begin; /* point at the start of the key, quote or value, not where libyaml gave up */
 } known[] = {
     {"mapping values are not allowed",
      "no key can stand here: complete the line above to KEY: VALUE, or correct the indentation",
@@ -134,7 +136,7 @@ static bool is_colon(const char *at) {
     return at[0] == ':' && (at[1] == ' ' || at[1] == '\t' || at[1] == '\n');
 }
 
-/* "key: a value: with another colon". */
+/* Whether `at` is a second colon in its line, as in "key: a value: with another colon". */
 static bool is_second_colon(const char *text, const char *at) {
     bool found = false;
     for (const char *before = at; before > text && before[-1] != '\n' && !found; before--) {

@@ -22,12 +22,13 @@ struct yaml_place {
 
 void yaml_place_advance(struct yaml_place *place, size_t index);
 
-/* Warns of the first one in a key or value that is probably not meant. `place` goes to its end. */
+/* Warns of the first lookalike in a key or value, unless it is probably intended. Advances `place`
+ * within the scalar. */
 void yaml_warn_of_lookalike(struct yaml_place *place, const yaml_event_t *scalar,
                             struct spec_findings *findings);
 
-/* Warns of the first U+2028 or U+2029. libyaml takes it for a line's end: from there on it counts
- * other lines than an editor. */
+/* Warns of the first U+2028 or U+2029. libyaml takes these characters for the end of a line, so its
+ * later line numbers differ from an editor's. */
 void yaml_warn_of_separator(struct yaml_place begin, struct spec_findings *findings);
 
 /* Reports the syntax error on which `parser` has failed, at the place where a person must mend it.

@@ -1,3 +1,5 @@
+/* Builds the tree of a YAML document from libyaml's events, and looks up its keys (see
+ * yaml/tree.h). */
 #include "yaml/tree.h"
 
 #include <stdlib.h>
@@ -11,8 +13,8 @@
 #include "base/text.h"
 #include "syntax.h"
 
-/* Each node and its text come from at least one byte of input; quoted forms and our structs make
- * more of it. */
+/* Limits the memory of a tree. A node may come from a single byte of input, so the tree can be many
+ * times larger than the text. */
 #define TREE_MEMORY_MAX (16 * 1024 * 1024)
 
 /* A mapping or sequence whose end has not been read yet. */
@@ -34,7 +36,7 @@ struct builder {
     struct yaml_place place; /* of the last key or value */
     bool is_ascii;
     bool failed;
-    bool out_of_memory; /* then no finding says why */
+    bool out_of_memory; /* libyaml ran out of memory, and no finding was added yet */
 };
 
 static void fail_at(struct builder *b, const yaml_mark_t *mark, const char *message) {
@@ -62,8 +64,8 @@ static struct yaml_node *new_node(struct builder *b, const yaml_event_t *event,
     return node;
 }
 
-/* Tools write `---` at the end as well as at the start: a document with nothing in it counts for
- * nothing. */
+/* Sets the root. Some tools write `---` at the end as well as at the start, so empty documents are
+ * ignored. */
 static void place_document(struct builder *b, struct yaml_node *node) {
     if (yaml_is_null(b->root)) {
         b->root = node;
@@ -156,8 +158,9 @@ static void on_scalar(struct builder *b, const yaml_event_t *event) {
     if (!b->is_ascii) {
         yaml_warn_of_lookalike(&b->place, event, b->findings);
     }
-    /* The last line's end of a block (`|`, `>`) ends the block, not the value. PyYAML and yq write
-     * such a block as '...' with empty lines. Only "\n" is meant. */
+    /* Newlines at the end of a block (`|`, `>`) are no part of the value. The same holds for '...',
+     * because PyYAML and yq write such a block in single quotes with empty lines. Only a "\n" in
+     * double quotes is taken as intended. */
     while (style != YAML_DOUBLE_QUOTED_SCALAR_STYLE && length > 0 && text[length - 1] == '\n') {
         length--;
     }

@@ -1,4 +1,5 @@
-/* What a table says of itself: a page for people, and a JSON Schema for their editors and CI. */
+/* Generates documentation from a value table (table.h): reference pages for people, and a JSON
+ * Schema for their editors and CI. */
 #include <inttypes.h>
 #include <string.h>
 

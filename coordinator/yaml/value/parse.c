@@ -1,4 +1,5 @@
-/* One value at a time: text of a person to a typed field, or a sentence that says what is wrong. */
+/* Parses a single value as its row describes it (table.h). The result is a typed field, or a
+ * sentence that says what is wrong with the text. */
 #include "table.h"
 
 #include <arpa/inet.h>
@@ -116,7 +117,7 @@ static const char *parse_count(const char *text, const char *unit, uint64_t low,
 }
 
 static const char *parse_bool(const char *text, void *to, char message[VALUE_MESSAGE_SIZE]) {
-    /* The spellings of YAML 1.2, and what older YAML took for them. */
+    /* YAML 1.2 has only true and false. Older YAML also took these words, so they get a hint. */
     static const char *const no[] = {"no", "off", "n"};
     static const char *const yes[] = {"yes", "on", "y"};
     bool value = strcasecmp(text, "true") == 0;

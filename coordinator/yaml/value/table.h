@@ -73,9 +73,10 @@ struct value_table {
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS "0123456789"
 
-/* Reads a mapping's values over the defaults. Unknown keys, wrong values and missing ones become
- * findings; `into` keeps the default there. `mapping` NULL or empty is an empty mapping, whose
- * missing keys are told at `place`. False: it is no mapping. */
+/* Stores the defaults in `into`, and then the mapping's values. An unknown key, a wrong value or a
+ * missing key becomes a finding, and the default stays. A `mapping` that is NULL or empty counts as
+ * a mapping without keys. Missing keys are reported at `place`. Returns false if the node is no
+ * mapping. */
 bool value_table_read(const struct value_table *table, const struct yaml_node *mapping,
                       const struct yaml_node *place, void *into, struct spec_findings *findings);
 
@@ -123,11 +124,13 @@ void value_table_print_manual(const struct value_table *table, struct buffer *ou
 /* JSON Schema (draft 2020-12) of a mapping, with all that it holds. */
 void value_table_print_schema(const struct value_table *table, struct buffer *out);
 
-/* host:port, [v6]:port; false: not one. Port 1 to 65535. */
+/* Parses host:port or [IPv6]:port, with a port from 1 to 65535. Returns false for any other
+ * text. */
 bool value_parse_address(const char *text, struct config_address *ret);
 
-/* Findings at a node: at its key where it has one (what is missing or superfluous), or at its value
- * (what is wrong). node NULL: the file as a whole. */
+/* Add a finding. find_error_at_key points at the node's key if it has one, which suits a missing or
+ * superfluous entry. The other two functions point at the value. A `node` of NULL means the file as
+ * a whole. */
 void find_error_at_key(struct spec_findings *findings, const struct yaml_node *node,
                        const char *format, ...) __attribute__((format(printf, 3, 4)));
 void find_error(struct spec_findings *findings, const struct yaml_node *node, const char *format,

@@ -1,12 +1,17 @@
-/* Sends messages to people: by Slack's incoming webhooks, as an incident of Statuspage, by e-mail,
- * and as JSON to a webhook. Each kind gets a text as text: markup in it means nothing.
+/* Sends messages to people: through Slack's incoming webhooks, as an incident of Statuspage, by
+ * e-mail, or as JSON to a webhook. Markup in a text is shown literally by every kind of
+ * receiver.
  *
- * A message that doesn't arrive is tried again with growing delays for as long as its sender wants.
- * Those to one receiver about one service keep their order; other receivers don't wait. A
- * Statuspage incident carries what it was told last, so a message that is sent twice shows once
- * there. A mail has the same Message-ID each time. Slack has no key against doubles. On the main
- * loop. Sources: Slack, "Sending messages using incoming webhooks", "Rate limits"; Statuspage's
- * API; RFC 5321, 4.5.3.2.6 (ten minutes for the answer to a mail, or it may arrive twice). */
+ * A message that doesn't arrive is tried again with growing delays, for as long as the caller
+ * allows. Messages to one receiver about one service keep their order, and don't delay other
+ * receivers.
+ *
+ * A retry may repeat a message. A Statuspage incident stores the id of its last message, so a
+ * repeat isn't shown there. A repeated mail has the same Message-ID. Slack has no way to detect
+ * a repeat. All functions run on the main loop.
+ *
+ * Sources: Slack, "Sending messages using incoming webhooks", "Rate limits"; Statuspage's API;
+ * RFC 5321, 4.5.3.2.6 (wait ten minutes for the answer to a mail, or the mail may arrive twice). */
 #ifndef NOTIFY_MESSENGER_H
 #define NOTIFY_MESSENGER_H
 
@@ -26,9 +31,9 @@
 struct message {
     enum message_kind kind;
     enum occasion occasion;
-    bool test; /* nobody outside sees it: Statuspage is only asked whether it would take one */
-    /* Of a Statuspage. A message that doesn't open an incident is published only while one is open.
-     */
+    bool test; /* customers never see a test: Statuspage is only read, not written */
+    /* Whether the message opens or closes an incident on Statuspage. A message that doesn't open an
+     * incident is published only while an incident is open. */
     bool opens, closes;
     enum severity severity;
     char cluster[NAME_SIZE], service[NAME_SIZE], from[NAME_SIZE], to[NAME_SIZE];
@@ -41,13 +46,13 @@ struct message {
 enum message_outcome {
     MESSAGE_SENT,
     MESSAGE_FAILED, /* refused, or given up */
-    MESSAGE_LATE,   /* not now; it is tried again, and another outcome follows */
-    MESSAGE_PARTLY, /* likewise, but some addresses have the mail, and later ones don't wait */
+    MESSAGE_LATE,   /* not delivered yet; it is tried again, and another outcome follows */
+    MESSAGE_PARTLY, /* like LATE, but some addresses have the mail, so later mails go ahead */
     MESSAGE_DROPPED /* by messenger_drop, or since the messenger closes */
 };
 
-/* `words`: what the receiver said. Fires until the outcome is final; never from inside
- * messenger_send. */
+/* Reports an outcome. `words` is the receiver's answer, or why there is none. The callback fires
+ * for each try until the outcome is final, but never inside messenger_send. */
 typedef void (*message_cb)(void *context, enum message_outcome outcome, const char *words);
 
 static inline bool message_outcome_is_final(enum message_outcome outcome) {
@@ -59,14 +64,17 @@ struct messenger;
 /* secrets: the node's directory of secrets, which are read anew for each try. */
 enum error_code messenger_create(uv_loop_t *loop, const struct clock *clock, const char *secrets,
                                  struct messenger **ret_messenger, struct error *error);
-/* Copies both. within_ms: no new try begins after it; 0: one try. False: no memory, no callback. */
+/* Queues a copy of the message for a copy of the receiver. No new try begins after within_ms, so 0
+ * means a single try. Returns false, and never calls back, if the messenger is closing. */
 bool messenger_send(struct messenger *messenger, const struct notify_receiver *receiver,
                     const struct message *message, uint64_t within_ms, message_cb on_outcome,
                     void *context);
-/* What the receiver's secret holds, or the URL that stands there itself; "": it has none. */
+/* Reads the receiver's secret. The result is the URL itself if the spec gives a plain URL, and ""
+ * if the receiver needs no secret. */
 enum error_code messenger_read_secret(const struct notify_receiver *receiver, const char *secrets,
                                       char secret[MESSENGER_SECRET_SIZE], struct error *error);
-/* Gives up what isn't on its way, but for tests. */
+/* Drops the messages that wait for a try. Tests, and messages that are being sent right now, are
+ * kept. */
 void messenger_drop(struct messenger *messenger);
 /* Drops everything; then `on_closed`. */
 void messenger_close(struct messenger *messenger, void (*on_closed)(void *context), void *context);

@@ -21,7 +21,7 @@
 #define PAGER_TEXT_SIZE 512
 #define PAGER_DETAIL_SIZE 768 /* with its words and the node, below PagerDuty's 1024 a summary */
 
-/* Texts are copied. "": none. */
+/* Where pages and heartbeats go. An empty text means that there is no such receiver. */
 struct pager_receivers {
     char pagerduty_key[PAGER_TEXT_SIZE], pagerduty_url[PAGER_TEXT_SIZE];
     char webhook_url[PAGER_TEXT_SIZE];
@@ -33,11 +33,13 @@ struct pager;
 
 enum error_code pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
                              const char *node, struct pager **ret_pager, struct error *error);
-/* From now on. A receiver that is taken out gets nothing more; a new one gets what is open. */
+/* Replaces the receivers with a copy of `receivers`. A removed receiver gets nothing more. A new
+ * receiver gets the incidents that are open. */
 void pager_configure(struct pager *pager, const struct pager_receivers *receivers);
 
-/* Opens the incident. `detail` says more, for people; it stays as it was at the beginning.
- * `services`: those of a region's incident, between blanks, else NULL. Another list pages again. */
+/* Opens the incident. `detail` is a text for people. `services` lists the services of a region's
+ * incident, separated by blanks, and is NULL for other incidents. If the incident was already
+ * begun, the call does nothing unless that list has changed. A changed list pages again. */
 void pager_begin(struct pager *pager, const struct incident_key *key, const char *detail,
                  const char *services);
 /* The open incident has one more cause: receivers get the new text under the same key. */
@@ -49,17 +51,18 @@ void pager_end(struct pager *pager, const struct incident_key *key);
 /* Sends what is due now; otherwise the pager does so within half a second. */
 void pager_send(struct pager *pager);
 
-/* Begun or inherited, and not ended. */
+/* Whether the incident was begun or inherited, and hasn't ended. */
 bool pager_is_open(const struct pager *pager, const struct incident_key *key);
-/* The open incidents, and those whose end is on its way. `visit` may call pager_end. */
+/* Visits the open incidents, and those whose end is still being delivered. `visit` may call
+ * pager_end. */
 void pager_each(const struct pager *pager,
                 void (*visit)(void *context, const struct incident *incident), void *context);
-/* Whether every receiver knows everything. */
+/* Whether every beginning and every end of an incident has been delivered to every receiver. */
 bool pager_is_told(const struct pager *pager);
 
-/* Whether the dead man's switch is fed. */
+/* Heartbeats go to the dead man's switch only while `well` is true. */
 void pager_set_well(struct pager *pager, bool well);
-/* What is under way ends; then `on_closed`. */
+/* Cancels the requests that are under way, frees the pager, and then calls `on_closed`. */
 void pager_close(struct pager *pager, void (*on_closed)(void *context), void *context);
 
 #endif

@@ -1,6 +1,6 @@
-/* The node's own file, noctuad.yaml. One table says for each key its type, range, default, whether
- * it is read again on SIGHUP, and what it means; it parses, checks and prints the reference page.
- * The whole is checked before any of it is used. */
+/* Reads the node's own file, noctuad.yaml. One table gives each key's type, range, default and
+ * meaning, and says whether SIGHUP reloads the key. The same table parses and checks the file, and
+ * prints the reference page. The whole file is checked before any value is used. */
 #ifndef YAML_CONFIG_H
 #define YAML_CONFIG_H
 
@@ -39,9 +39,9 @@ struct node_config {
     char cluster[NAME_SIZE];
     char node[NAME_SIZE];
     char region[NAME_SIZE];
-    struct config_peer peers[NODE_MAX]; /* by name; this node among them */
+    struct config_peer peers[NODE_MAX]; /* sorted by name; includes this node */
     uint32_t peer_count;
-    uint32_t self; /* place of this node in peers */
+    uint32_t self; /* the index of this node in peers */
     char data[CONFIG_PATH_SIZE];
     char tls[CONFIG_PATH_SIZE];
     char secrets[CONFIG_PATH_SIZE];
@@ -76,26 +76,29 @@ struct node_config {
     enum first_start first_start;
 };
 
-/* Reads a config file's text. `ret` is untouched unless ERROR_OK. ERROR_INVALID: see the findings
- * (sorted by place); with ERROR_OK there may be warnings in them. */
+/* Parses the text of a configuration file. `ret` is filled only if the result is ERROR_OK, and even
+ * then `findings` may hold warnings. With ERROR_INVALID, `findings` holds the mistakes, sorted by
+ * line. */
 enum error_code config_parse(const char *text, size_t size_bytes, const char *file_name,
                              struct node_config *ret, struct spec_findings *findings);
 
-/* The same from a file (at most CONFIG_TEXT_MAX bytes). ERROR_NOT_FOUND, ERROR_IO: as a finding. */
+/* Like config_parse, for a file of at most CONFIG_TEXT_MAX bytes. If the file can't be read, adds a
+ * finding and returns ERROR_NOT_FOUND or ERROR_IO. */
 enum error_code config_read_file(const char *path, struct node_config *ret,
                                  struct spec_findings *findings);
 
-/* Whether the keys that differ can be taken over by a running node; else `ret_key` (may be NULL)
- * names one that can't. */
+/* Whether a running node can switch from `now` to `next` without a restart. If it can't, *ret_key
+ * names a changed key that needs the restart. `ret_key` may be NULL. */
 bool config_can_reload(const struct node_config *now, const struct node_config *next,
                        const char **ret_key);
 
-/* Where a request can be sent to: http:// or https://. */
+/* Whether the text begins with http:// or https://. */
 bool config_is_url(const char *text);
-/* ... so that nobody on the way reads it: https://, or http:// to this machine. */
+/* Whether a request to this URL is safe from eavesdropping: the URL is https://, or http:// to this
+ * machine. */
 bool config_is_private_url(const char *text);
 
-/* Whether anybody is paged. */
+/* Whether a receiver of alarms is configured: PagerDuty or a webhook. */
 bool config_has_alarm(const struct node_config *config);
 
 /* The reference page (Markdown), from the table. */

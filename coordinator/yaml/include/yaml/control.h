@@ -1,31 +1,32 @@
-/* The control targets of a node: hosts that it must reach for its reports to count, since one that
- * is itself cut off would call every region down. They are of use only outside the regions where
- * services run: a target that fails together with such a region silences the node at that moment,
- * and one in the node's own region is reached also when the region is cut off. Where a host stands
- * is known only as far as its name tells: "sts.us-west-2.amazonaws.com". Pure. */
+/* Checks where a node's control targets are. Control targets are hosts that the node must reach for
+ * its reports to count, because a node that is itself cut off would call every region down. A
+ * target is useful only outside the regions where services run. If a target fails together with
+ * such a region, the node loses its vote just when the vote is needed. A target in the node's own
+ * region stays reachable even when that region is cut off. A host's region is known only if its
+ * name shows it, as in "sts.us-west-2.amazonaws.com". All functions are pure. */
 #ifndef YAML_CONTROL_H
 #define YAML_CONTROL_H
 
 #include "yaml/config.h"
 #include "core/spec.h"
 
-/* So many of `total` must be reached: half of them, rounded up. */
+/* How many of `total` targets a node must reach: half of them, rounded up. */
 uint32_t control_need(uint32_t total);
 
-/* "us-east-1" and the like. */
+/* Whether the name has the form of an AWS region, such as "us-east-1". */
 bool control_is_aws_region(const char *name);
 
-/* A sentence about the first target that lies in a region where services may run; false: there is
- * none, as far as names tell. */
+/* Writes a warning about the first target that lies in a region where services may run. Returns
+ * false if no target's name shows such a region. */
 bool control_warn(const struct config_address *targets, uint32_t count, const struct spec *spec,
                   char *text, size_t size);
 
-/* The spec's regions (bits of places) without which too few targets are left, as far as names
- * tell. */
+/* Returns the regions whose failure would leave this node too few targets, judging by the targets'
+ * names. Bit N stands for the spec's region N. */
 uint32_t control_needed_regions(const struct node_config *config, const struct spec *spec);
 
-/* What can be told without a spec, as warnings: targets in the node's own region, and a region
- * whose loss leaves too few. */
+/* Adds the warnings that need no spec: about targets in the node's own region, and about a region
+ * whose failure would leave too few targets. */
 void control_check(const struct node_config *config, struct spec_findings *findings);
 
 #endif

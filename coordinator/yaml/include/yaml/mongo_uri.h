@@ -27,21 +27,24 @@ struct mongo_uri {
     uint32_t seed_count;
     char srv_service[NAME_SIZE]; /* "": mongodb */
     bool is_of_atlas;
-    char set_name[NAME_SIZE]; /* "": as DNS says (mongodb+srv) */
+    char set_name[NAME_SIZE]; /* "": the name comes from DNS (mongodb+srv) */
     bool tls, tls_insecure, tls_any_certificate, tls_any_host;
     enum mongo_login login;
-    /* Where to log in is said by authSource, else by DNS, else by the path; "": not said. */
+    /* The database to log in to is `auth_source`, else the one that DNS names, else `database` from
+     * the URI's path. Both are "" if the URI doesn't give them. */
     char auth_source[NAME_SIZE], database[NAME_SIZE];
     char ca_file[URL_SIZE], cert_file[URL_SIZE]; /* "": the machine's own, none */
     char key_password[URL_SIZE];                 /* of cert_file's key: a reference; "": none */
     char ignored[REASON_SIZE]; /* options that are of no use here: "w, journal"; "": none */
-    /* Why no new spec may have it, though it can be read, and a set that is watched by it stays so:
-     * it contradicts itself, holds a secret, or would mean something else than to a driver. */
+    /* Why a new spec must not use this URI, or "". The URI can still be parsed, so a replica set in
+     * an earlier spec stays watched. Such a URI contradicts itself, holds a secret, or would mean
+     * something else to Noctua than to a MongoDB driver. */
     char objection[REASON_SIZE];
 };
 
-/* NULL, or what is wrong with it, as the end of a sentence "uri: it ..." (as the objection is);
- * never with a value out of the text, which may be a secret. It may lie in *ret. */
+/* Returns NULL, or what is wrong with the URI. Like `objection`, the result completes the sentence
+ * "uri: it ...". The result never quotes a value from the URI, because a value may be a secret. The
+ * result may point into *ret. */
 const char *mongo_uri_parse(const char *text, struct mongo_uri *ret);
 
 #endif

@@ -1,6 +1,6 @@
-/* Whom to tell of a move, and in which words: `notify` in a spec. It is read from the committed
- * text of the spec by whoever leads. Nothing is decided by it, so `struct spec` doesn't have it,
- * and apply never sees it. */
+/* The key `notify` of a spec, which says who gets messages about moves, and with which texts. The
+ * leader parses it from the committed text of the spec. No decision depends on it, so it is no part
+ * of `struct spec`, and state_apply never sees it. */
 #ifndef YAML_NOTIFY_H
 #define YAML_NOTIFY_H
 
@@ -43,7 +43,7 @@ struct notify_receiver {
     char server[URL_SIZE];
     char from[DNS_NAME_SIZE];
     char login[URL_SIZE];   /* USER:PASSWORD; "": none */
-    enum severity severity; /* hears of moves of this one and worse ones */
+    enum severity severity; /* gets messages of this severity or worse */
     uint32_t delay_ms[SEVERITY_COUNT];
     struct notify_component components[NOTIFY_COMPONENT_MAX];
     uint32_t component_count;
@@ -63,8 +63,8 @@ struct notify {
     uint32_t service_count;
 };
 
-/* From the text of a good spec. `ret` (large: on the heap) is empty on failure. ERROR_INVALID,
- * ERROR_NO_MEMORY. */
+/* Parses `notify` from the text of a spec that spec_parse has accepted. `ret` is too large for the
+ * stack. On failure `ret` is empty, and the result is ERROR_INVALID or ERROR_NO_MEMORY. */
 enum error_code notify_parse(const char *text, size_t size_bytes, struct notify *ret);
 
 const char *severity_text(enum severity severity); /* "P0" */
@@ -91,8 +91,8 @@ struct notify_values {
 
 enum occasion { OCCASION_OUTAGE, OCCASION_PLANNED, OCCASION_DRILL, OCCASION_COUNT };
 
-/* The service's own text or the standard one. A service's own texts tell of real trouble, so a
- * drill never uses them. */
+/* Returns the service's own text for the message, or else the standard text. A drill always gets
+ * the standard text, because a service's own texts describe a real outage. */
 const char *notify_text(const struct notify_service *service, enum message_kind kind,
                         enum occasion occasion);
 /* Appends the text with its variables replaced. */

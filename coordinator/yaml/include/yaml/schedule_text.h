@@ -9,11 +9,12 @@
 
 #define SCHEDULE_TEXT_SIZE 192
 
-/* False: it is none; *ret is undefined then. */
+/* Returns false if the text is no schedule. *ret is undefined then. */
 bool schedule_parse(const char *text, struct spec_schedule *ret);
-/* "every 1h" too; "": the runbook has no schedule. Returns `text`. */
+/* Writes a schedule as people write it, which may also be "every 1h". Writes "" if the runbook has
+ * no schedule. Returns `text`. */
 const char *schedule_format(const struct spec_schedule *schedule, char text[SCHEDULE_TEXT_SIZE]);
-/* The same, and the moves that start the runbook: "every 1h, after failover". */
+/* Like schedule_format, but adds the moves that start the runbook: "every 1h, after failover". */
 const char *schedule_format_starts(const struct spec_runbook *runbook,
                                    char text[SCHEDULE_TEXT_SIZE]);
 

@@ -1,4 +1,5 @@
-/* What a source of the spec (core/spec.h) comes to in one region. Pure. */
+/* A source is a check that asks Prometheus or CloudWatch (core/spec.h). These pure functions give a
+ * source's query or alarm for one region. */
 #ifndef YAML_SOURCES_H
 #define YAML_SOURCES_H
 
@@ -6,7 +7,7 @@
 
 #include "core/spec.h"
 
-/* False: the query is too long with that region's name in it. */
+/* Replaces $region in the query. Returns false if the result is too long. */
 bool source_expand_query(const struct check_source *source, const char *region,
                          char ret_query[QUERY_SIZE]);
 
@@ -15,8 +16,8 @@ struct source_alarm {
     char name[URL_SIZE];
 };
 
-/* `text` is the name of an alarm in `region`, or an ARN, which names a region of its own. False: it
- * begins like an ARN, and is not an alarm's. */
+/* `text` is the name of an alarm in `region`, or an ARN, which names its own region. Returns false
+ * if the text begins like an ARN, but is not the ARN of an alarm. */
 bool source_parse_alarm(const char *text, const char *region, struct source_alarm *ret);
 
 #endif

@@ -1,5 +1,6 @@
-/* The spec as operators write it (YAML), read, checked and turned into core's `struct spec`. As
- * many mistakes as possible are found in one pass, each once, with its place and the next step. */
+/* Reads and checks the spec as operators write it (YAML), and turns it into core's `struct spec`.
+ * One pass finds as many mistakes as possible. Each mistake is reported once, with its position and
+ * with advice on how to mend it. */
 #ifndef YAML_SPEC_H
 #define YAML_SPEC_H
 
@@ -10,10 +11,10 @@
 #include "yaml/findings.h"
 #include "core/spec.h"
 
-/* `ret` is large: from calloc, and all zero. It is filled only when there are no errors (warnings
- * don't count), else its content is undefined. `file_name` stands in the findings. Findings are
- * sorted by place. ERROR_OK; ERROR_INVALID: see the findings; ERROR_NO_MEMORY; ERROR_INTERNAL: our
- * own mistake, told as a finding as well. */
+/* `ret` must be all zero, and is too large for the stack. Its content is undefined unless the
+ * result is ERROR_OK. `findings` gets the errors and warnings, sorted by line, and with `file_name`
+ * as their file. Returns ERROR_INVALID if there are errors, ERROR_NO_MEMORY, or ERROR_INTERNAL if
+ * the reader accepted a spec that breaks a rule of core. */
 enum error_code spec_parse(const char *text, size_t size_bytes, const char *file_name,
                            struct spec *ret, struct spec_findings *findings);
 

@@ -9,13 +9,14 @@
 
 #define TIME_ZONE_DIRECTORY "/usr/share/zoneinfo"
 
-/* "Europe/Berlin", as this machine's time zone database has it. "UTC" needs no database. Returns
- * NULL, or what is wrong with the name, as the rest of a sentence. */
+/* Reads the rule of a zone such as "Europe/Berlin" from this machine's time zone database. "UTC"
+ * needs no database. Returns NULL, or the rest of a sentence that says what is wrong with the
+ * name. */
 const char *time_zone_read(const char *name, struct spec_time_zone *ret);
 
-/* A rule as POSIX writes it, and as each file of the database ends (RFC 8536, 3.3):
- * "CET-1CEST,M3.5.0,M10.5.0/3". Leaves the name as it is. False: core can't follow this rule, and
- * *ret is undefined. */
+/* Parses a POSIX rule such as "CET-1CEST,M3.5.0,M10.5.0/3". Each file of the database ends with
+ * such a rule (RFC 8536, 3.3). ret->name is not changed. Returns false if core can't follow the
+ * rule, and *ret is undefined then. */
 bool time_zone_parse_rule(const char *text, struct spec_time_zone *ret);
 
 #endif

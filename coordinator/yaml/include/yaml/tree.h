@@ -1,6 +1,6 @@
-/* A YAML document as a tree whose nodes know their place, under limits that hold for any input:
- * size, depth, node count. Only what a config needs: mappings, sequences, plain text. Anchors,
- * aliases, tags, several documents and duplicate keys are refused. */
+/* Reads a YAML document into a tree whose nodes know their line and column. Size, depth and the
+ * number of nodes are limited for any input. Only mappings, sequences and plain text are supported.
+ * Anchors, aliases, tags, several documents and duplicate keys are refused. */
 #ifndef YAML_TREE_H
 #define YAML_TREE_H
 
@@ -21,8 +21,9 @@ struct yaml_node {
     enum yaml_kind kind;
     uint32_t line, column; /* from 1 */
     const char *text; /* UTF-8 without control characters but tab and newline; "" unless a scalar */
-    /* Of a scalar, what YAML drops: the text as typed, if it has several lines; the comment behind
-     * unquoted text, from the blank before its `#`. NULL: there is none. */
+    /* Parts of a scalar's source that YAML drops, or NULL. `typed` is the text as it was typed, if
+     * it has several lines. `comment` is the comment after unquoted text, including the blanks
+     * before its `#`. */
     const char *typed, *comment;
     bool quoted;           /* scalar: 'x' or "x" or a block, so never null, true or a number */
     struct yaml_node *key; /* of a mapping's entry: a scalar; NULL elsewhere */
@@ -35,8 +36,9 @@ struct yaml_tree {
     void *memory;           /* all nodes and texts */
 };
 
-/* Reads one document. Mistakes become findings; ERROR_INVALID then, and `ret` is empty, except for
- * duplicate keys, after which reading goes on (the first counts): check findings->error_count. */
+/* Reads one document. After a mistake, adds a finding, leaves `ret` empty and returns
+ * ERROR_INVALID. A duplicate key is the exception: it adds an error, the first value is kept, and
+ * the result may be ERROR_OK. So callers must also check findings->error_count. */
 enum error_code yaml_tree_read(const char *text, size_t size_bytes, size_t limit_bytes,
                                struct yaml_tree *ret, struct spec_findings *findings);
 void yaml_tree_finish(struct yaml_tree *tree);
