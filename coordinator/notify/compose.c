@@ -273,8 +273,8 @@ void compose_step(const struct subject *subject, struct message *ret) {
         write_run_text(subject, notify_text(subject->own, kind, ret->occasion), ret);
         return;
     }
-    if (ret->occasion !=
-        OCCASION_DRILL) { /* a step's own text may be good news, so the title is neutral */
+    /* A step's own text may be good news, such as a finished backup, so the title is neutral. */
+    if (ret->occasion != OCCASION_DRILL) {
         (void)snprintf(ret->title, sizeof ret->title, "%s: update", run->service);
     }
     (void)TEXT_COPY(ret->text, step->what.text);

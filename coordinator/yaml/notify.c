@@ -74,9 +74,10 @@ static const struct value_row service_rows[] = {
 const struct value_table notify_service_keys = {service_rows, ARRAY_LENGTH(service_rows),
                                                 "`notify` of a service"};
 
-/* --- a receiver's keys that hold several values: its addresses and its components --- */
+/* --- lists of words --- */
 
-/* People write these values as a YAML list, or in one text as a mail program shows them. */
+/* A receiver's `email` and `components` may be a YAML list, or one text with separators, as a mail
+ * program shows addresses. */
 #define SEPARATORS ",; \t\n"
 
 struct list_reader {

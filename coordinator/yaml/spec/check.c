@@ -230,8 +230,7 @@ static bool stands_before(const struct yaml_node *mapping, const struct yaml_nod
     return false;
 }
 
-/* No message repeats the value, because the value may be a secret that was written here by mistake.
- */
+/* No message repeats the value, which may be a secret that was written here by mistake. */
 static bool value_is_good(const struct service_reader *s, const struct yaml_node *node) {
     const char *name = node->key->text;
     const char *value = reader_plain_text(s, node, name);
@@ -305,7 +304,7 @@ static void read_headers(const struct service_reader *s, struct spec_check *chec
 static bool parse_errors(const char *text, uint64_t *ret_percent, uint64_t *ret_window_ms) {
     static const char middle[] = "% in ";
     const char *found = strstr(text, middle);
-    if (found == NULL || found - text > 7) {
+    if (found == NULL || found - text > VALUE_DIGITS_MAX) {
         return false;
     }
     size_t length = (size_t)(found - text);

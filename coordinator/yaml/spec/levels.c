@@ -21,8 +21,8 @@
 /* Both kinds of text are lists with blanks between their items. */
 struct released_mapping {
     const char *paths; /* `*` is a name, `[]` an item of a list */
-    const char
-        *keys[LEVELS_RELEASED]; /* the keys that each level added; KEY=A|B takes only these words */
+    /* The keys that each level added. KEY=A|B means that the key takes only these words. */
+    const char *keys[LEVELS_RELEASED];
 };
 
 #define SEVERITY "severity=P0|P1|P2|P3"

@@ -176,8 +176,8 @@ void read_mongo(const struct service_reader *s, const struct yaml_node *node) {
         return;
     }
     uint32_t errors_before = s->findings->error_count;
-    s->service->mongo.used =
-        true; /* even if it has errors, so that other keys don't report it as missing */
+    /* Set even if `mongo` has errors, so that other keys don't report it as missing. */
+    s->service->mongo.used = true;
     if (!value_table_read(&spec_mongo_keys, node, node, &s->service->mongo, s->findings)) {
         return;
     }

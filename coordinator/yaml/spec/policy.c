@@ -47,7 +47,7 @@ static void read_max_moves(const struct service_reader *s, const struct yaml_nod
     uint64_t count, window_ms;
     size_t length = strcspn(node->text, "/");
     const char *slash = node->text + length;
-    if (*slash != '/' || length == 0 || length > 7) {
+    if (*slash != '/' || length == 0 || length > VALUE_DIGITS_MAX) {
         find_error(s->findings, node, "max_moves: moves/window is wanted here, as in 2/24h");
     } else if (!value_parse_digits(node->text, length, 1, RECENT_MOVE_MAX, &count)) {
         find_error(s->findings, node, "max_moves: 1 to %d moves in a window, as in 2/24h",

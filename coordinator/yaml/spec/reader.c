@@ -46,8 +46,8 @@ uint32_t reader_by_region(const struct service_reader *s, const struct yaml_node
     const char *what = mapping->key->text;
     uint32_t count = 0;
     bool seen[REGION_MAX] = {false};
-    bool misspelt =
-        false; /* if so, a missing region is probably the misspelt one, and isn't reported again */
+    /* After an unknown region, a missing one is probably the same mistake, and isn't reported. */
+    bool misspelt = false;
     for (const struct yaml_node *node = mapping->first; node != NULL; node = node->next) {
         uint32_t region = reader_find_region(s, node->key, node->key->text, what);
         if (region == NONE_INDEX) {

@@ -25,8 +25,7 @@ struct service_places {
     const struct yaml_node *node;
     const struct yaml_node *checks[CHECK_MAX];
     const struct yaml_node *zones[ZONE_MAX];
-    const struct yaml_node
-        *fences[ZONE_MAX]; /* the key `fence`, or the zone if that key is left out */
+    const struct yaml_node *fences[ZONE_MAX]; /* the key `fence`, or else the zone */
     const struct yaml_node *records[RECORD_MAX];
     const struct yaml_node *capacity[CAPACITY_MAX];
     const struct yaml_node *mongo, *confirm, *rto, *database_rto, *rpo; /* NULL: not given */

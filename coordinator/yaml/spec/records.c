@@ -64,7 +64,8 @@ static bool region_of_target(const char *target, char region[NAME_SIZE]) {
     if (length <= strlen(suffix) || !text_equal(target + length - strlen(suffix), suffix)) {
         return false;
     }
-    char *dot = strrchr(memcpy(head, target, length - strlen(suffix)), '.');
+    memcpy(head, target, length - strlen(suffix));
+    char *dot = strrchr(head, '.');
     if (dot != NULL && text_equal(dot, ".elb")) {
         *dot = '\0';
         dot = strrchr(head, '.');
@@ -282,17 +283,17 @@ static void add_type(struct record_reader *r, const struct yaml_node *node) {
         return;
     }
     bool is_alias = r->record.kind == RECORD_ALIAS;
-    bool is_text = text_equal(text, "TXT") && !is_alias;
-    /* Only A and AAAA go together. */
-    bool is_second = r->type_count == 1 && !is_text && !text_equal(r->types[0], "TXT") &&
-                     !text_equal(r->types[0], text);
+    bool is_txt = text_equal(text, "TXT") && !is_alias;
+    /* A record may have two types only if they are A and AAAA. */
+    bool makes_pair = r->type_count == 1 && !is_txt && !text_equal(r->types[0], "TXT") &&
+                      !text_equal(r->types[0], text);
     if (text_equal(text, "CNAME")) {
         find_error(r->s->findings, node,
                    "type: for a CNAME write `cname: {REGION: target}`, without type and values");
-    } else if (!is_text && !text_equal(text, "A") && !text_equal(text, "AAAA")) {
+    } else if (!is_txt && !text_equal(text, "A") && !text_equal(text, "AAAA")) {
         find_error(r->s->findings, node, "type: '%.20s' is not %s", text,
                    is_alias ? "A or AAAA" : "A, AAAA or TXT");
-    } else if (r->type_count > 0 && !is_second) {
+    } else if (r->type_count > 0 && !makes_pair) {
         find_error(r->s->findings, node, "types: %s is one too many", text);
     } else {
         r->types[r->type_count++] = text;

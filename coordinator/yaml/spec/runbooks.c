@@ -111,12 +111,10 @@ const struct value_table spec_runbook_keys = {runbook_rows, ARRAY_LENGTH(runbook
 
 /* --- inputs, and the steps that use them --- */
 
-#define IN(member) VALUE_AT(struct spec_run_input, member)
-
 static const struct value_row input_rows[] = {
-    {"pattern", VALUE_TEXT, IN(pattern), .required = true,
+    {"pattern", VALUE_TEXT, VALUE_AT(struct spec_run_input, pattern), .required = true,
      .doc = "the whole value must match this extended regular expression: `[0-9]{8}_[0-9]{6}`"},
-    {"default", VALUE_TEXT, IN(standard),
+    {"default", VALUE_TEXT, VALUE_AT(struct spec_run_input, standard),
      .doc = "the value without `--set`; required if the runbook starts automatically"},
 };
 const struct value_table spec_run_input_keys = {input_rows, ARRAY_LENGTH(input_rows),

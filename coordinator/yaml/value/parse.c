@@ -57,7 +57,7 @@ const char *value_describe(const struct value_row *row, char text[VALUE_MESSAGE_
 
 bool value_parse_digits(const char *text, size_t length, uint64_t low, uint64_t high,
                         uint64_t *ret) {
-    char digits[8] = "";
+    char digits[VALUE_DIGITS_MAX + 1] = "";
     return length < sizeof digits && text_to_u64(memcpy(digits, text, length), low, high, ret);
 }
 

@@ -107,7 +107,8 @@ bool value_check_secret(const struct yaml_node *node, struct spec_findings *find
 const char *value_parse(const struct value_row *row, const char *text, void *into,
                         char message[VALUE_MESSAGE_SIZE]);
 
-/* Parses the first `length` bytes of the text as a number from low to high, of at most 7 digits. */
+/* Parses the first `length` bytes of the text as a number from low to high. */
+#define VALUE_DIGITS_MAX 7
 bool value_parse_digits(const char *text, size_t length, uint64_t low, uint64_t high,
                         uint64_t *ret);
 
