@@ -1,5 +1,6 @@
-/* A mail server answers for each address. A mail is tried again for the addresses that were refused
- * for now, and for no others. Each address gets its mails in order, and holds up no other one. */
+/* Sends a letter by e-mail (letter.h). A mail server answers for each address separately. The mail
+ * is tried again only for addresses that were refused temporarily. Each address gets its mails in
+ * order, and doesn't delay the other addresses. */
 #include <stdio.h>
 #include <string.h>
 
@@ -41,23 +42,14 @@ uint32_t letter_free_addresses(const struct letter *letter) {
     return bits;
 }
 
-/* Appends as much of the text as fits. */
-static void append_cut(char words[REASON_SIZE], const char *text) {
-    size_t used = strlen(words);
-    size_t length = strnlen(text, REASON_SIZE - 1 - used);
-    memcpy(words + used, text, length);
-    words[used + length] = '\0';
-}
-
 static void append_words(char words[REASON_SIZE], const char *more) {
     if (more[0] != '\0') {
-        append_cut(words, words[0] == '\0' ? "" : "; ");
-        append_cut(words, more);
+        (void)text_append(words, REASON_SIZE, "%s%s", words[0] == '\0' ? "" : "; ", more);
     }
 }
 
-/* Notes what became of each address of this try. False: the try failed for another reason than its
- * addresses. `deferrals` gets the refusals for now. */
+/* Records the server's answer for each address of this try, and appends the temporary refusals to
+ * `deferrals`. Returns false if the try failed for a reason other than its addresses. */
 static bool take_answers(struct letter *letter, bool is_taken, const struct mail_answer *answer,
                          char deferrals[REASON_SIZE]) {
     struct addresses addresses;
@@ -106,11 +98,9 @@ static void on_mail(void *context, const struct http_response *response,
     char words[REASON_SIZE];
     enum delivery_result result = delivery_judge(response);
     letter->mail.call = NULL;
-    letter->sending = false;
     if (take_answers(letter, result == DELIVERY_DONE, answers, trouble)) {
-        result = owed_addresses(letter) != 0 ? DELIVERY_AGAIN
-                 : letter->mail.refused != 0 ? DELIVERY_REFUSED
-                                             : DELIVERY_DONE;
+        result = letter->mail.refused != 0 ? DELIVERY_REFUSED : DELIVERY_DONE;
+        result = owed_addresses(letter) != 0 ? DELIVERY_AGAIN : result;
     } else {
         append_words(trouble, response->error.message);
     }
@@ -119,11 +109,7 @@ static void on_mail(void *context, const struct http_response *response,
     }
     describe(letter, trouble, words);
     letter->is_partly = letter->mail.reached != 0;
-    if (result == DELIVERY_DONE) {
-        letter_end(letter, MESSAGE_SENT, words);
-    } else {
-        letter_fail(letter, result, response, words);
-    }
+    letter_end_try(letter, result, response, words);
     delivery_end_part(&messenger->end);
 }
 

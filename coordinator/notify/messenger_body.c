@@ -1,7 +1,6 @@
 /* Writes a message in the form that each kind of receiver expects (letter.h). */
 #include "letter.h"
 
-#include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +15,7 @@ static void set(json_t *object, const char *key, const char *value) {
     (void)json_object_set_new(object, key, json_string(value));
 }
 
-/* Both Slack and Statuspage read <...> as markup, and take these three for the characters. */
+/* Escapes &, < and >, because Slack and Statuspage both read <...> as markup. */
 static json_t *escaped(const char *text) {
     struct buffer out;
     buffer_init(&out, 0);
@@ -69,7 +68,7 @@ static void incident_key(const struct message *message, char key[MESSENGER_ID_SI
                    message->occasion == OCCASION_DRILL ? "/drill" : "");
 }
 
-/* NULL: the components keep their status. */
+/* Returns the new status of the incident's components, or NULL if they keep their status. */
 static const char *component_status(const struct message *message) {
     static const char *const outages[SEVERITY_COUNT] = {
         "major_outage", "partial_outage", "degraded_performance", "degraded_performance"};

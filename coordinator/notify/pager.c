@@ -1,22 +1,24 @@
+/* Keeps what each receiver knows of each incident, and sends beginnings, ends and heartbeats (see
+ * notify/pager.h). */
 #include "notify/pager.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
 
-#include <jansson.h>
-
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "http/client.h"
 #include "delivery.h"
 
 #define LOOK_EVERY_MS 500
 #define SENDING_MAX 16 /* requests to one receiver at once */
 #define KEY_SIZE 256   /* PagerDuty's limit, with the NUL */
 #define SUMMARY_SIZE 1025
-/* Another node may have ended an inherited incident meanwhile, so its beginning is sent again. Not
- * at once: a node with a full disk starts every few seconds. */
+/* The beginning of an inherited incident is sent again, because another node may have ended the
+ * incident meanwhile. The pager waits this long first, because a node with a full disk restarts
+ * every few seconds and would repeat the page each time. */
 #define INHERITED_AGAIN_MS 12000
 /* Followers end an incident when they hear that the leader has none. If the leader begins it again
  * within this time, a follower's end may arrive last, so the beginning is sent once more. */
@@ -29,7 +31,7 @@ struct delivery {
     struct page *page;
     enum incident_receiver receiver;
     bool sending, sends_beginning;
-    enum incident_known known_before; /* the request that is under way */
+    enum incident_known known_before; /* what the receiver knew before the current request */
     uint32_t sent_edition;
     uint64_t next_ms;
     uint32_t delay_ms;
@@ -39,7 +41,7 @@ struct page {
     TAILQ_ENTRY(page) link;
     struct pager *pager;
     struct incident incident;
-    uint32_t edition; /* of detail and services; 0: inherited, so there are none */
+    uint32_t edition; /* counts changes of the two texts below; 0: inherited, without texts */
     char detail[PAGER_DETAIL_SIZE];
     char *services;    /* NULL: none */
     uint64_t again_ms; /* when the beginning is sent again; 0: never */
@@ -55,9 +57,9 @@ struct pager {
     TAILQ_HEAD(, page) pages; /* oldest first */
     uint32_t page_count;
     uint32_t sending_count[INCIDENT_RECEIVER_COUNT];
-    uint64_t echo_until_ms[ALARM_COUNT]; /* after this node has ended such an alarm */
+    uint64_t echo_until_ms[ALARM_COUNT]; /* ECHO_MS after this node last ended the alarm */
     bool well, beating;
-    uint64_t beat_ms; /* next */
+    uint64_t beat_ms; /* when the next heartbeat is due */
     struct delivery_end end;
 };
 
@@ -79,7 +81,8 @@ static void set(json_t *object, const char *key, const char *value) {
     (void)json_object_set_new(object, key, json_string(value));
 }
 
-/* `service` and `region`: whom the incident is about, or null. `services`: all that it covers. */
+/* Adds whom the incident is about. `service` and `region` are null unless the incident is about one
+ * service or one region. `services` lists all services that the incident covers. */
 static void set_subject(json_t *object, const struct page *page) {
     const char *subject = page->incident.key.subject;
     bool of_region = text_starts_with(subject, INCIDENT_REGION_PREFIX);
@@ -102,7 +105,7 @@ static const char *action_of(const struct delivery *delivery) {
     return delivery->sends_beginning ? "trigger" : "resolve";
 }
 
-/* Every alarm is critical: rules at the receiver can lower that, by `class`. */
+/* Every alarm is sent as critical. Rules in PagerDuty can lower the severity by `class`. */
 static json_t *pagerduty_body(const struct delivery *delivery, const char *key,
                               const char *summary) {
     const struct page *page = delivery->page;
@@ -194,7 +197,8 @@ static void log_answer(const struct delivery *delivery, const struct http_respon
               LOG_U64("again_ms", delivery->delay_ms));
 }
 
-/* What was refused counts as told, and the log says so. */
+/* A permanent refusal is logged, and then treated like a delivery, because a retry would be refused
+ * too. */
 static void on_answer(void *context, const struct http_response *response) {
     struct delivery *delivery = context;
     struct page *page = delivery->page;
@@ -239,7 +243,7 @@ static void send_if_due(struct delivery *delivery, uint64_t now_ms) {
     }
 }
 
-/* The receiver gets the beginning again, and at once. */
+/* Makes the next pager_send repeat the incident's beginning to this receiver, without a delay. */
 static void tell_again(struct delivery *delivery) {
     enum incident_known *known = &delivery->page->incident.known[delivery->receiver];
     *known = *known == INCIDENT_TOLD ? INCIDENT_MAYBE_TOLD : *known;
@@ -291,16 +295,14 @@ static struct page *find_page(const struct pager *pager, const struct incident_k
     return page;
 }
 
-/* NULL: there is no room; the caller's next look tries again. */
+/* Returns NULL if the pager already has INCIDENT_MAX incidents. The caller's next round tries
+ * again. */
 static struct page *find_or_add_page(struct pager *pager, const struct incident_key *key) {
     struct page *page = find_page(pager, key);
     if (page != NULL || pager->page_count == INCIDENT_MAX) {
         return page;
     }
-    page = calloc(1, sizeof *page);
-    if (page == NULL) {
-        return NULL;
-    }
+    page = allocate_zeroed(sizeof *page);
     page->pager = pager;
     page->incident.key = *key;
     for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
@@ -327,12 +329,10 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     for (size_t r = 0; was_begun && r < INCIDENT_RECEIVER_COUNT; r++) {
         tell_again(&page->deliveries[r]);
     }
-    size_t length = strnlen(detail, sizeof page->detail - 1);
-    memcpy(page->detail, detail, length);
-    page->detail[length] = '\0';
+    (void)snprintf(page->detail, sizeof page->detail, "%s", detail);
     (void)text_make_line(text_clean(page->detail));
     free(page->services);
-    page->services = services == NULL ? NULL : strdup(services);
+    page->services = services == NULL ? NULL : allocate_text(services);
     page->edition++;
     page->incident.holds = true;
     if (now_of(pager) < pager->echo_until_ms[key->alarm]) {
@@ -361,7 +361,7 @@ void pager_inherit(struct pager *pager, const struct incident *incident) {
 void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail) {
     struct page *page = find_or_add_page(pager, key);
     if (page != NULL) {
-        page->incident.holds = false; /* for pager_begin alone: no end is sent */
+        page->incident.holds = false; /* makes pager_begin take the new text; no end is sent */
         pager_begin(pager, key, detail, NULL);
     }
 }
@@ -442,10 +442,7 @@ static void on_look(uv_timer_t *timer) {
 
 enum error_code pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
                              const char *node, struct pager **ret_pager, struct error *error) {
-    struct pager *pager = calloc(1, sizeof *pager);
-    if (pager == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the pager");
-    }
+    struct pager *pager = allocate_zeroed(sizeof *pager);
     enum error_code code = http_client_create(loop, clock, NULL, &pager->http, error);
     if (code != ERROR_OK) {
         free(pager);

@@ -1,28 +1,22 @@
+/* Parses a replica set's connection string: first the hosts, then each option, then the rules
+ * between options (see yaml/mongo_uri.h). */
 #include "yaml/mongo_uri.h"
 
 #include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "base/text.h"
 #include "yaml/secret.h"
+#include "value/table.h"
 
 #define DEFAULT_PORT 27017
 #define KEY_SIZE 64
-#define VALUE_SIZE URL_SIZE
+#define HEX_DIGITS DIGITS "abcdefABCDEF"
 
 static const char has_login[] =
     "must not hold a user and a password; name them as credentials: file:NAME";
-
-static int hex_digit(char c) {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 /* Copies `size` bytes with %41 and the like decoded; false: too long, or not well-formed. */
 static bool decode(const char *text, size_t size, char *to, size_t to_size) {
@@ -30,9 +24,9 @@ static bool decode(const char *text, size_t size, char *to, size_t to_size) {
     for (size_t i = 0; i < size; i++) {
         int c = (unsigned char)text[i];
         if (c == '%') {
-            int high = size - i > 2 ? hex_digit(text[i + 1]) : -1;
-            int low = size - i > 2 ? hex_digit(text[i + 2]) : -1;
-            c = high < 0 || low < 0 ? 0 : high * 16 + low;
+            bool is_escape = size - i > 2 && strspn(text + i + 1, HEX_DIGITS) >= 2;
+            c = is_escape ? (int)strtol((const char[]){text[i + 1], text[i + 2], '\0'}, NULL, 16)
+                          : 0;
             i += 2;
         }
         if (c == 0 || used + 1 >= to_size) {
@@ -44,7 +38,8 @@ static bool decode(const char *text, size_t size, char *to, size_t to_size) {
     return text_is_line(to);
 }
 
-/* Of names that are compared with what servers say, or shown to people. */
+/* Whether the text is printable ASCII without blanks. This is required of names that are compared
+ * with the answers of servers, or are shown to people. */
 static bool is_plain(const char *text) {
     while (*text > ' ' && *text < 0x7f) {
         text++;
@@ -52,49 +47,26 @@ static bool is_plain(const char *text) {
     return *text == '\0';
 }
 
-static bool is_host_text(const char *text, size_t size) {
-    for (size_t i = 0; i < size; i++) {
-        char c = text[i];
-        bool good = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                    c == '-' || c == '.' || c == '_';
-        if (!good) {
-            return false;
-        }
-    }
-    return size > 0;
-}
-
-static bool is_v6_text(const char *text, size_t size) {
-    for (size_t i = 0; i < size; i++) {
-        if (hex_digit(text[i]) < 0 && text[i] != ':' && text[i] != '.') {
-            return false;
-        }
-    }
-    return size > 1;
-}
-
-/* One of the list, with its port, into the next seed. */
+/* Adds one host of the URI's list, with its port, to the seeds. Returns NULL, or what is wrong. */
 static const char *add_seed(struct mongo_uri *uri, const char *text, size_t size) {
-    size_t name = size;
+    size_t name; /* the length of the host without its port */
     uint64_t port = DEFAULT_PORT;
     if (size > 0 && text[0] == '[') {
         const char *end = memchr(text, ']', size);
         name = end == NULL ? 0 : (size_t)(end - text) + 1;
-        if (name < 3 || !is_v6_text(text + 1, name - 2)) {
+        if (name < 4 || strspn(text + 1, HEX_DIGITS ":.") != name - 2) {
             return "has a host in brackets that isn't an IPv6 address";
         }
     } else {
         const char *colon = memchr(text, ':', size);
         name = colon == NULL ? size : (size_t)(colon - text);
-        if (!is_host_text(text, name)) {
+        if (name == 0 || strspn(text, LETTERS DIGITS "-._") != name) {
             return "needs hosts, as in mongodb://db-1,db-2:27018/?replicaSet=rs0";
         }
     }
-    char number[8] = "";
     if (name < size) {
-        bool fits = text[name] == ':' && size - name - 1 < sizeof number;
-        memcpy(number, fits ? text + name + 1 : "", fits ? size - name - 1 : 1);
-        if (!fits || !text_to_u64(number, 1, UINT16_MAX, &port)) {
+        if (text[name] != ':' ||
+            !value_parse_digits(text + name + 1, size - name - 1, 1, UINT16_MAX, &port)) {
             return "has a port that isn't a number from 1 to 65535";
         }
         if (uri->by_srv) {
@@ -111,7 +83,7 @@ static const char *add_seed(struct mongo_uri *uri, const char *text, size_t size
     return length >= MONGO_HOST_SIZE ? "has a host that is too long" : NULL;
 }
 
-/* Of a seed, "name:port". */
+/* Whether a seed, written as "name:port", is a host of MongoDB Atlas. */
 static bool is_of_atlas(const char *seed) {
     static const char domain[] = ".mongodb.net";
     size_t length = strcspn(seed, ":");
@@ -142,7 +114,7 @@ static const char *parse_hosts(struct mongo_uri *uri, const char *text, size_t s
 
 /* --- options --- */
 
-/* The first that was found is kept. */
+/* Records a reason why a new spec must not use this URI. Only the first reason is kept. */
 __attribute__((format(printf, 2, 3))) static void object(struct mongo_uri *uri, const char *format,
                                                          ...) {
     va_list arguments;
@@ -160,7 +132,7 @@ enum option_kind {
     OPTION_FLAG,
     OPTION_LOGIN,
     OPTION_REFERENCE, /* to a secret */
-    OPTION_UNUSED,    /* of no use, but what it stands beside is looked at */
+    OPTION_UNUSED,    /* has no effect, but may contradict other options */
     OPTION_REFUSED,
 };
 
@@ -174,7 +146,7 @@ enum option_id {
     DIRECT_CONNECTION,
     LOAD_BALANCED,
     TLS,
-    TLS_INSECURE, /* from here on: what means TLS by itself */
+    TLS_INSECURE, /* this option and all below it imply TLS */
     TLS_ANY_CERTIFICATE,
     TLS_ANY_HOST,
     TLS_NO_OCSP,
@@ -186,7 +158,7 @@ enum option_id {
 };
 
 #define BIT(id) (UINT32_C(1) << (id))
-#define FIELD(member) offsetof(struct mongo_uri, member), sizeof(((struct mongo_uri *)0)->member)
+#define FIELD(member) VALUE_AT(struct mongo_uri, member)
 
 static const struct option {
     const char *name;
@@ -225,13 +197,7 @@ static enum option_id find_option(const char *name) {
     return (enum option_id)id;
 }
 
-static const char *read_flag(const char *value, bool *ret) {
-    *ret = text_equal(value, "true");
-    return *ret || text_equal(value, "false") ? NULL
-                                              : "has a tls option that is neither true nor false";
-}
-
-/* DEFAULT is no word of the specification, but of Compass and the Node driver. */
+/* MongoDB's specification doesn't have the word DEFAULT, but Compass and the Node driver use it. */
 static const char *read_login(const char *value, enum mongo_login *ret) {
     static const char *const words[] = {
         [MONGO_LOGIN_SCRAM] = "DEFAULT",
@@ -248,46 +214,34 @@ static const char *read_login(const char *value, enum mongo_login *ret) {
     return "has an authMechanism other than SCRAM-SHA-1, SCRAM-SHA-256 and MONGODB-X509";
 }
 
-static const char *read_reference(const char *value, char *to, size_t to_size) {
-    struct secret_reference reference;
-    return secret_reference_parse(value, &reference, NULL) == ERROR_OK &&
-                   text_copy(to, to_size, value)
-               ? NULL
-               : "must not hold a password; name it: tlsCertificateKeyFilePassword=file:NAME, a "
-                 "file in the secrets directory";
-}
-
-static const char *read_text(struct mongo_uri *uri, const struct option *option, const char *value,
-                             char *to) {
-    if (!text_copy(to, option->size, value)) {
+/* Stores an option's value in its field. Returns NULL, or what is wrong with the value. */
+static const char *take_value(struct mongo_uri *uri, const struct option *option,
+                              const char *value) {
+    char *field = (char *)uri + option->offset;
+    if (option->kind == OPTION_LOGIN) {
+        return read_login(value, &uri->login);
+    }
+    if (option->kind == OPTION_FLAG) {
+        *(bool *)field = text_equal(value, "true");
+        return text_equal(value, "true") || text_equal(value, "false")
+                   ? NULL
+                   : "has a tls option that is neither true nor false";
+    }
+    if (option->kind == OPTION_REFERENCE &&
+        (secret_reference_parse(value, NULL, NULL) != ERROR_OK ||
+         !text_copy(field, option->size, value))) {
+        return "must not hold a password; name it: tlsCertificateKeyFilePassword=file:NAME, a "
+               "file in the secrets directory";
+    }
+    if (option->kind == OPTION_TEXT && !text_copy(field, option->size, value)) {
         (void)snprintf(uri->objection, sizeof uri->objection, "has a %s that is too long",
                        option->name);
         return uri->objection;
     }
-    if (value[0] == '\0') {
+    if (option->kind == OPTION_TEXT && value[0] == '\0') {
         object(uri, "has an empty %s", option->name);
-    }
-    return NULL;
-}
-
-/* A value into its field. */
-static const char *take_value(struct mongo_uri *uri, const struct option *option,
-                              const char *value) {
-    void *field = (char *)uri + option->offset;
-    switch (option->kind) {
-    case OPTION_TEXT:
-        return read_text(uri, option, value, field);
-    case OPTION_FLAG:
-        return read_flag(value, field);
-    case OPTION_LOGIN:
-        return read_login(value, field);
-    case OPTION_REFERENCE:
-        return read_reference(value, field, option->size);
-    case OPTION_REFUSED:
+    } else if (option->kind == OPTION_REFUSED) {
         object(uri, "has %s, which no supported login has", option->name);
-        break;
-    case OPTION_UNUSED:
-        break;
     }
     return NULL;
 }
@@ -295,12 +249,12 @@ static const char *take_value(struct mongo_uri *uri, const struct option *option
 static void ignore(struct mongo_uri *uri, const char *name) {
     size_t used = strlen(uri->ignored);
     if (strstr(uri->ignored, name) == NULL && used + strlen(name) + 2 < sizeof uri->ignored) {
-        (void)snprintf(uri->ignored + used, sizeof uri->ignored - used, "%s%s",
-                       used == 0 ? "" : ", ", name);
+        (void)TEXT_APPEND(uri->ignored, "%s%s", used == 0 ? "" : ", ", name);
     }
 }
 
-/* What isn't known here mostly says how an application wants to be served. */
+/* Most unknown options only tune an application's driver, and are ignored. Those about passwords,
+ * proxies or TLS are refused. */
 static void take_unknown(struct mongo_uri *uri, const char *name) {
     if (strcasestr(name, "pass") != NULL || strncasecmp(name, "proxyUser", 9) == 0) {
         object(uri, "must not hold a password: it can only name one, as "
@@ -351,7 +305,7 @@ static const char *take_option(struct mongo_uri *uri, const char *name, const ch
 static const char *parse_options(struct mongo_uri *uri, const char *text, uint32_t *seen) {
     const char *at_sign = strchr(text, '@');
     if (at_sign != NULL && strchr(at_sign, '?') != NULL) {
-        object(uri, "%s", has_login); /* the first ? was one of the password */
+        object(uri, "%s", has_login); /* the first ? was a part of the password */
     } else if (strpbrk(text, ";?") != NULL) {
         object(uri, "has a ; or a second ?: options are separated by &");
     }
@@ -360,7 +314,7 @@ static const char *parse_options(struct mongo_uri *uri, const char *text, uint32
         const char *equals = memchr(text, '=', size);
         size_t name_size = equals == NULL ? size : (size_t)(equals - text);
         char name[KEY_SIZE];
-        char value[VALUE_SIZE];
+        char value[URL_SIZE];
         if (equals == NULL || !decode(text, name_size, name, sizeof name) || !is_plain(name) ||
             !decode(equals + 1, size - name_size - 1, value, sizeof value)) {
             return "has an option that isn't name=value, or is too long";
@@ -381,7 +335,7 @@ static bool has_several(uint32_t bits) {
     return (bits & (bits - 1)) != 0;
 }
 
-/* As in the drivers: whoever sets anything of TLS wants TLS. */
+/* Any TLS option turns TLS on, as it does in MongoDB's drivers. */
 static void settle_tls(struct mongo_uri *uri, uint32_t seen) {
     uint32_t any = seen >> TLS_INSECURE;
     uint32_t relaxing = seen & (BIT(TLS_INSECURE) | BIT(TLS_ANY_CERTIFICATE) | BIT(TLS_NO_OCSP) |
@@ -416,11 +370,10 @@ static void judge_login(struct mongo_uri *uri) {
 }
 
 static void judge_service(struct mongo_uri *uri, uint32_t seen) {
-    static const char signs[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-";
     if ((seen & BIT(SRV_SERVICE_NAME)) != 0 && !uri->by_srv) {
         object(uri, "has srvServiceName, which is for mongodb+srv://");
     }
-    if (strspn(uri->srv_service, signs) != strlen(uri->srv_service)) {
+    if (strspn(uri->srv_service, LETTERS DIGITS "-") != strlen(uri->srv_service)) {
         object(uri, "has a srvServiceName that isn't a service name");
     }
 }
@@ -434,7 +387,7 @@ static bool names_variable(const char *text) {
     return at != NULL;
 }
 
-/* Between the hosts and the options. */
+/* Parses the database name between the hosts and the options. */
 static void parse_path(struct mongo_uri *uri, const char *text, size_t size) {
     if (memchr(text, '@', size) != NULL) {
         object(uri, "%s", has_login);
@@ -460,7 +413,8 @@ const char *mongo_uri_parse(const char *text, struct mongo_uri *ret) {
     size_t size = strcspn(text, "/?");
     const char *wrong = parse_hosts(ret, text, size);
     if (wrong != NULL) {
-        /* A sign of the password may have ended the hosts. */
+        /* A / or ? in a password ends the list of hosts too early. Then report the password, not
+         * the hosts. */
         return strchr(text, '@') != NULL ? has_login : wrong;
     }
     if (names_variable(text)) {

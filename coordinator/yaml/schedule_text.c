@@ -1,3 +1,4 @@
+/* Parses and writes the schedules of runbooks (see yaml/schedule_text.h). */
 #include "yaml/schedule_text.h"
 
 #include <inttypes.h>
@@ -5,14 +6,15 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/text.h"
+#include "value/table.h"
 
 static const char *const weekdays[] = {"sun", "mon", "tue", "wed", "thu", "fri", "sat"};
 static const char *const weeks[] = {"", "1st", "2nd", "3rd", "4th", "last"};
 static const char *const months[] = {"jan", "feb", "mar", "apr", "may", "jun",
                                      "jul", "aug", "sep", "oct", "nov", "dec"};
 
-/* The place of the word that the text begins with; *text is then behind it and its blanks. */
+/* If *text begins with one of the words, stores that word's index in *ret, and moves *text past the
+ * word and the blanks after it. */
 static bool take_word(const char *const *words, uint32_t count, const char **text, uint32_t *ret) {
     size_t length = strcspn(*text, " ,");
     for (uint32_t i = 0; i < count; i++) {
@@ -26,13 +28,9 @@ static bool take_word(const char *const *words, uint32_t count, const char **tex
 }
 
 static bool parse_clock(const char *text, uint32_t *ret_minute) {
-    char hour[3] = {0};
     uint64_t hours, minutes;
-    if (strlen(text) != 5 || text[2] != ':') {
-        return false;
-    }
-    memcpy(hour, text, 2);
-    if (!text_to_u64(hour, 0, 23, &hours) || !text_to_u64(text + 3, 0, 59, &minutes)) {
+    if (strlen(text) != 5 || text[2] != ':' || !value_parse_digits(text, 2, 0, 23, &hours) ||
+        !text_to_u64(text + 3, 0, 59, &minutes)) {
         return false;
     }
     *ret_minute = (uint32_t)(hours * 60 + minutes);
@@ -44,12 +42,11 @@ static bool take_keyword(const char *word, const char **text) {
     return take_word(&word, 1, text, &place);
 }
 
-/* "15 " */
+/* Reads a day of the month, such as "15 ". */
 static bool take_day(const char **text, uint32_t *ret) {
-    char digits[3] = {0};
     size_t length = strcspn(*text, " ");
     uint64_t day;
-    if (length >= sizeof digits || !text_to_u64(memcpy(digits, *text, length), 1, 31, &day)) {
+    if (length > 2 || !value_parse_digits(*text, length, 1, 31, &day)) {
         return false;
     }
     *text += length + strspn(*text + length, " ");
@@ -57,7 +54,7 @@ static bool take_day(const char **text, uint32_t *ret) {
     return true;
 }
 
-/* "jan,apr, jul " */
+/* Reads a list of months, such as "jan,apr, jul ", into the bits of *ret. */
 static bool take_months(const char **text, uint32_t *ret) {
     uint32_t month;
     while (take_word(months, ARRAY_LENGTH(months), text, &month)) {
@@ -86,10 +83,9 @@ bool schedule_parse(const char *text, struct spec_schedule *ret) {
            parse_clock(text, &ret->minute);
 }
 
-/* Every schedule fits. */
+/* SCHEDULE_TEXT_SIZE is enough for every schedule, so nothing is cut. */
 static void append(char text[SCHEDULE_TEXT_SIZE], const char *first, const char *second) {
-    size_t used = strlen(text);
-    (void)snprintf(text + used, SCHEDULE_TEXT_SIZE - used, "%s%s", first, second);
+    (void)text_append(text, SCHEDULE_TEXT_SIZE, "%s%s", first, second);
 }
 
 static void append_days(const struct spec_schedule *schedule, char text[SCHEDULE_TEXT_SIZE]) {
