@@ -1,3 +1,5 @@
+/* Turns a row of advice.def and its arguments into a noctuactl command that a person can paste
+ * into a shell. base/advice.h explains the syntax of a row. */
 #include "base/advice.h"
 
 #include <ctype.h>
@@ -18,7 +20,7 @@ const char *const advice_lines[] = {
 };
 const size_t advice_line_count = ARRAY_LENGTH(advice_lines);
 
-/* "SERVICE", "HOST:PORT" */
+/* Whether the word is a placeholder for an argument, such as "SERVICE" or "HOST:PORT". */
 static bool is_placeholder(const char *word, size_t length) {
     for (size_t i = 0; i < length; i++) {
         if (isupper((unsigned char)word[i]) == 0 && word[i] != ':') {
@@ -28,12 +30,13 @@ static bool is_placeholder(const char *word, size_t length) {
     return length > 0;
 }
 
-/* It is one line of text, and no option. */
+/* Whether the argument is a single line of text that noctuactl won't mistake for an option. */
 static bool can_be_typed(const char *argument) {
     return argument[0] != '\0' && argument[0] != '-' && text_is_line(argument);
 }
 
-/* Words of a row, with the argument (NULL: none) for the one in capitals. */
+/* Appends the first `length` bytes of `row`, word by word. A placeholder is replaced by
+ * `argument`, unless that is NULL. */
 static void append_words(struct buffer *line, const char *row, size_t length,
                          const char *argument) {
     const char *end = row + length;
@@ -49,7 +52,8 @@ static void append_words(struct buffer *line, const char *row, size_t length,
     }
 }
 
-/* "[--skip GATE]...": once for each word of the argument. */
+/* For a repeated group such as "[--skip GATE]...", appends the group once for each word of the
+ * argument. */
 static void append_each(struct buffer *line, const char *row, size_t length, const char *argument) {
     while (*argument != '\0') {
         char one[64];
@@ -84,7 +88,8 @@ void advice_append(struct buffer *line, const char *const *row_and_arguments) {
 }
 
 const char *advice_write(char text[ADVICE_SIZE], const char *const *row_and_arguments) {
-    /* In the caller's memory, and never more than that: nothing is allocated. */
+    /* The buffer uses the caller's array. Its limit is below its capacity, so it never
+     * allocates. */
     struct buffer line = {
         .data = text, .capacity_bytes = ADVICE_SIZE, .limit_bytes = ADVICE_SIZE - 1};
     advice_append(&line, row_and_arguments);

@@ -1,3 +1,4 @@
+/* Allocates small objects, and ends the process if there is no memory. See base/allocate.h. */
 #include "base/allocate.h"
 
 #include <stdlib.h>

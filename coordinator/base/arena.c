@@ -1,3 +1,5 @@
+/* An arena is a list of chunks from malloc, each up to twice as large as the one before.
+ * Allocations are taken from the newest chunk. See base/arena.h. */
 #include "base/arena.h"
 
 #include <stdint.h>
@@ -19,7 +21,7 @@ static void *allocator_alloc(void *context, size_t size_bytes) {
 }
 
 static void allocator_free(void *context, void *memory) {
-    /* All is freed at once by arena_finish. */
+    /* Do nothing: arena_finish frees all of the arena's memory at once. */
     (void)context;
     (void)memory;
 }
@@ -78,5 +80,6 @@ void *arena_alloc(struct arena *arena, size_t size_bytes) {
     void *memory = chunk->bytes + chunk->used_bytes;
     chunk->used_bytes += padded;
     arena->given_bytes += padded;
-    return memset(memory, 0, size_bytes); /* of a chunk mostly a small part is used */
+    /* Zero only this allocation, because most of a chunk is usually never used. */
+    return memset(memory, 0, size_bytes);
 }

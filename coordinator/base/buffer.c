@@ -1,3 +1,4 @@
+/* A growing array of bytes, whose capacity doubles as needed. See base/buffer.h. */
 #include "base/buffer.h"
 
 #include <assert.h>
@@ -82,7 +83,8 @@ bool buffer_append_format(struct buffer *buffer, const char *format, ...) {
     va_start(arguments, format);
     va_list again;
     va_copy(again, arguments);
-    /* Mostly there is room already: then it is formatted once. */
+    /* Format straight into the free space. That is usually enough; otherwise the buffer grows,
+     * and the text is formatted a second time. */
     size_t left = buffer->failed ? 0 : buffer->capacity_bytes - buffer->size_bytes;
     char *end = left == 0 ? NULL : buffer->data + buffer->size_bytes;
     int length = vsnprintf(end, left, format, arguments);
@@ -105,9 +107,11 @@ bool buffer_append_format(struct buffer *buffer, const char *format, ...) {
 
 bool buffer_append_troff(struct buffer *buffer, const char *text) {
     for (const char *p = text; *p != '\0'; p++) {
-        bool leads = p > text && p[-1] == '\n'; /* a dot or quote there would be a request */
+        /* At the start of a line, troff would take a dot or a quote as a command. */
+        bool leads = p > text && p[-1] == '\n';
         if (*p == '-') {
-            (void)buffer_append_text(buffer, "\\-"); /* no place to break */
+            /* troff must not break the line at this dash */
+            (void)buffer_append_text(buffer, "\\-");
         } else if (*p == '\\') {
             (void)buffer_append_text(buffer, "\\e");
         } else {

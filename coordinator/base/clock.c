@@ -1,3 +1,4 @@
+/* Reads the machine's clocks, and formats a time for people. See base/clock.h. */
 #include "base/clock.h"
 
 #include <assert.h>

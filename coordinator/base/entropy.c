@@ -1,8 +1,8 @@
+/* Random bytes from the kernel, and random numbers in a range. See base/entropy.h. */
 #include "base/entropy.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <sys/random.h>
 
 static void system_fill(void *context, void *bytes, size_t size_bytes) {
@@ -33,7 +33,8 @@ uint64_t entropy_between(const struct entropy *entropy, uint64_t low, uint64_t h
     if (span == 0) {
         return entropy_u64(entropy);
     }
-    /* Draw again in the uneven tail: no value is likelier than another. */
+    /* Values from `limit` up would make the low results more likely than the high ones, so draw
+     * again if such a value comes. */
     uint64_t limit = UINT64_MAX - UINT64_MAX % span;
     uint64_t value;
     do {

@@ -1,3 +1,4 @@
+/* Fills in a struct error, and looks up the columns of ERROR_TABLE. See base/error.h. */
 #include "base/error.h"
 
 #include <stdio.h>

@@ -1,3 +1,4 @@
+/* Reads and replaces whole files, without leaving copies of secrets in memory. See base/file.h. */
 #include "base/file.h"
 
 #include <assert.h>
@@ -6,6 +7,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,9 +15,10 @@
 
 #include "base/saved_text.h"
 
-enum error_code file_open(const char *path, FILE **ret_file, struct error *error) {
+/* Opens a regular file for reading, and refuses any other kind of file. Never waits. */
+static enum error_code file_open(const char *path, FILE **ret_file, struct error *error) {
     struct stat status;
-    /* O_NONBLOCK: or opening a pipe that nobody writes to would wait. */
+    /* Without O_NONBLOCK, opening a named pipe would wait until somebody writes to it. */
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0) {
         return error_set(error, errno == ENOENT ? ERROR_NOT_FOUND : ERROR_IO, "can't read %s: %s",
@@ -34,7 +37,8 @@ enum error_code file_open(const char *path, FILE **ret_file, struct error *error
     return ERROR_OK;
 }
 
-/* By now a file can be longer than its status said: one byte more than is allowed is asked for. */
+/* Reads the whole file. The file may have grown since fstat told its size. To detect that, the
+ * function tries to read one byte more than the limit. */
 static enum error_code read_all(FILE *file, const char *path, size_t limit_bytes, char **ret_bytes,
                                 size_t *ret_size_bytes, struct error *error) {
     struct stat status;
@@ -65,7 +69,8 @@ enum error_code file_read(const char *path, size_t limit_bytes, char **ret_bytes
     FILE *file = NULL;
     enum error_code code = file_open(path, &file, error);
     if (code == ERROR_OK) {
-        (void)setvbuf(file, NULL, _IONBF, 0); /* no copy of a secret is left behind */
+        /* Turn off stdio's buffer, which would keep a copy of a secret. */
+        (void)setvbuf(file, NULL, _IONBF, 0);
         code = read_all(file, path, limit_bytes, ret_bytes, ret_size_bytes, error);
         (void)fclose(file);
     }

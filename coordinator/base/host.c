@@ -1,10 +1,11 @@
+/* Recognizes loopback addresses without a name lookup. See base/host.h. */
 #include "base/host.h"
 
 #include <arpa/inet.h>
 #include <string.h>
 #include <strings.h>
 
-#define HOST_SIZE 64 /* longer ones are no address */
+#define HOST_SIZE 64 /* a longer text can't be a loopback address */
 
 bool host_is_loopback(const char *host) {
     struct in_addr v4;
@@ -26,7 +27,7 @@ bool host_is_loopback_url(const char *url) {
     from = from == NULL ? url : from + strlen("://");
     size_t authority = strcspn(from, "/?#\\");
     size_t length = from[0] == '[' ? strcspn(from, "]") + 1 : strcspn(from, ":/?#\\");
-    /* "127.0.0.1:x@example.org" is at example.org. */
+    /* Refuse a URL with a user name. In "127.0.0.1:x@example.org", the host is example.org. */
     if (length >= sizeof host || length > authority || memchr(from, '@', authority) != NULL) {
         return false;
     }

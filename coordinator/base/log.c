@@ -1,3 +1,4 @@
+/* Formats a log event as one line of text or JSON (base/log.h). log_queue.c writes the line. */
 #include "base/log.h"
 
 #include <assert.h>
@@ -5,18 +6,15 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "log_queue.h"
 
 enum {
     LOG_LINE_MAX_BYTES = 8192,
-    LOG_LINE_END_BYTES = 64,    /* kept free for how a line ends */
-    LOG_FIELD_MAX_BYTES = 1024, /* of one text, as written; then it is cut */
+    LOG_LINE_END_BYTES = 64,    /* reserved for the field `left_out` and the end of the line */
+    LOG_FIELD_MAX_BYTES = 1024, /* a text that is longer after escaping is truncated */
 };
 
 #define CUT_MARK "..."
@@ -45,8 +43,9 @@ void log_configure(enum log_level level, enum log_format format, const char *nod
     (void)snprintf(settings.node, sizeof settings.node, "%s", node == NULL ? "" : node);
 }
 
-/* Writes one character of a quoted text; returns how many bytes of `text` it was. What isn't UTF-8,
- * or would steer a terminal, doesn't get through: a line must stay readable, and JSON. */
+/* Appends the first character of `text` to a quoted string, and returns how many bytes of `text`
+ * it has consumed. Invalid UTF-8, and characters that would control a terminal, are escaped or
+ * replaced. So the line stays readable, and is valid JSON. */
 static size_t append_character(struct buffer *line, const char *text) {
     unsigned char c = (unsigned char)text[0];
     if (c == '"' || c == '\\') {
@@ -67,7 +66,7 @@ static size_t append_character(struct buffer *line, const char *text) {
     return length;
 }
 
-/* How many of the first bytes need nothing done to them. */
+/* Returns how many bytes at the start of the text need no escaping, but at most `max`. */
 static size_t plain_length(const char *text, size_t max) {
     size_t length = 0;
     while (length < max && text[length] >= 0x20 && text[length] < 0x7f && text[length] != '"' &&
@@ -77,7 +76,7 @@ static size_t plain_length(const char *text, size_t max) {
     return length;
 }
 
-/* Both forms quote alike; a text that needs no quotes stays bare in the text form. */
+/* Appends the text in double quotes. The text format and the JSON format use the same escapes. */
 static void append_quoted(struct buffer *line, const char *text) {
     size_t end = line->size_bytes + LOG_FIELD_MAX_BYTES;
     buffer_append_text(line, "\"");
@@ -161,7 +160,8 @@ static void append_head(struct buffer *line, enum log_event event) {
     append_field(line, &LOG_TEXT("event", name));
 }
 
-/* A field that doesn't fit is left out as a whole, so that the line keeps its form. */
+/* Appends the field. If it doesn't fit, none of it is appended, so that the line can still be
+ * parsed. */
 static bool append_field_if_it_fits(struct buffer *line, const struct log_field *field) {
     size_t size_bytes = line->size_bytes;
     append_field(line, field);
@@ -171,13 +171,6 @@ static bool append_field_if_it_fits(struct buffer *line, const struct log_field 
     line->size_bytes = size_bytes;
     line->failed = line->data == NULL;
     return false;
-}
-
-void log_write_plain(const char *lines, size_t size_bytes) {
-    if (!log_queue_add(lines, size_bytes)) {
-        ssize_t written = write(STDERR_FILENO, lines, size_bytes);
-        (void)written; /* there is nowhere to complain to */
-    }
 }
 
 void log_write(enum log_event event, const struct log_field *fields, size_t field_count) {
@@ -204,24 +197,4 @@ void log_write(enum log_event event, const struct log_field *fields, size_t fiel
         log_write_plain(line.data, line.size_bytes);
     }
     buffer_finish(&line);
-}
-
-static void on_gap(uint64_t count) {
-    LOG_EVENT(LOG_LINES_DROPPED, LOG_U64("count", count));
-}
-
-void log_never_block(void) {
-    struct stat status;
-    /* A file has no reader to wait for, and gets each line even if the process is killed next. */
-    if (fstat(STDERR_FILENO, &status) == 0 && !S_ISREG(status.st_mode)) {
-        log_queue_start(on_gap);
-    }
-}
-
-uint64_t log_dropped_count(void) {
-    return log_queue_dropped_count();
-}
-
-void log_flush(void) {
-    log_queue_flush();
 }

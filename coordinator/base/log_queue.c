@@ -1,11 +1,14 @@
-#include "log_queue.h"
-
+/* Writes log lines to standard error. Standard error may be a pipe, a socket or a terminal whose
+ * reader has stopped, and a daemon must not wait for that reader. So after log_never_block,
+ * lines go into a queue, which a separate thread writes out. A line that doesn't fit into the
+ * queue is dropped and counted. The functions are declared in base/log.h. */
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -24,20 +27,20 @@ static struct batch batches[2];
 static struct {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
-    struct batch *collecting; /* NULL: the queue isn't in use */
+    struct batch *collecting; /* NULL if the queue isn't in use */
     bool is_writing;
     uint64_t dropped_count, told_count;
-    log_queue_gap_cb on_gap;
 } queue = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
-/* After an error the rest is lost: there is nowhere to complain to. */
+/* Writes all the bytes to standard error. After an error the remaining bytes are dropped,
+ * because there is no other place to report the error. */
 static void write_whole(const char *bytes, size_t size_bytes) {
     while (size_bytes > 0) {
         ssize_t written = write(STDERR_FILENO, bytes, size_bytes);
         if (written >= 0) {
             bytes += written;
             size_bytes -= (size_t)written;
-        } else if (errno == EAGAIN) { /* the supervisor has made it non-blocking */
+        } else if (errno == EAGAIN) { /* the parent process has made the pipe non-blocking */
             (void)poll(&(struct pollfd){.fd = STDERR_FILENO, .events = POLLOUT}, 1, -1);
         } else if (errno != EINTR) {
             return;
@@ -73,15 +76,16 @@ static void *write_for_ever(void *unused) {
         queue.is_writing = true;
         (void)pthread_mutex_unlock(&queue.mutex);
         if (gap > 0) {
-            queue.on_gap(gap);
+            LOG_EVENT(LOG_LINES_DROPPED, LOG_U64("count", gap));
         }
         write_batch(batch);
     }
     return NULL;
 }
 
-/* The last lines say why the process ends. A reader that is stuck delays the end by a second. */
-void log_queue_flush(void) {
+/* Waits until the queue is written, because the last lines say why the process ends. If the
+ * reader is stuck, the wait ends after EXIT_WAIT_S. */
+void log_flush(void) {
     struct timespec until;
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += EXIT_WAIT_S;
@@ -94,38 +98,48 @@ void log_queue_flush(void) {
     (void)pthread_mutex_unlock(&queue.mutex);
 }
 
-void log_queue_start(log_queue_gap_cb on_gap) {
+/* If no thread can be started, the queue stays unused, and each caller writes its own lines. */
+void log_never_block(void) {
+    struct stat status;
+    /* A regular file needs no queue, because it has no reader to wait for. Without the queue, the
+     * file also gets each line even if the process is killed right afterwards. */
+    if (fstat(STDERR_FILENO, &status) != 0 || S_ISREG(status.st_mode)) {
+        return;
+    }
     pthread_t thread;
     sigset_t all;
     sigset_t before;
     (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before); /* signals are for the other threads */
+    /* Start the thread with all signals blocked, so that the other threads get them. */
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     (void)pthread_mutex_lock(&queue.mutex);
     if (pthread_create(&thread, NULL, write_for_ever, NULL) == 0) {
-        queue.on_gap = on_gap;
         queue.collecting = &batches[0];
         (void)pthread_detach(thread);
-        (void)atexit(log_queue_flush);
+        (void)atexit(log_flush);
     }
     (void)pthread_mutex_unlock(&queue.mutex);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
-bool log_queue_add(const char *line, size_t size_bytes) {
+void log_write_plain(const char *lines, size_t size_bytes) {
     (void)pthread_mutex_lock(&queue.mutex);
     struct batch *batch = queue.collecting;
     if (batch != NULL && size_bytes > sizeof batch->bytes - batch->size_bytes) {
         queue.dropped_count++;
     } else if (batch != NULL) {
-        memcpy(batch->bytes + batch->size_bytes, line, size_bytes);
+        memcpy(batch->bytes + batch->size_bytes, lines, size_bytes);
         batch->size_bytes += size_bytes;
         (void)pthread_cond_broadcast(&queue.changed);
     }
     (void)pthread_mutex_unlock(&queue.mutex);
-    return batch != NULL;
+    if (batch == NULL) {
+        ssize_t written = write(STDERR_FILENO, lines, size_bytes);
+        (void)written; /* an error can't be reported, because the log itself has failed */
+    }
 }
 
-uint64_t log_queue_dropped_count(void) {
+uint64_t log_dropped_count(void) {
     (void)pthread_mutex_lock(&queue.mutex);
     uint64_t count = queue.dropped_count;
     (void)pthread_mutex_unlock(&queue.mutex);

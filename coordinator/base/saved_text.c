@@ -1,3 +1,5 @@
+/* Cleans up text files as editors save them, and names the characters that look like others. See
+ * base/saved_text.h. */
 #include "base/saved_text.h"
 
 #include <stdio.h>
@@ -76,7 +78,7 @@ static const struct {
     {0xff1a, LOOKALIKE_SIGN, "a wide colon (U+FF1A)"},
 };
 
-/* Of the well-formed sequence of `length` bytes, two or more. */
+/* Returns the code point of a valid UTF-8 sequence of `length` bytes. `length` is at least 2. */
 static uint32_t decode(const char *text, size_t length) {
     uint32_t code_point = (uint8_t)text[0] & (0x7fU >> length);
     for (size_t i = 1; i < length; i++) {
@@ -88,7 +90,7 @@ static uint32_t decode(const char *text, size_t length) {
 const char *text_lookalike(const char *text, size_t size_bytes, enum lookalike *ret_kind) {
     size_t length = text_utf8_length(text, size_bytes);
     if (length < 2) {
-        return NULL; /* by far the most */
+        return NULL; /* ASCII, the usual case, or invalid UTF-8 */
     }
     uint32_t code_point = decode(text, length);
     for (size_t i = 0; i < ARRAY_LENGTH(lookalikes); i++) {
@@ -110,7 +112,8 @@ size_t text_blank_length(const char *text, size_t size_bytes) {
     return blank ? text_utf8_length(text, size_bytes) : 0;
 }
 
-/* Files of other programs under a text's name, by how they begin. */
+/* Recognizes from its first bytes a file that isn't plain text. Returns advice for the user, or
+ * NULL if the format isn't one of these. */
 static const char *name_format(const char *text, size_t size_bytes) {
     static const struct {
         const char *begin, *words;
@@ -129,7 +132,8 @@ static const char *name_format(const char *text, size_t size_bytes) {
     return NULL;
 }
 
-/* Plain text has no NUL; in UTF-16 each ASCII character has one. */
+/* Whether the text begins with a UTF-16 byte order mark, or with an ASCII character in UTF-16.
+ * One of such a character's two bytes is NUL, which plain text never contains. */
 static bool is_utf16(const char *text, size_t size_bytes) {
     return size_bytes >= 2 &&
            (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0 ||
@@ -140,7 +144,7 @@ static void describe(struct text_flaw *flaw, unsigned char byte) {
     if (byte == '\r') {
         (void)snprintf(flaw->words, sizeof flaw->words,
                        "a carriage return without a newline: save the file with Unix line ends");
-    } else if (byte < 0x20 || byte == 0x7f || byte == 0xc2) { /* 0xc2: of U+0080 to U+009F */
+    } else if (byte < 0x20 || byte == 0x7f || byte == 0xc2) { /* 0xc2 begins U+0080 to U+009F */
         (void)snprintf(flaw->words, sizeof flaw->words, "a control character (0x%02x): take it out",
                        byte);
     } else {

@@ -1,3 +1,5 @@
+/* Splits a command line into words, and quotes a word, as a POSIX shell does. See
+ * base/shell_words.h. */
 #include "base/shell_words.h"
 
 #include <ctype.h>

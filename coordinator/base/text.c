@@ -1,3 +1,5 @@
+/* Checks and converts short texts: names, UTF-8, numbers, durations and hexadecimal. See
+ * base/text.h. */
 #include "base/text.h"
 
 #include <assert.h>
@@ -54,7 +56,8 @@ bool text_is_name(const char *text, size_t max) {
     return true;
 }
 
-/* Length of the well-formed sequence at p (RFC 3629, section 4), 0 when there is none. */
+/* Returns the length of the valid UTF-8 sequence at `p` (RFC 3629, section 4), or 0 if the bytes
+ * are not valid. */
 static size_t utf8_sequence(const uint8_t *p, size_t left) {
     uint8_t c = p[0];
     if (c < 0x80) {
@@ -78,7 +81,7 @@ static size_t utf8_sequence(const uint8_t *p, size_t left) {
 size_t text_utf8_length(const void *bytes, size_t size_bytes) {
     const uint8_t *p = bytes;
     if (size_bytes > 0 && p[0] >= 0x20 && p[0] < 0x7f) {
-        return 1; /* by far the most */
+        return 1; /* printable ASCII, the usual case */
     }
     size_t length = size_bytes == 0 ? 0 : utf8_sequence(p, size_bytes);
     bool low = length == 1 && (p[0] < 0x20 || p[0] == 0x7f) && p[0] != '\t' && p[0] != '\n';
@@ -99,8 +102,9 @@ bool text_is_utf8(const void *bytes, size_t size_bytes) {
     return true;
 }
 
-/* Tab and newline, what ends a line or a paragraph (U+2028, U+2029), and marks, embeddings and
- * isolates of the bidirectional algorithm (Unicode Standard Annex 9, table 4). */
+/* Whether the character changes how the rest of a line is displayed. These characters do: tab,
+ * newline, the line and paragraph separators (U+2028, U+2029), and the controls for the
+ * direction of writing (Unicode Standard Annex 9, table 4). */
 static bool steers_the_line(const uint8_t *p, size_t length) {
     switch (length) {
     case 1:
@@ -134,7 +138,8 @@ bool text_is_line(const char *text) {
 char *text_make_line(char *text) {
     char *to = text;
     if (text_is_line(text)) {
-        return text; /* an unset field of protobuf-c is constant */
+        /* Don't write to the text. It may be an unset field of protobuf-c, which is read-only. */
+        return text;
     }
     for (const char *at = text; *at != '\0';) {
         size_t length = text_shown_length(at, strnlen(at, 4));
@@ -146,14 +151,14 @@ char *text_make_line(char *text) {
             *to++ = ' ';
             do {
                 at++;
-            } while (((uint8_t)*at & 0xc0) == 0x80); /* the rest of that character */
+            } while (((uint8_t)*at & 0xc0) == 0x80); /* skip the character's other bytes */
         }
     }
     *to = '\0';
     return text;
 }
 
-/* The beginning of a character, and no more. */
+/* Whether the `left` bytes at `p` are the beginning of a UTF-8 character whose end was cut off. */
 static bool is_half(const uint8_t *p, size_t left) {
     size_t wanted = p[0] >= 0xf0 ? 4 : p[0] >= 0xe0 ? 3 : 2;
     bool half = p[0] >= 0xc2 && p[0] <= 0xf4 && left < wanted;
@@ -178,7 +183,8 @@ char *text_clean(char *text) {
     return text;
 }
 
-/* Digits at the start of text; NULL where there are none or the number is too large. */
+/* Parses the digits at the start of the text, and returns the position after them. Returns NULL
+ * if there are no digits, or if the number is too large. */
 static const char *read_digits(const char *text, uint64_t *ret_value) {
     uint64_t value = 0;
     const char *at = text;
@@ -207,13 +213,14 @@ struct unit {
     uint64_t factor;
 };
 
-/* Greatest first, as they follow each other in "1d12h". */
+/* The largest unit comes first, as in "1d12h". */
 static const struct unit duration_units[] = {
     {"d", 86400000}, {"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1},
 };
 #define DURATION_UNIT_COUNT ARRAY_LENGTH(duration_units)
 
-/* The place of the unit that `text` begins with, before a digit or the end. */
+/* Returns the index of the unit whose suffix is the text up to the next digit or the end.
+ * Returns DURATION_UNIT_COUNT if there is no such unit. */
 static size_t find_duration_unit(const char *text) {
     size_t length = strcspn(text, "0123456789");
     for (size_t i = 0; i < DURATION_UNIT_COUNT; i++) {
@@ -228,7 +235,7 @@ static size_t find_duration_unit(const char *text) {
 bool text_to_duration_ms(const char *text, uint64_t *ret_ms) {
     uint64_t sum = 0;
     uint64_t value;
-    size_t next = 0; /* units only get smaller */
+    size_t next = 0; /* index of the largest unit that may still follow */
     const char *at = text;
     do {
         at = read_digits(at, &value);
@@ -249,7 +256,7 @@ bool text_to_duration_ms(const char *text, uint64_t *ret_ms) {
 }
 
 char *text_from_duration_ms(uint64_t ms, char text[TEXT_DURATION_SIZE]) {
-    /* One unit where its number is short enough to read: 90s, 1500ms. */
+    /* Use a single unit if the number is then short enough to read, as in 90s or 1500ms. */
     for (size_t i = 0; i < DURATION_UNIT_COUNT; i++) {
         uint64_t factor = duration_units[i].factor;
         if (ms % factor == 0 && ms / factor < (factor == 1 ? 10000 : 1000) && ms >= factor) {
@@ -271,7 +278,8 @@ char *text_from_duration_ms(uint64_t ms, char text[TEXT_DURATION_SIZE]) {
     return text;
 }
 
-/* Of "1.5 Hours": the unit that a person means, by its first letters. */
+/* Returns the index of the unit that a person means by a word such as "Hours" or "min", or
+ * DURATION_UNIT_COUNT. The first letters of the unit's name are enough. */
 static size_t mean_duration_unit(const char *word, size_t length) {
     static const char *const words[] = {"days", "hours", "minutes", "seconds", "milliseconds"};
     static const char *const short_words[] = {"d", "hrs", "mins", "secs", "ms"};
@@ -287,7 +295,8 @@ static size_t mean_duration_unit(const char *word, size_t length) {
 }
 
 bool text_guess_duration(const char *text, char meant[TEXT_DURATION_SIZE]) {
-    enum { LENGTH_MAX = 32 }; /* and few digits: then nothing overflows */
+    /* With this limit, and at most 9 digits in a number, the sum can't overflow. */
+    enum { LENGTH_MAX = 32 };
     double ms = 0;
     const char *at = text;
     while (*at != '\0' && strlen(text) <= LENGTH_MAX) {
@@ -314,7 +323,7 @@ char *text_about(uint64_t number, char text[TEXT_ABOUT_SIZE]) {
     while (number / unit >= 1000) {
         unit *= 10;
     }
-    number = (number / unit + (number % unit * 2 >= unit && unit > 1)) * unit; /* half up */
+    number = (number / unit + (number % unit * 2 >= unit && unit > 1)) * unit; /* round half up */
     char *at = text + TEXT_ABOUT_SIZE;
     *--at = '\0';
     unsigned digits = 0;

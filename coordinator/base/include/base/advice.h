@@ -21,24 +21,26 @@
 #include "base/advice.def"
 #undef X
 
-/* The table, for its test. */
+/* All rows of advice.def. Only the test uses this array. */
 extern const char *const advice_lines[];
 extern const size_t advice_line_count;
 
-/* A longer command keeps the words in capitals instead of its arguments: half a command is none. */
+/* If a command with its arguments doesn't fit into this size, it is written with its
+ * placeholders instead. A truncated command would be useless. */
 #define ADVICE_SIZE 512
 
-/* The command as text; it lives as long as the block around it. */
+/* Returns the command as text, which is valid until the enclosing block ends. */
 #define ADVICE(...)                                                                                \
     advice_write((char[ADVICE_SIZE]){""}, (const char *const[]){advice_##__VA_ARGS__, NULL})
 
-/* The same with a row that was chosen before: advice_unveto. */
+/* Like ADVICE, for a row that is chosen at run time, such as advice_unveto. */
 #define ADVICE_ROW(row, ...)                                                                       \
     advice_write((char[ADVICE_SIZE]){""}, (const char *const[]){row, __VA_ARGS__, NULL})
 
-/* row_and_arguments: a row, its arguments, NULL. */
+/* Writes the command into `text`, and returns `text`. `row_and_arguments` holds a row of
+ * advice.def, then its arguments, then NULL. */
 const char *advice_write(char text[ADVICE_SIZE], const char *const *row_and_arguments);
-/* The same of any length, at the end of the line. */
+/* Like advice_write, but appends the command to a buffer, so ADVICE_SIZE doesn't limit it. */
 void advice_append(struct buffer *line, const char *const *row_and_arguments);
 #define ADVICE_APPEND(buffer, ...)                                                                 \
     advice_append((buffer), (const char *const[]){advice_##__VA_ARGS__, NULL})

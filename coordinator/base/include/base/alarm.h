@@ -1,4 +1,5 @@
-/* The kinds of pages. explain/concerns.h says when an alarm holds, notify/pager.h delivers it. */
+/* The kinds of alarms, for which a person is paged. explain/concerns.h decides when an alarm's
+ * condition holds, and notify/pager.h delivers the alarm. */
 #ifndef BASE_ALARM_H
 #define BASE_ALARM_H
 
@@ -21,7 +22,7 @@ enum alarm_judge {
     ALARM_BY_ONE     /* the alarm is about one node, and only that node knows */
 };
 
-/* Not of ALARM_NONE. */
+/* These functions return the columns of alarms.def. `alarm` must not be ALARM_NONE. */
 const char *alarm_word(enum alarm alarm);
 const char *alarm_doc(enum alarm alarm);
 enum alarm_judge alarm_judge(enum alarm alarm);

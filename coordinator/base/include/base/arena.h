@@ -1,5 +1,6 @@
-/* Memory for the time of one encoding or decoding: given out piece by piece, freed as a whole, with
- * a limit, so that a few hostile bytes can't ask for gigabytes. */
+/* An arena provides the memory for encoding or decoding one message. Memory is allocated piece
+ * by piece, and freed all at once. The total has a limit, so that a small hostile message can't
+ * make the decoder allocate gigabytes. */
 #ifndef BASE_ARENA_H
 #define BASE_ARENA_H
 
@@ -12,18 +13,21 @@ struct arena_chunk;
 
 struct arena {
     struct arena_chunk *chunks; /* newest first */
-    size_t given_bytes;         /* to users, in all chunks */
+    size_t given_bytes;         /* allocated so far, in all chunks */
     size_t limit_bytes;
-    bool out_of_memory;           /* something was not given for want of memory, not of limit */
-    ProtobufCAllocator allocator; /* for protobuf-c; points back to this arena: don't copy it */
+    /* An allocation has failed because malloc failed, and not because of the limit. */
+    bool out_of_memory;
+    /* For protobuf-c. It points to this arena, so an arena must not be copied. */
+    ProtobufCAllocator allocator;
 };
 
 void arena_init(struct arena *arena, size_t limit_bytes);
 void arena_finish(struct arena *arena);
-/* Wipes it first. */
+/* Like arena_finish, but first overwrites the memory, which may hold a secret. */
 void arena_forget(struct arena *arena);
 
-/* Zeroed, aligned for anything; NULL over the limit and without memory. */
+/* Returns zeroed memory that is aligned for any type. Returns NULL if the limit would be
+ * exceeded, or if malloc fails. */
 void *arena_alloc(struct arena *arena, size_t size_bytes);
 
 #endif

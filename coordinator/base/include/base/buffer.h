@@ -1,5 +1,6 @@
-/* A growing run of bytes with a named upper limit. A failed append (limit, memory) is remembered in
- * `failed`, so that a long series of appends needs one check at its end. */
+/* A growing array of bytes with an upper limit. An append fails if it would exceed the limit, or
+ * if there is no memory. The failure is remembered in `failed`, so a long series of appends
+ * needs only one check at its end. */
 #ifndef BASE_BUFFER_H
 #define BASE_BUFFER_H
 
@@ -8,27 +9,28 @@
 #include <stdint.h>
 
 struct buffer {
-    char *data; /* NUL-terminated behind size_bytes once anything was appended */
+    char *data; /* once anything was appended, data[size_bytes] is NUL */
     size_t size_bytes;
     size_t capacity_bytes;
-    size_t limit_bytes; /* 0: none */
+    size_t limit_bytes; /* 0 means no limit */
     bool failed;
-    bool out_of_memory; /* that was why, and not the limit */
+    bool out_of_memory; /* the failure was a lack of memory, and not the limit */
 };
 
 void buffer_init(struct buffer *buffer, size_t limit_bytes);
 void buffer_finish(struct buffer *buffer);
-/* Of a secret: wipes it first. */
+/* Like buffer_finish, but first overwrites the content, which may be a secret. */
 void buffer_forget(struct buffer *buffer);
-/* Forgets the content and the failure, keeps the memory. */
+/* Empties the buffer and resets `failed`, but keeps the memory. */
 void buffer_clear(struct buffer *buffer);
 bool buffer_append(struct buffer *buffer, const void *bytes, size_t size_bytes);
-/* Counts so many bytes as appended, which the caller then writes there; NULL: failed. */
+/* Makes the content size_bytes longer, and returns the new bytes for the caller to fill. Returns
+ * NULL on failure. */
 char *buffer_append_room(struct buffer *buffer, size_t size_bytes);
 bool buffer_append_text(struct buffer *buffer, const char *text);
 bool buffer_append_format(struct buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* Text as troff (manual pages) shows it unchanged. */
+/* Appends the text, escaped so that troff (for manual pages) displays it unchanged. */
 bool buffer_append_troff(struct buffer *buffer, const char *text);
 /* Drops the first bytes (consumed input). */
 void buffer_consume(struct buffer *buffer, size_t size_bytes);

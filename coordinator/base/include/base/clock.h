@@ -1,6 +1,8 @@
-/* The two clocks, behind an interface so that a whole node can run in virtual time.
- * boottime: CLOCK_BOOTTIME, never set by anybody, goes on in suspend: for every duration.
- * wall: CLOCK_REALTIME, may jump: only reported, shown and voted on (core/TICK). */
+/* The two clocks, behind an interface so that a whole node can run in simulated time.
+ *
+ * `boottime` is CLOCK_BOOTTIME, which nobody can set, and which keeps running during a suspend.
+ * All durations are measured with it. `wall` is CLOCK_REALTIME, which may jump. It is only
+ * reported, shown to people, and compared between the nodes for the log's TICK entries. */
 #ifndef BASE_CLOCK_H
 #define BASE_CLOCK_H
 
@@ -26,7 +28,7 @@ static inline uint64_t clock_wall_ms(const struct clock *clock) {
 
 #define CLOCK_TEXT_SIZE 32
 
-/* "2026-11-23T03:07:41.204Z" (ISO 8601, UTC) into text. Returns text. */
+/* Writes the time in ISO 8601 and UTC, such as "2026-11-23T03:07:41.204Z". Returns `text`. */
 char *clock_format_utc(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
 
 #endif

@@ -1,6 +1,6 @@
-/* What went wrong, as a value. Libraries return one of these codes and fill the caller's
- * `struct error` with a sentence for a person; the shell logs it once. Results of a function are
- * untouched when it fails. */
+/* Errors as values. A library function returns one of these codes, and fills the caller's
+ * `struct error` with a sentence for a person. The daemon or the client then logs or prints that
+ * sentence once. A function that fails leaves its results unchanged. */
 #ifndef BASE_ERROR_H
 #define BASE_ERROR_H
 

@@ -1,12 +1,14 @@
-/* Which hosts are this very machine, so that what is sent there in the clear nobody else reads. */
+/* Tells whether a host is this machine itself. Nobody else can read unencrypted traffic to such
+ * a host. */
 #ifndef BASE_HOST_H
 #define BASE_HOST_H
 
 #include <stdbool.h>
 
-/* `localhost`, 127.0.0.0/8, or ::1 in brackets. No name is looked up. */
+/* Whether the host is `localhost`, an address in 127.0.0.0/8, or ::1 in brackets. No name is
+ * looked up. */
 bool host_is_loopback(const char *host);
-/* Likewise the host of a URL; false for one that names a user. */
+/* Like host_is_loopback, for the host of a URL. Returns false if the URL has a user name. */
 bool host_is_loopback_url(const char *url);
 
 #endif

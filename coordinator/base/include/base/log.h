@@ -1,7 +1,10 @@
-/* One line an event, from one catalogue (log_events.def): `event=move_started service=nocturnal
- * epoch=7 index=812 why="..."`, or a JSON object a line. Written to standard error by one write(2),
- * so that lines of threads don't mix. A long text is cut, and fields that don't fit into a line are
- * left out and counted (left_out). Never pass a secret. Safe from any thread. */
+/* The log. Each event is listed in log_events.def, and becomes one line, either as text
+ * (`event=move_started service=nocturnal epoch=7 why="..."`) or as a JSON object. Any thread may
+ * log. Each line goes to standard error in one write(2), so the lines of different threads don't
+ * mix.
+ *
+ * A long text is truncated. Fields that don't fit into the line are left out, and the field
+ * `left_out` counts them. Never pass a secret. */
 #ifndef BASE_LOG_H
 #define BASE_LOG_H
 
@@ -35,26 +38,28 @@ struct log_field {
 #define LOG_I64(k, v) ((struct log_field){.key = (k), .type = LOG_FIELD_I64, .i64 = (v)})
 #define LOG_BOOL(k, v) ((struct log_field){.key = (k), .type = LOG_FIELD_BOOL, .boolean = (v)})
 
-/* LOG_EVENT(MOVE_STARTED, LOG_TEXT("service", name), LOG_U64("epoch", epoch)); at least one field
- */
+/* Logs an event, which needs at least one field. For example:
+ *
+ * LOG_EVENT(MOVE_STARTED, LOG_TEXT("service", name), LOG_U64("epoch", epoch)); */
 #define LOG_EVENT(name, ...)                                                                       \
     log_write(LOG_##name, (const struct log_field[]){__VA_ARGS__},                                 \
               sizeof((const struct log_field[]){__VA_ARGS__}) / sizeof(struct log_field))
 
-/* Process-wide settings, once at the start: lowest level written, form, and this node's id (shown
- * in every line; may be NULL). */
+/* Call once at the start. Sets the lowest level that is written, the format, and the name of
+ * this node, which every line shows. `node` may be NULL. */
 void log_configure(enum log_level level, enum log_format format, const char *node);
 void log_write(enum log_event event, const struct log_field *fields, size_t field_count);
-/* Lines for people that are no events: what is wrong with the configuration. */
+/* Writes lines that aren't events, such as the mistakes in a configuration, as they are. */
 void log_write_plain(const char *lines, size_t size_bytes);
 
-/* For a daemon, once at its start: from now on no line waits for the reader of standard error.
- * Up to LOG_QUEUE_BYTES of lines are kept for a slow reader; further lines are dropped and counted.
- */
+/* A daemon calls log_never_block once at its start. From then on, logging never waits for the
+ * reader of standard error. Up to LOG_QUEUE_BYTES of lines are queued for a slow reader; further
+ * lines are dropped and counted. */
 #define LOG_QUEUE_BYTES (1 << 20)
 void log_never_block(void);
 uint64_t log_dropped_count(void);
-/* Before _exit(2): waits for the lines that are kept, a second at most. exit(3) does so itself. */
+/* Waits up to a second until the queued lines are written. Call it before _exit(2); exit(3)
+ * calls it automatically. */
 void log_flush(void);
 
 #endif

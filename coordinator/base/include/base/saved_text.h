@@ -1,4 +1,5 @@
-/* Text files as editors, spreadsheets and tools save them. */
+/* Copes with what editors and word processors put into a text file: byte order marks, Windows
+ * line ends, other encodings, and characters that look like others. */
 #ifndef BASE_SAVED_TEXT_H
 #define BASE_SAVED_TEXT_H
 
@@ -6,25 +7,26 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A place in a text and what is wrong there. Line and column count from 1, the column in
- * characters. */
+/* A position in a text, and what is wrong there. Both numbers count from 1, and the column
+ * counts characters, not bytes. */
 struct text_flaw {
     uint32_t line, column;
     char words[128];
 };
 
-/* Makes what was saved the text that was meant, in place: without a byte order mark, with newlines
- * alone where "\r\n" ended a line. Only makes it shorter. False: it is no text (UTF-16, another
- * encoding than UTF-8, a control character), and ret_flaw says so. */
+/* Removes a byte order mark and turns each "\r\n" into "\n", in place. The text can only get
+ * shorter. Returns false and fills *ret_flaw if the bytes aren't UTF-8 text, or contain a
+ * control character. */
 bool saved_text_clean(char *text, size_t *size_bytes, struct text_flaw *ret_flaw);
 
-/* The character that the text begins with, if it passes for another one (a no-break space, a curly
- * quote, a long dash) or can't be seen at all: "a no-break space (U+00A0)". NULL for any other. */
+/* text_lookalike checks whether the text's first character is invisible, or looks like an ASCII
+ * character, as a no-break space, a curly quote or a long dash does. If so, it returns a
+ * description such as "a no-break space (U+00A0)". Otherwise it returns NULL. */
 enum lookalike { LOOKALIKE_BLANK, LOOKALIKE_HIDDEN, LOOKALIKE_QUOTE, LOOKALIKE_SIGN };
 const char *text_lookalike(const char *text, size_t size_bytes, enum lookalike *ret_kind);
 
-/* Bytes of the blank that the text begins with: a blank, a tab, what passes for a blank or can't be
- * seen. 0: another character, or none. */
+/* If the text begins with a space, a tab, a character that looks like a space, or an invisible
+ * character, returns that character's size in bytes. Otherwise returns 0. */
 size_t text_blank_length(const char *text, size_t size_bytes);
 
 #endif

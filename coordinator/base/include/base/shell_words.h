@@ -1,4 +1,4 @@
-/* A command line, or a quoted name, as its words. */
+/* Splits a command line into words, and quotes a word, by the rules of a POSIX shell. */
 #ifndef BASE_SHELL_WORDS_H
 #define BASE_SHELL_WORDS_H
 
@@ -7,9 +7,11 @@
 
 #include "base/buffer.h"
 
-/* Takes a text apart in place, by the quotes and backslashes of a POSIX shell and nothing else of
- * one. False: an open quote, a backslash at the end, or more than word_max words. Pure.
- * Source: Python's shlex.split, by which botocore reads credential_process and profile names. */
+/* Splits the text into words, in place. Quotes and backslashes work as in a POSIX shell, but
+ * nothing is expanded. Returns false if a quote isn't closed, if the text ends with a backslash,
+ * or if there are more than word_max words.
+ *
+ * Source: Python's shlex.split, with which botocore reads credential_process and profile names. */
 bool shell_words_split(char *text, char **words, size_t word_max, size_t *ret_count);
 
 /* Appends the text as one word of a POSIX shell, in quotes if it needs them. */
