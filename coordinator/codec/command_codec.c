@@ -1,3 +1,6 @@
+/* Encodes and decodes log entries (codec/command_codec.h). The tables in command_tables.c handle
+ * the body of each command. This file handles what surrounds the bodies, and the command SPEC,
+ * whose struct has pointers. */
 #include "codec/command_codec.h"
 
 #include <assert.h>
@@ -9,8 +12,9 @@
 #include "noctua.pb-c.h"
 #include "tables.h"
 
-/* protobuf-c's structs are a few times the size of the bytes; an empty submessage, at two bytes,
- * the most. More than this is no batch of ours. */
+/* The most memory that encoding or decoding a log entry may use. protobuf-c's structs take
+ * several times as much space as the encoded bytes, most of all for an empty submessage of two
+ * bytes. No entry that a node writes needs more than this. */
 #define BATCH_MEMORY_MAX (64 * 1024 * 1024)
 #define BODY_FIELD(kind) (10u + (unsigned)(kind)) /* proto/noctua.proto, Command */
 
@@ -84,15 +88,14 @@ static enum error_code encode_command(const struct command *command, struct aren
 }
 
 static enum error_code encode_commands(const struct command *const *commands, uint32_t count,
-                                       struct arena *arena, const ProtobufCMessage **ret,
+                                       struct arena *arena, Noctua__Batch *batch,
                                        struct error *error) {
     if (count == 0 || count > CODEC_BATCH_COMMAND_MAX) {
         return error_set(error, ERROR_LIMIT, "%" PRIu32 " commands in an entry, 1 to %d", count,
                          CODEC_BATCH_COMMAND_MAX);
     }
-    Noctua__Batch *batch = arena_alloc(arena, sizeof *batch);
     Noctua__Command **array = arena_alloc(arena, count * sizeof(void *));
-    if (batch == NULL || array == NULL) {
+    if (array == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
     }
     noctua__batch__init(batch);
@@ -107,20 +110,17 @@ static enum error_code encode_commands(const struct command *const *commands, ui
             return code;
         }
     }
-    *ret = &batch->base;
     return ERROR_OK;
 }
 
 enum error_code codec_encode_batch(const struct command *const *commands, uint32_t count,
                                    struct buffer *out, struct error *error) {
     struct arena arena;
-    struct error detail;
-    error = error != NULL ? error : &detail;
     arena_init(&arena, BATCH_MEMORY_MAX);
-    const ProtobufCMessage *batch = NULL;
+    Noctua__Batch batch;
     enum error_code code = encode_commands(commands, count, &arena, &batch, error);
     if (code == ERROR_OK) {
-        code = bind_pack(batch, CODEC_BATCH_SIZE_MAX, out, error);
+        code = bind_pack(&batch.base, CODEC_BATCH_SIZE_MAX, out, error);
     }
     arena_finish(&arena);
     return code;
@@ -172,7 +172,8 @@ static enum error_code decode_command(const Noctua__Command *wire, struct comman
         return decode_spec(wire->spec, &ret->spec, error);
     }
     const struct bind_table *table = command_table((unsigned)ret->kind);
-    assert(table != NULL); /* every kind of the .proto has one: tests/unit/codec/test_tables.c */
+    /* tests/unit/codec/test_tables.c checks that every kind in the .proto has a table. */
+    assert(table != NULL);
     const ProtobufCMessage *body = &wire->nodes->base;
     return bind_from_wire(table, body, &ret->nodes, error);
 }
@@ -213,15 +214,16 @@ static enum error_code decode_commands(const Noctua__Batch *wire, struct command
     return ERROR_OK;
 }
 
-/* The decoded commands, written again, must give the same bytes: that finds whatever protobuf
- * tolerates (fields twice or out of order, long varints, text behind a NUL, explicit defaults). */
+/* Checks that encoding the decoded commands again gives the same bytes. This refuses every
+ * variation that protobuf would tolerate: repeated or reordered fields, overlong varints, text
+ * after a NUL, and explicit default values. */
 static enum error_code check_canonical(const struct command_batch *batch, const void *bytes,
                                        size_t size_bytes, struct arena *arena,
                                        struct error *error) {
-    const ProtobufCMessage *again = NULL;
+    Noctua__Batch again;
     enum error_code code = encode_commands((const struct command *const *)batch->commands,
                                            batch->count, arena, &again, error);
-    return code != ERROR_OK ? code : bind_check_canonical(again, bytes, size_bytes, error);
+    return code != ERROR_OK ? code : bind_check_canonical(&again.base, bytes, size_bytes, error);
 }
 
 enum error_code codec_decode_batch(const void *bytes, size_t size_bytes, struct command_batch *ret,
@@ -231,8 +233,6 @@ enum error_code codec_decode_batch(const void *bytes, size_t size_bytes, struct 
                          CODEC_BATCH_SIZE_MAX);
     }
     struct arena arena;
-    struct error detail;
-    error = error != NULL ? error : &detail;
     arena_init(&arena, BATCH_MEMORY_MAX);
     struct command_batch batch = {0};
     const ProtobufCMessage *wire = NULL;

@@ -1,3 +1,4 @@
+/* Writes and parses the list of open incidents. codec/incident_codec.h shows the format. */
 #include "codec/incident_codec.h"
 
 #include <stdlib.h>
@@ -54,7 +55,7 @@ static bool read_line(struct reader *reader, char line[LINE_SIZE]) {
     return strlen(line) == length;
 }
 
-/* The word's place; `count`: there is no such word. */
+/* Returns the index of `word` in `words`, or `count` if it isn't there. */
 static size_t find_word(const char *const words[], size_t count, const char *word) {
     size_t place = 0;
     while (place < count && !text_equal(words[place], word)) {
@@ -104,7 +105,7 @@ static bool read_incident(char *line, struct incident *incident) {
            read_subject(words[WORD_SUBJECT], incident->key.subject);
 }
 
-/* Reads up to the last line. items NULL: only counts. */
+/* Reads the incidents up to the line "end". If `items` is NULL, only counts them. */
 static bool read_incidents(struct reader reader, struct incident *items, uint32_t *ret_count) {
     char line[LINE_SIZE];
     uint32_t count = 0;

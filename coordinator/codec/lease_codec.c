@@ -1,7 +1,7 @@
+/* Encodes and decodes the leader's answer to a request for leases. See codec/lease_codec.h. */
 #include "codec/lease_codec.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "noctua.pb-c.h"
@@ -9,30 +9,26 @@
 
 #define LEASE_MEMORY_MAX (1024 * 1024)
 
-static const struct bind_row grant_rows[] = {
+/* clang-format off */
+static DEFINE_TABLE(lease_grant_table, struct lease_grant, lease_grant,
     ROW_NAME(struct lease_grant, service),
     ROW_NAME(struct lease_grant, region),
     ROW_INDEX(struct lease_grant, epoch),
     ROW_NUMBER(struct lease_grant, length_ms, LEASE_MAX_MS),
-};
-const struct bind_table lease_grant_table =
-    BIND_TABLE(struct lease_grant, noctua__lease_grant__descriptor, grant_rows);
+);
 
-static const struct bind_row answer_rows[] = {
+DEFINE_TABLE(lease_answer_table, struct lease_answer, lease_answer,
     ROW_ANY(struct lease_answer, version),
     ROW_INDEX(struct lease_answer, boot),
     ROW_INDEX(struct lease_answer, number),
     ROW_COUNTED(struct lease_answer, grants, grant_count, lease_grant_table),
-};
-const struct bind_table lease_answer_table =
-    BIND_TABLE(struct lease_answer, noctua__lease_answer__descriptor, answer_rows);
+);
+/* clang-format on */
 
 enum error_code codec_encode_lease(const struct lease_answer *answer, struct buffer *out,
                                    struct error *error) {
     struct arena arena;
-    struct error detail;
     ProtobufCMessage *wire = NULL;
-    error = error != NULL ? error : &detail;
     arena_init(&arena, LEASE_MEMORY_MAX);
     enum error_code code = bind_to_wire(&lease_answer_table, &arena, answer, true, &wire, error);
     code = code == ERROR_OK ? bind_pack(wire, CODEC_LEASE_SIZE_MAX, out, error) : code;
@@ -61,18 +57,13 @@ static enum error_code read_answer(const void *bytes, size_t size_bytes, struct 
 enum error_code codec_decode_lease(const void *bytes, size_t size_bytes, struct lease_answer *ret,
                                    struct error *error) {
     struct arena arena;
-    struct error detail;
-    error = error != NULL ? error : &detail;
-    struct lease_answer *answer = calloc(1, sizeof *answer);
-    if (answer == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for an answer about leases");
-    }
+    struct lease_answer answer;
+    memset(&answer, 0, sizeof answer);
     arena_init(&arena, LEASE_MEMORY_MAX);
-    enum error_code code = read_answer(bytes, size_bytes, &arena, answer, error);
+    enum error_code code = read_answer(bytes, size_bytes, &arena, &answer, error);
     if (code == ERROR_OK) {
-        memcpy(ret, answer, sizeof *ret);
+        memcpy(ret, &answer, sizeof *ret);
     }
-    free(answer);
     arena_finish(&arena);
     return code;
 }

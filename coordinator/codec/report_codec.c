@@ -1,43 +1,39 @@
+/* Encodes and decodes a node's report to the leader (codec/report_codec.h). The arrays by
+ * service and region are mostly empty, so only their used elements are sent, each with its
+ * indexes. The tables for a replica set are here too; commands and snapshots share them. */
 #include "codec/report_codec.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "noctua.pb-c.h"
 #include "tables.h"
 
 #define REPORT_MEMORY_MAX (16 * 1024 * 1024)
 
-static const struct bind_row program_rows[] = {
+/* clang-format off */
+static DEFINE_TABLE(report_program_table, struct report_program, report_program,
     ROW_INDEX(struct report_program, run),
     ROW_NUMBER(struct report_program, step, RUN_STEP_MAX - 1),
     ROW_ANY(struct report_program, retry),
     ROW_ENUM(struct report_program, phase, RUN_STEP_PHASE_COUNT),
     ROW_TEXT(struct report_program, detail),
-};
-const struct bind_table report_program_table =
-    BIND_TABLE(struct report_program, noctua__report_program__descriptor, program_rows);
+);
 
-static const struct bind_row lost_link_rows[] = {
+static DEFINE_TABLE(lost_link_table, struct lost_link, lost_link,
     ROW_ID(struct lost_link, node_id),
     ROW_TIME(struct lost_link, for_ms),
-};
-const struct bind_table lost_link_table =
-    BIND_TABLE(struct lost_link, noctua__lost_link__descriptor, lost_link_rows);
+);
 
-static const struct bind_row route_rows[] = {
+static DEFINE_TABLE(report_route_table, struct reach_entry, report_route,
     ROW_ANY(struct reach_entry, id),       ROW_ENUM(struct reach_entry, kind, REACH_KIND_COUNT),
     ROW_ANY(struct reach_entry, services), ROW_PLACE(struct reach_entry, region, REGION_MAX),
     ROW_BOOL(struct reach_entry, works),   ROW_TIME(struct reach_entry, since_ms),
     ROW_TIME(struct reach_entry, last_ms), ROW_TEXT(struct reach_entry, name),
     ROW_TEXT(struct reach_entry, cause),
-};
-const struct bind_table report_route_table =
-    BIND_TABLE(struct reach_entry, noctua__report_route__descriptor, route_rows);
+);
 
-/* Bound to the fields of struct report that stand alone. */
-static const struct bind_row head_rows[] = {
+/* The head of a report: all members of struct report except `windows`, `opinions` and `mongo`. */
+DEFINE_TABLE(report_head_table, struct report, report_head,
     ROW_ID(struct report, node_id),
     ROW_INDEX(struct report, boot),
     ROW_INDEX(struct report, sequence),
@@ -67,27 +63,21 @@ static const struct bind_row head_rows[] = {
     ROW_BOOL(struct report, disk_is_full),
     ROW_ANY(struct report, abstains_without),
     ROW_PLACES_NUMBERS(struct report, lacking_programs, UINT16_MAX),
-};
-const struct bind_table report_head_table =
-    BIND_TABLE(struct report, noctua__report_head__descriptor, head_rows);
+);
 
-static const struct bind_row window_rows[] = {
+DEFINE_TABLE(report_window_table, struct report_window, observed_window,
     ROW_INDEX(struct report_window, suspect_index),
     ROW_TIME(struct report_window, age_ms),
-};
-const struct bind_table report_window_table =
-    BIND_TABLE(struct report_window, noctua__observed_window__descriptor, window_rows);
+);
 
-static const struct bind_row checks_rows[] = {
+static DEFINE_TABLE(report_checks_table, struct report_checks, observed_checks,
     ROW_OPAQUE(struct report_checks, silences),
     ROW_TIME(struct report_checks, certificate_end_wall_ms),
     ROW_NUMBER(struct report_checks, certificate_check, CHECK_MAX - 1),
     ROW_BOOL(struct report_checks, certificate_is_own),
-};
-const struct bind_table report_checks_table =
-    BIND_TABLE(struct report_checks, noctua__observed_checks__descriptor, checks_rows);
+);
 
-static const struct bind_row opinion_rows[] = {
+DEFINE_TABLE(report_opinion_table, struct report_opinion, observed_opinion,
     ROW_ENUM(struct report_opinion, value, OPINION_VALUE_COUNT),
     ROW_INDEX(struct report_opinion, first_index),
     ROW_INDEX(struct report_opinion, last_index),
@@ -100,20 +90,16 @@ static const struct bind_row opinion_rows[] = {
     ROW_NUMBER(struct report_opinion, errors_check, CHECK_MAX),
     ROW_NUMBER(struct report_opinion, errors_percent, 100),
     ROW_NUMBER(struct report_opinion, errors_day_percent, 100),
-};
-const struct bind_table report_opinion_table =
-    BIND_TABLE(struct report_opinion, noctua__observed_opinion__descriptor, opinion_rows);
+);
 
-static const struct bind_row mongo_optime_rows[] = {
+static DEFINE_TABLE(mongo_optime_table, struct mongo_optime, mongo_optime,
     ROW_INDEX(struct mongo_optime, term),
     ROW_ANY(struct mongo_optime, seconds),
     ROW_ANY(struct mongo_optime, count),
     ROW_TIME(struct mongo_optime, wall_ms),
-};
-const struct bind_table mongo_optime_table =
-    BIND_TABLE(struct mongo_optime, noctua__mongo_optime__descriptor, mongo_optime_rows);
+);
 
-static const struct bind_row mongo_member_rows[] = {
+static DEFINE_TABLE(mongo_member_table, struct mongo_member, mongo_member,
     ROW_ANY(struct mongo_member, id),
     ROW_TEXT(struct mongo_member, host),
     ROW_PLACE(struct mongo_member, region, REGION_MAX),
@@ -137,11 +123,9 @@ static const struct bind_row mongo_member_rows[] = {
     ROW_BOOL(struct mongo_member, kept_out),
     ROW_ANY(struct mongo_member, rollback_age_ms),
     ROW_ANY(struct mongo_member, unheard),
-};
-const struct bind_table mongo_member_table =
-    BIND_TABLE(struct mongo_member, noctua__mongo_member__descriptor, mongo_member_rows);
+);
 
-static const struct bind_row mongo_facts_rows[] = {
+DEFINE_TABLE(mongo_facts_table, struct mongo_facts, mongo_facts,
     ROW_ANY(struct mongo_facts, member_total),
     ROW_TEXT(struct mongo_facts, set_name),
     ROW_INDEX(struct mongo_facts, config_version),
@@ -160,11 +144,9 @@ static const struct bind_row mongo_facts_rows[] = {
     ROW_ANY(struct mongo_facts, write_rate_milli),
     ROW_ANY(struct mongo_facts, default_w),
     ROW_INDEX(struct mongo_facts, fence_epoch),
-};
-const struct bind_table mongo_facts_table =
-    BIND_TABLE(struct mongo_facts, noctua__mongo_facts__descriptor, mongo_facts_rows);
+);
 
-static const struct bind_row mongo_view_rows[] = {
+DEFINE_TABLE(mongo_view_table, struct mongo_view, mongo_view,
     ROW_MESSAGE(struct mongo_view, facts, mongo_facts_table),
     ROW_PLACE(struct mongo_view, primary, MONGO_MEMBER_MAX),
     ROW_MESSAGE(struct mongo_view, head, mongo_optime_table),
@@ -172,36 +154,27 @@ static const struct bind_row mongo_view_rows[] = {
     ROW_ANY(struct mongo_view, dead),
     ROW_TEXT(struct mongo_view, readmit),
     ROW_ANY(struct mongo_view, feature_level),
-};
-const struct bind_table mongo_view_table =
-    BIND_TABLE(struct mongo_view, noctua__mongo_view__descriptor, mongo_view_rows);
+);
+/* clang-format on */
 
-static enum error_code add_windows(const struct report *report, struct arena *arena,
-                                   Noctua__NodeReport *wire, struct error *error) {
-    wire->windows = arena_alloc(arena, report->service_count * sizeof(void *));
-    if (wire->windows == NULL) {
+static enum error_code add_window(const struct report *report, uint32_t service,
+                                  struct arena *arena, Noctua__NodeReport *wire,
+                                  struct error *error) {
+    const struct report_window *from = &report->windows[service];
+    if (bind_is_default(&report_window_table, from)) {
+        return ERROR_OK;
+    }
+    Noctua__ReportWindow *window = arena_alloc(arena, sizeof *window);
+    if (window == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
     }
-    for (uint32_t s = 0; s < report->service_count; s++) {
-        if (bind_is_default(&report_window_table, &report->windows[s])) {
-            continue;
-        }
-        Noctua__ReportWindow *window = arena_alloc(arena, sizeof *window);
-        if (window == NULL) {
-            return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
-        }
-        noctua__report_window__init(window);
-        window->service = s;
-        ProtobufCMessage *content = NULL;
-        enum error_code code =
-            bind_to_wire(&report_window_table, arena, &report->windows[s], true, &content, error);
-        if (code != ERROR_OK) {
-            return code;
-        }
-        window->window = (Noctua__ObservedWindow *)content;
-        wire->windows[wire->n_windows++] = window;
-    }
-    return ERROR_OK;
+    noctua__report_window__init(window);
+    window->service = service;
+    ProtobufCMessage *content = NULL;
+    enum error_code code = bind_to_wire(&report_window_table, arena, from, true, &content, error);
+    window->window = (Noctua__ObservedWindow *)content;
+    wire->windows[wire->n_windows++] = window;
+    return code;
 }
 
 static enum error_code add_opinion(const struct report *report, uint32_t service, uint32_t region,
@@ -229,82 +202,64 @@ static enum error_code add_opinion(const struct report *report, uint32_t service
     return ERROR_OK;
 }
 
-static enum error_code add_opinions(const struct report *report, struct arena *arena,
-                                    Noctua__NodeReport *wire, struct error *error) {
-    size_t most = (size_t)report->service_count * report->region_count;
-    wire->opinions = arena_alloc(arena, most * sizeof(void *));
-    if (wire->opinions == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
-    }
-    enum error_code code = ERROR_OK;
-    for (uint32_t s = 0; s < report->service_count && code == ERROR_OK; s++) {
-        for (uint32_t r = 0; r < report->region_count && code == ERROR_OK; r++) {
-            code = add_opinion(report, s, r, arena, wire, error);
-        }
-    }
-    return code;
-}
-
-static enum error_code add_mongo(const struct report *report, struct arena *arena,
+static enum error_code add_mongo(const struct report *report, uint32_t service, struct arena *arena,
                                  Noctua__NodeReport *wire, struct error *error) {
-    wire->mongo = arena_alloc(arena, report->service_count * sizeof(void *));
-    if (wire->mongo == NULL) {
+    const struct mongo_facts *from = &report->mongo[service];
+    if (bind_is_default(&mongo_facts_table, from)) {
+        return ERROR_OK;
+    }
+    Noctua__ReportMongo *mongo = arena_alloc(arena, sizeof *mongo);
+    if (mongo == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
     }
-    for (uint32_t s = 0; s < report->service_count; s++) {
-        if (bind_is_default(&mongo_facts_table, &report->mongo[s])) {
-            continue;
-        }
-        Noctua__ReportMongo *mongo = arena_alloc(arena, sizeof *mongo);
-        if (mongo == NULL) {
-            return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
-        }
-        noctua__report_mongo__init(mongo);
-        mongo->service = s;
-        ProtobufCMessage *content = NULL;
-        enum error_code code =
-            bind_to_wire(&mongo_facts_table, arena, &report->mongo[s], true, &content, error);
-        if (code != ERROR_OK) {
-            error_prefix(error, "mongo[%" PRIu32 "]", s);
-            return code;
-        }
-        mongo->mongo = (Noctua__MongoFacts *)content;
-        wire->mongo[wire->n_mongo++] = mongo;
+    noctua__report_mongo__init(mongo);
+    mongo->service = service;
+    ProtobufCMessage *content = NULL;
+    enum error_code code = bind_to_wire(&mongo_facts_table, arena, from, true, &content, error);
+    if (code != ERROR_OK) {
+        error_prefix(error, "mongo[%" PRIu32 "]", service);
+        return code;
     }
+    mongo->mongo = (Noctua__MongoFacts *)content;
+    wire->mongo[wire->n_mongo++] = mongo;
     return ERROR_OK;
 }
 
 static enum error_code make_report(const struct report *report, struct arena *arena,
-                                   const ProtobufCMessage **ret, struct error *error) {
-    Noctua__NodeReport *wire = arena_alloc(arena, sizeof *wire);
-    if (wire == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
-    }
+                                   Noctua__NodeReport *wire, struct error *error) {
     noctua__node_report__init(wire);
     wire->version = CODEC_REPORT_VERSION;
     ProtobufCMessage *head = NULL;
-    /* Checks service_count and region_count, on which the loops rely. */
+    /* This also checks service_count and region_count, on which the loops below rely. */
     enum error_code code = bind_to_wire(&report_head_table, arena, report, true, &head, error);
     if (code != ERROR_OK) {
         return code;
     }
     wire->head = (Noctua__ReportHead *)head;
-    code = add_windows(report, arena, wire, error);
-    code = code == ERROR_OK ? add_opinions(report, arena, wire, error) : code;
-    code = code == ERROR_OK ? add_mongo(report, arena, wire, error) : code;
-    *ret = &wire->base;
+    size_t row_bytes = report->service_count * sizeof(void *); /* one pointer for each service */
+    wire->windows = arena_alloc(arena, row_bytes);
+    wire->opinions = arena_alloc(arena, report->region_count * row_bytes);
+    wire->mongo = arena_alloc(arena, row_bytes);
+    if (wire->windows == NULL || wire->opinions == NULL || wire->mongo == NULL) {
+        return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
+    }
+    for (uint32_t s = 0; s < report->service_count && code == ERROR_OK; s++) {
+        code = add_window(report, s, arena, wire, error);
+        for (uint32_t r = 0; r < report->region_count && code == ERROR_OK; r++) {
+            code = add_opinion(report, s, r, arena, wire, error);
+        }
+        code = code == ERROR_OK ? add_mongo(report, s, arena, wire, error) : code;
+    }
     return code;
 }
 
 enum error_code codec_encode_report(const struct report *report, struct buffer *out,
                                     struct error *error) {
     struct arena arena;
-    struct error detail;
-    error = error != NULL ? error : &detail;
     arena_init(&arena, REPORT_MEMORY_MAX);
-    const ProtobufCMessage *wire = NULL;
+    Noctua__NodeReport wire;
     enum error_code code = make_report(report, &arena, &wire, error);
-    code = code == ERROR_OK ? bind_pack(wire, CODEC_REPORT_SIZE_MAX, out, error) : code;
+    code = code == ERROR_OK ? bind_pack(&wire.base, CODEC_REPORT_SIZE_MAX, out, error) : code;
     arena_finish(&arena);
     return code;
 }
@@ -374,25 +329,22 @@ static enum error_code read_report(const void *bytes, size_t size_bytes, struct 
     for (size_t i = 0; code == ERROR_OK && i < wire->n_mongo; i++) {
         code = read_mongo_facts(wire->mongo[i], ret, error);
     }
-    /* Finds, with all else, places that came twice or out of order. */
-    if (code == ERROR_OK) {
-        code = make_report(ret, arena, &message, error);
-    }
-    return code == ERROR_OK ? bind_check_canonical(message, bytes, size_bytes, error) : code;
+    /* Encode the report again and compare the bytes. Among other things, this refuses a service
+     * or region that was sent twice or out of order. */
+    Noctua__NodeReport again;
+    code = code == ERROR_OK ? make_report(ret, arena, &again, error) : code;
+    return code == ERROR_OK ? bind_check_canonical(&again.base, bytes, size_bytes, error) : code;
 }
 
 enum error_code codec_decode_report(const void *bytes, size_t size_bytes, struct report *ret,
                                     struct error *error) {
+    report_clear(ret);
     if (size_bytes > CODEC_REPORT_SIZE_MAX) {
-        report_clear(ret);
         return error_set(error, ERROR_LIMIT, "a report of %zu bytes, at most %d", size_bytes,
                          CODEC_REPORT_SIZE_MAX);
     }
     struct arena arena;
-    struct error detail;
-    error = error != NULL ? error : &detail;
     arena_init(&arena, REPORT_MEMORY_MAX);
-    report_clear(ret);
     enum error_code code = read_report(bytes, size_bytes, &arena, ret, error);
     if (code != ERROR_OK) {
         report_clear(ret);

@@ -1,6 +1,7 @@
+/* Encodes, decodes and hashes snapshots of the committed state (codec/state_codec.h), with the
+ * tables in state_tables.c. */
 #include "codec/state_codec.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -13,22 +14,15 @@
 
 #define STATE_MEMORY_MAX (256 * 1024 * 1024) /* a few times CODEC_SNAPSHOT_SIZE_MAX */
 
-/* The snapshot as a message in the arena; it points into the state. */
+/* Fills in *snapshot. Its parts are allocated in the arena, and point into the state. */
 static enum error_code make_snapshot(const struct state *state, bool check, struct arena *arena,
-                                     const ProtobufCMessage **ret, struct error *error) {
-    Noctua__Snapshot *snapshot = arena_alloc(arena, sizeof *snapshot);
-    if (snapshot == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
-    }
+                                     Noctua__Snapshot *snapshot, struct error *error) {
     noctua__snapshot__init(snapshot);
     snapshot->version = CODEC_SNAPSHOT_VERSION;
     snapshot->feature_level = state->feature_level;
     ProtobufCMessage *content = NULL;
     enum error_code code = bind_to_wire(&state_table, arena, state, check, &content, error);
-    if (code == ERROR_OK) {
-        snapshot->state = (Noctua__State *)content;
-        *ret = &snapshot->base;
-    }
+    snapshot->state = (Noctua__State *)content;
     return code;
 }
 
@@ -38,10 +32,10 @@ enum error_code codec_encode_state(const struct state *state, struct buffer *out
     struct error detail;
     error = error != NULL ? error : &detail;
     arena_init(&arena, STATE_MEMORY_MAX);
-    const ProtobufCMessage *snapshot = NULL;
+    Noctua__Snapshot snapshot;
     enum error_code code = make_snapshot(state, true, &arena, &snapshot, error);
     if (code == ERROR_OK) {
-        code = bind_pack(snapshot, CODEC_SNAPSHOT_SIZE_MAX, out, error);
+        code = bind_pack(&snapshot.base, CODEC_SNAPSHOT_SIZE_MAX, out, error);
     }
     if (code != ERROR_OK && code != ERROR_NO_MEMORY) {
         error_prefix(error, "the state can't be written as it couldn't be read back");
@@ -54,21 +48,23 @@ enum error_code codec_encode_state(const struct state *state, struct buffer *out
 void codec_state_digest(const struct state *state, uint8_t digest[32]) {
     struct arena arena;
     arena_init(&arena, STATE_MEMORY_MAX);
-    const ProtobufCMessage *snapshot = NULL;
+    Noctua__Snapshot snapshot;
     if (make_snapshot(state, false, &arena, &snapshot, NULL) != ERROR_OK) {
-        abort(); /* only memory can be short here, and a wrong digest would stop the group */
+        /* Only a lack of memory can cause this, and a wrong digest would stop the group. */
+        abort();
     }
-    bind_digest(snapshot, digest);
+    bind_digest(&snapshot.base, digest);
     arena_finish(&arena);
 }
 
-/* Whole pages are given back, and come again as zeroes if they are needed: most never were. */
+/* Zeroes the state by returning its pages to the kernel, which supplies zeroed pages when they
+ * are next used. memset would make all pages resident, although most are never used. */
 static void zero_state(struct state *state) {
     uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
     uintptr_t begin = (uintptr_t)state, end = begin + sizeof *state;
     uintptr_t first = (begin + page - 1) / page * page, behind = end / page * page;
     if (first >= behind || madvise((void *)first, behind - first, MADV_DONTNEED) != 0) {
-        memset(state, 0, sizeof *state); /* also where memory is locked */
+        memset(state, 0, sizeof *state); /* madvise fails, for example, for locked memory */
         return;
     }
     memset(state, 0, first - begin);
@@ -95,9 +91,9 @@ static enum error_code check_envelope(const Noctua__Snapshot *wire, struct error
     return code;
 }
 
-/* What the tables can't say: places that lie within the limit of an array must lie within its
- * count. Not spec_broken_rule: a rule that came later must not make an old group's snapshot
- * unreadable. */
+/* Checks that the spec's indexes of regions and zones are below the spec's own counts. The
+ * tables check them only against the sizes of the arrays. spec_broken_rule isn't used here,
+ * because a rule that was added later must not make an older snapshot unreadable. */
 static const char *find_wrong_place(const struct spec *spec) {
     for (uint32_t s = 0; s < spec->service_count; s++) {
         const struct spec_service *service = &spec->services[s];
@@ -150,17 +146,15 @@ enum error_code codec_decode_state(const void *bytes, size_t size_bytes, struct 
                          CODEC_SNAPSHOT_SIZE_MAX);
     }
     struct arena arena;
-    struct error detail;
-    error = error != NULL ? error : &detail;
     arena_init(&arena, STATE_MEMORY_MAX);
     enum error_code code = decode_into(bytes, size_bytes, &arena, into, error);
     if (code == ERROR_OK) {
         arena_finish(&arena);
         arena_init(&arena, STATE_MEMORY_MAX);
-        const ProtobufCMessage *again = NULL;
+        Noctua__Snapshot again;
         code = make_snapshot(into, true, &arena, &again, error);
         if (code == ERROR_OK) {
-            code = bind_check_canonical(again, bytes, size_bytes, error);
+            code = bind_check_canonical(&again.base, bytes, size_bytes, error);
         }
     }
     arena_finish(&arena);

@@ -1,3 +1,5 @@
+/* The tables (bind/bind.h) that bind the committed state to the protobuf messages of a snapshot.
+ * The rows of a table follow the order of the fields in proto/noctua.proto. */
 #include "tables.h"
 
 #include "core/command.h"
@@ -5,12 +7,11 @@
 #include "core/state.h"
 #include "noctua.pb-c.h"
 
-#define GATE_BITS ((UINT64_C(1) << GATE_COUNT) - 1)
-
 /* Every node's opinion about one region. */
 #define OPINION_ROW __typeof__(((struct service *)0)->opinions[0])
 
-static const struct bind_row node_rows[] = {
+/* clang-format off */
+static DEFINE_TABLE(node_table, struct node, node,
     ROW_ID(struct node, id),
     ROW_NAME(struct node, name),
     ROW_NAME_OR_NONE(struct node, region),
@@ -18,20 +19,17 @@ static const struct bind_row node_rows[] = {
     ROW_INDEX(struct node, boot),
     ROW_INDEX(struct node, sequence),
     ROW_BOOL(struct node, expired),
-};
-const struct bind_table node_table = BIND_TABLE(struct node, noctua__node__descriptor, node_rows);
+);
 
-static const struct bind_row opinion_rows[] = {
+static DEFINE_TABLE(opinion_table, struct opinion, opinion,
     ROW_ENUM(struct opinion, value, OPINION_VALUE_COUNT),
     ROW_INDEX(struct opinion, last_alive_index),
     ROW_ENUM(struct opinion, errors, OPINION_ERRORS_COUNT),
     ROW_BOOL(struct opinion, is_better),
     ROW_INDEX(struct opinion, too_many_index),
-};
-const struct bind_table opinion_table =
-    BIND_TABLE(struct opinion, noctua__opinion__descriptor, opinion_rows);
+);
 
-static const struct bind_row opinion_row_rows[] = {
+static DEFINE_TABLE(opinion_row_table, OPINION_ROW, opinion_row,
     {.name = "nodes",
      .shape = BIND_PLACES,
      .kind = BIND_MESSAGE,
@@ -39,11 +37,9 @@ static const struct bind_row opinion_row_rows[] = {
      .size = sizeof(struct opinion),
      .max = NODE_MAX,
      .table = &opinion_table},
-};
-const struct bind_table opinion_row_table =
-    BIND_TABLE(OPINION_ROW, noctua__opinion_row__descriptor, opinion_row_rows);
+);
 
-static const struct bind_row suspect_rows[] = {
+static DEFINE_TABLE(suspect_table, struct suspect, suspect,
     ROW_BOOL(struct suspect, open),
     ROW_PLACE(struct suspect, region, REGION_MAX),
     ROW_INDEX(struct suspect, index),
@@ -56,11 +52,9 @@ static const struct bind_row suspect_rows[] = {
     ROW_NUMBER(struct suspect, note, SUSPECT_NOTE_COUNT - 1),
     ROW_NUMBER(struct suspect, noted_gates, GATE_BITS),
     ROW_BOOL(struct suspect, of_errors),
-};
-const struct bind_table suspect_table =
-    BIND_TABLE(struct suspect, noctua__suspect__descriptor, suspect_rows);
+);
 
-static const struct bind_row step_rows[] = {
+static DEFINE_TABLE(step_table, struct step, step,
     ROW_NAME(struct step, name),
     ROW_ENUM(struct step, kind, STEP_KIND_COUNT),
     ROW_ANY(struct step, needs),
@@ -80,10 +74,9 @@ static const struct bind_row step_rows[] = {
     ROW_TIME(struct step, ended_wall_ms),
     ROW_NUMBER(struct step, number, COPIES_MAX),
     ROW_INDEX(struct step, start_index),
-};
-const struct bind_table step_table = BIND_TABLE(struct step, noctua__step__descriptor, step_rows);
+);
 
-static const struct bind_row execution_rows[] = {
+static DEFINE_TABLE(execution_table, struct execution, execution,
     ROW_ENUM(struct execution, phase, EXECUTION_PHASE_COUNT),
     ROW_ENUM(struct execution, kind, EXECUTION_KIND_COUNT),
     ROW_ENUM(struct execution, result, EXECUTION_RESULT_COUNT),
@@ -116,25 +109,21 @@ static const struct bind_row execution_rows[] = {
     ROW_NUMBER(struct execution, approved_to, REGION_MAX - 1),
     ROW_TEXT(struct execution, approved_by),
     ROW_BOOL(struct execution, is_beyond_latch),
-};
-const struct bind_table execution_table =
-    BIND_TABLE(struct execution, noctua__execution__descriptor, execution_rows);
+);
 
-static const struct bind_row debt_rows[] = {
+static DEFINE_TABLE(debt_table, struct debt, debt,
     ROW_INDEX(struct debt, epoch), ROW_NUMBER(struct debt, step, STEP_MAX - 1),
     ROW_TEXT(struct debt, eid),    ROW_MESSAGE(struct debt, zone, spec_zone_table),
     ROW_BOOL(struct debt, of_set), ROW_BOOL(struct debt, of_latch),
-};
-const struct bind_table debt_table = BIND_TABLE(struct debt, noctua__debt__descriptor, debt_rows);
+);
 
-static const struct bind_row told_rows[] = {
+DEFINE_TABLE(told_table, struct told, told,
     ROW_NAME(struct told, receiver),
     ROW_INDEX(struct told, epoch),
     ROW_NUMBER(struct told, number, MESSAGE_LAST),
-};
-const struct bind_table told_table = BIND_TABLE(struct told, noctua__told__descriptor, told_rows);
+);
 
-static const struct bind_row record_rows[] = {
+static DEFINE_TABLE(record_table, struct runbook_record, runbook_record,
     ROW_TIME(struct runbook_record, slot_ms),
     ROW_TIME(struct runbook_record, since_ms),
     ROW_TIME(struct runbook_record, good_wall_ms),
@@ -144,20 +133,16 @@ static const struct bind_row record_rows[] = {
     ROW_TIME(struct runbook_record, moved_wall_ms),
     ROW_TIME(struct runbook_record, missed_ms),
     ROW_ANY(struct runbook_record, missed),
-};
-static const struct bind_table record_table =
-    BIND_TABLE(struct runbook_record, noctua__runbook_record__descriptor, record_rows);
+);
 
-static const struct bind_row raise_rows[] = {
+static DEFINE_TABLE(raise_table, struct raise, raise,
     ROW_INDEX(struct raise, epoch),
     ROW_TIME(struct raise, wall_ms),
     ROW_PLACES_NUMBERS(struct raise, asked, COPIES_MAX),
     ROW_PLACES_NUMBERS(struct raise, unmet, COPIES_MAX),
-};
-static const struct bind_table raise_table =
-    BIND_TABLE(struct raise, noctua__raise__descriptor, raise_rows);
+);
 
-static const struct bind_row outage_record_rows[] = {
+static DEFINE_TABLE(outage_record_table, struct outage_record, outage_record,
     ROW_TIME(struct outage_record, began_wall_ms),
     ROW_TIME(struct outage_record, ended_wall_ms),
     ROW_TIME(struct outage_record, writable_wall_ms),
@@ -169,47 +154,37 @@ static const struct bind_row outage_record_rows[] = {
     ROW_BOOL(struct outage_record, of_errors),
     ROW_BOOL(struct outage_record, awaits_traffic),
     ROW_BOOL(struct outage_record, was_released),
-};
-const struct bind_table outage_record_table =
-    BIND_TABLE(struct outage_record, noctua__outage_record__descriptor, outage_record_rows);
+);
 
-static const struct bind_row run_tally_rows[] = {
+static DEFINE_TABLE(run_tally_table, struct run_tally, run_tally,
     ROW_ANY(struct run_tally, good),
     ROW_ANY(struct run_tally, bad),
     ROW_ANY(struct run_tally, missed),
-};
-const struct bind_table run_tally_table =
-    BIND_TABLE(struct run_tally, noctua__run_tally__descriptor, run_tally_rows);
+);
 
-static const struct bind_row run_day_rows[] = {
+static DEFINE_TABLE(run_day_table, struct run_day, run_day,
     ROW_NAME_OR_NONE(struct run_day, service),
     ROW_TIME(struct run_day, day),
     ROW_MESSAGE(struct run_day, backups, run_tally_table),
     ROW_MESSAGE(struct run_day, drills, run_tally_table),
-};
-const struct bind_table run_day_table =
-    BIND_TABLE(struct run_day, noctua__run_day__descriptor, run_day_rows);
+);
 
-static const struct bind_row repairs_rows[] = {
+static DEFINE_TABLE(repairs_table, struct repairs, repairs,
     ROW_PLACES_NUMBERS(struct repairs, time_ms, TIME_MAX_MS),
     ROW_INDEX(struct repairs, epoch),
     ROW_TIME(struct repairs, wall_ms),
     ROW_NAME_OR_NONE(struct repairs, region),
-};
-static const struct bind_table repairs_table =
-    BIND_TABLE(struct repairs, noctua__repairs__descriptor, repairs_rows);
+);
 
-static const struct bind_row started_program_rows[] = {
+static DEFINE_TABLE(started_program_table, struct started_program, started_program,
     ROW_INDEX(struct started_program, run),
     ROW_INDEX(struct started_program, start_index),
     ROW_NUMBER(struct started_program, step, RUN_STEP_MAX - 1),
     ROW_ANY(struct started_program, retry),
     ROW_ID(struct started_program, node_id),
-};
-static const struct bind_table started_program_table =
-    BIND_TABLE(struct started_program, noctua__started_program__descriptor, started_program_rows);
+);
 
-static const struct bind_row service_rows[] = {
+static DEFINE_TABLE(service_table, struct service, service,
     ROW_NAME(struct service, name),
     ROW_BOOL(struct service, adopted),
     ROW_PLACE(struct service, active, REGION_MAX),
@@ -248,11 +223,9 @@ static const struct bind_row service_rows[] = {
     ROW_NUMBER(struct service, writable, (UINT64_C(1) << REGION_MAX) - 1),
     ROW_MESSAGE(struct service, program, started_program_table),
     ROW_NUMBER(struct service, users_behind, UINT64_C(1) << (REGION_MAX - 1)),
-};
-const struct bind_table service_table =
-    BIND_TABLE(struct service, noctua__service__descriptor, service_rows);
+);
 
-static const struct bind_row override_rows[] = {
+static DEFINE_TABLE(override_table, struct override, override,
     ROW_ENUM(struct override, kind, OVERRIDE_KIND_COUNT),
     ROW_NAME_OR_NONE(struct override, service),
     ROW_NAME_OR_NONE(struct override, region),
@@ -261,31 +234,25 @@ static const struct bind_row override_rows[] = {
     ROW_TIME(struct override, wall_ms),
     ROW_TEXT(struct override, actor),
     ROW_TEXT(struct override, reason),
-};
-const struct bind_table override_table =
-    BIND_TABLE(struct override, noctua__override__descriptor, override_rows);
+);
 
-static const struct bind_row client_rows[] = {
+static DEFINE_TABLE(client_table, struct client, client,
     ROW_OPAQUE(struct client, id),
     ROW_INDEX(struct client, sequence),
     ROW_NUMBER(struct client, result, CORE_ERROR_COUNT - 1),
     ROW_INDEX(struct client, index),
-};
-const struct bind_table client_table =
-    BIND_TABLE(struct client, noctua__client__descriptor, client_rows);
+);
 
-static const struct bind_row event_rows[] = {
+static DEFINE_TABLE(event_table, struct event, event,
     ROW_INDEX(struct event, index),          ROW_TIME(struct event, time_ms),
     ROW_TIME(struct event, wall_ms),         ROW_ENUM(struct event, kind, EVENT_KIND_COUNT),
     ROW_NAME_OR_NONE(struct event, service), ROW_NAME_OR_NONE(struct event, region),
     ROW_NAME_OR_NONE(struct event, to),      ROW_NAME_OR_NONE(struct event, subject),
     ROW_INDEX(struct event, epoch),          ROW_ANY(struct event, value),
     ROW_TEXT(struct event, actor),           ROW_TEXT(struct event, detail),
-};
-const struct bind_table event_table =
-    BIND_TABLE(struct event, noctua__event__descriptor, event_rows);
+);
 
-static const struct bind_row move_rows[] = {
+static DEFINE_TABLE(move_table, struct move, move_row,
     ROW_INDEX(struct move, index),
     ROW_TIME(struct move, wall_ms),
     ROW_ANY(struct move, took_ms),
@@ -305,21 +272,17 @@ static const struct bind_row move_rows[] = {
     ROW_ANY(struct move, lost_writes),
     ROW_BOOL(struct move, wrote_alone),
     ROW_ENUM(struct move, ending, MOVE_ENDING_COUNT),
-};
-const struct bind_table move_table =
-    BIND_TABLE(struct move, noctua__move_row__descriptor, move_rows);
+);
 
-static const struct bind_row revision_rows[] = {
+static DEFINE_TABLE(spec_revision_table, struct spec_revision, spec_revision,
     ROW_INDEX(struct spec_revision, index),
     ROW_TIME(struct spec_revision, wall_ms),
     ROW_TEXT(struct spec_revision, actor),
     ROW_TEXT(struct spec_revision, reason),
     ROW_BYTES(struct spec_revision, text, text_size, true),
-};
-const struct bind_table spec_revision_table =
-    BIND_TABLE(struct spec_revision, noctua__spec_revision__descriptor, revision_rows);
+);
 
-static const struct bind_row run_step_rows[] = {
+static DEFINE_TABLE(run_step_table, struct run_step, run_step,
     ROW_MESSAGE(struct run_step, what, spec_run_step_table),
     ROW_ENUM(struct run_step, phase, RUN_STEP_PHASE_COUNT),
     ROW_NAME_OR_NONE(struct run_step, region),
@@ -332,11 +295,9 @@ static const struct bind_row run_step_rows[] = {
     ROW_INDEX(struct run_step, epoch),
     ROW_INDEX(struct run_step, start_index),
     ROW_BOOL(struct run_step, has_begun),
-};
-const struct bind_table run_step_table =
-    BIND_TABLE(struct run_step, noctua__run_step__descriptor, run_step_rows);
+);
 
-static const struct bind_row run_rows[] = {
+static DEFINE_TABLE(run_table, struct run, run,
     ROW_INDEX(struct run, number),
     ROW_NAME_OR_NONE(struct run, service),
     ROW_NAME_OR_NONE(struct run, runbook),
@@ -361,10 +322,9 @@ static const struct bind_row run_rows[] = {
     ROW_TIME(struct run, timed_wall_ms),
     ROW_TIME(struct run, paused_wall_ms),
     ROW_BOOL(struct run, of_undo),
-};
-const struct bind_table run_table = BIND_TABLE(struct run, noctua__run__descriptor, run_rows);
+);
 
-static const struct bind_row state_rows[] = {
+DEFINE_TABLE(state_table, struct state, state,
     ROW_NAME_OR_NONE(struct state, cluster),
     ROW_INDEX(struct state, incarnation),
     ROW_NUMBER(struct state, feature_level, FEATURE_LEVEL_NEWEST),
@@ -396,6 +356,5 @@ static const struct bind_row state_rows[] = {
     ROW_RING(struct state, outages, outage_count, outage_record_table),
     ROW_INDEX(struct state, run_day_count),
     ROW_RING(struct state, run_days, run_day_count, run_day_table),
-};
-const struct bind_table state_table =
-    BIND_TABLE(struct state, noctua__state__descriptor, state_rows);
+);
+/* clang-format on */

@@ -75,11 +75,11 @@ GROUP_MUTANTS = {
         [("coordinator/replica/machine.c", "        replica->has_digest = false;\n",
           "        replica->has_digest = false;\n"
           "        replica->state->services[0].last_move_end_ms = 0;\n"),
-         ("coordinator/codec/state_codec.c", "        snapshot->state = (Noctua__State *)content;\n",
-          "        snapshot->state = (Noctua__State *)content;\n"
-          "        for (size_t s = 0; !check && s < snapshot->state->n_services; s++) {\n"
-          "            snapshot->state->services[s]->last_move_end_ms = 0;\n"
-          "        }\n")],
+         ("coordinator/codec/state_codec.c", "    snapshot->state = (Noctua__State *)content;\n",
+          "    snapshot->state = (Noctua__State *)content;\n"
+          "    for (size_t s = 0; !check && s < snapshot->state->n_services; s++) {\n"
+          "        snapshot->state->services[s]->last_move_end_ms = 0;\n"
+          "    }\n")],
         world=(1, 100),
         options=("--wild",),
     ),

@@ -1,8 +1,10 @@
-/* Binds a protobuf message to a struct of core, as a table: one row a field, in the order of the
- * field numbers. The same rows encode, decode, check limits, and tell a test which bytes of the
- * struct they cover, so that no field of the state can be forgotten.
+/* Converts between protobuf messages and the structs of core. A table describes each struct,
+ * with one row for each field of its message, in the order of the field numbers. The same rows
+ * serve to encode, to decode and to check limits. A test also checks that the rows cover every
+ * byte of the struct, so no member of the state can be forgotten.
  *
- * Wire offsets and types come from protobuf-c's own descriptor: row i is its field i. */
+ * In the names here, "core" is the struct and "wire" is the message. The offsets and types in
+ * the message come from protobuf-c's descriptor, whose field i belongs to row i. */
 #ifndef CODEC_BIND_H
 #define CODEC_BIND_H
 
@@ -17,15 +19,20 @@
 #include "base/error.h"
 #include "core/limits.h"
 
-#define BIND_INDEX_MAX (UINT64_C(1) << 53) /* indexes, terms, epochs, counters: exact in JSON */
-#define BIND_ID_MAX (UINT64_MAX >> 1)      /* node ids have 63 bits */
+/* The limit of log indexes, terms, epochs and counters. JSON numbers are exact up to here. */
+#define BIND_INDEX_MAX (UINT64_C(1) << 53)
+#define BIND_ID_MAX (UINT64_MAX >> 1) /* node ids have 63 bits */
 
 enum bind_shape {
     BIND_ONE,
-    BIND_COUNTED, /* an array with its count beside it */
-    BIND_FOLLOWS, /* as COUNTED, but the count belongs to a field read before: it must agree */
-    BIND_PLACES,  /* an array whose places mean something; default ones at its end are left out */
-    BIND_RING,    /* the last `max` of a count that only grows; oldest first on the wire */
+    BIND_COUNTED, /* an array, with a member that counts its elements */
+    /* Like COUNTED, but an earlier field has set the count, and the array must match it. */
+    BIND_FOLLOWS,
+    /* An array without a count, whose indexes matter. Empty elements at its end are not encoded. */
+    BIND_PLACES,
+    /* A ring buffer with the last `max` elements of an ever-growing count. The oldest element is
+     * encoded first. */
+    BIND_RING,
 };
 
 enum bind_kind {
@@ -34,24 +41,26 @@ enum bind_kind {
     BIND_ENUM,
     BIND_NAME,   /* text_is_name */
     BIND_TEXT,   /* UTF-8 */
-    BIND_OPAQUE, /* bytes of fixed length; all zero is absent */
-    BIND_BYTES,  /* bytes with their size beside them */
+    BIND_OPAQUE, /* bytes of a fixed length; not encoded if all are zero */
+    BIND_BYTES,  /* bytes, with a member that holds their number */
     BIND_MESSAGE,
 };
 
 struct bind_table;
 
 struct bind_row {
-    const char *name;   /* of the protobuf field */
-    size_t core;        /* offset in the struct */
-    size_t size;        /* of one element there */
-    size_t count;       /* offset of the count (RING: uint64_t, else uint32_t) or size */
-    uint64_t low, high; /* NUMBER, ENUM: both included */
+    const char *name; /* of the protobuf field */
+    size_t core;      /* offset of the member in the struct */
+    size_t size;      /* size of the member, or of one element if it is an array */
+    /* Offset of the member that counts the elements or bytes. It is a uint64_t for BIND_RING,
+     * and otherwise a uint32_t. */
+    size_t count;
+    uint64_t low, high;             /* NUMBER, ENUM: both included */
     const struct bind_table *table; /* MESSAGE */
     uint32_t max;                   /* elements */
     enum bind_shape shape;
     enum bind_kind kind;
-    bool or_none; /* NUMBER: NONE_INDEX as well. NAME: "" as well */
+    bool or_none; /* a NUMBER may also be NONE_INDEX, and a NAME may be "" */
     bool utf8;    /* BYTES */
 };
 
@@ -129,37 +138,51 @@ struct bind_table {
         .row_count = sizeof(table_rows) / sizeof(table_rows)[0]                                    \
     }
 
+/* Defines the table `name`, which binds the struct `type` to a protobuf message. `message` is the
+ * message's name as protobuf-c spells it, such as gate_reading. The other arguments are the rows.
+ */
+#define DEFINE_TABLE(name, type, message, ...)                                                     \
+    const struct bind_table name = BIND_TABLE(type, noctua__##message##__descriptor,               \
+                                              ((const struct bind_row[]){__VA_ARGS__}))
+
 /* Whether every field has its default, so that the message would be empty. */
 bool bind_is_default(const struct bind_table *table, const void *core);
 
-/* The struct as a message whose texts and bytes point into the struct. `check`: refuse what
- * bind_from_wire would refuse (ERROR_INVALID, ERROR_LIMIT); else broken values are our own mistake,
- * still written within bounds. ERROR_NO_MEMORY. */
+/* Makes a message from the struct, in the arena. The message's texts and bytes point into the
+ * struct. With `check`, values that bind_from_wire would refuse are refused here too
+ * (ERROR_INVALID, ERROR_LIMIT). Without `check`, such values are encoded anyway, but a count or
+ * text that exceeds its array fails an assertion. Can also fail with ERROR_NO_MEMORY. */
 enum error_code bind_to_wire(const struct bind_table *table, struct arena *arena, const void *core,
                              bool check, ProtobufCMessage **ret, struct error *error);
 
-/* A message into a zeroed struct, each value checked. Errors are prefixed by the field's path. */
+/* Copies a message into a zeroed struct, and checks each value. An error message begins with the
+ * path of the field. */
 enum error_code bind_from_wire(const struct bind_table *table, const ProtobufCMessage *message,
                                void *core, struct error *error);
 
-/* One value against its row's limits; `which` places it in an error. Used by both directions. */
+/* These two functions check one value against the limits in its row. Both encoding and decoding
+ * use them. */
 enum error_code bind_check_number(const struct bind_row *row, uint64_t value, struct error *error);
 enum error_code bind_check_text(const struct bind_row *row, const char *text, size_t size_bytes,
                                 struct error *error);
+
+/* Returns the size of one element in the array that protobuf-c uses for a repeated field. */
+size_t bind_element_size(const ProtobufCFieldDescriptor *field);
 
 /* Parses bytes as a message in the arena; ERROR_PROTOCOL when they aren't one. */
 enum error_code bind_unpack(const ProtobufCMessageDescriptor *descriptor, struct arena *arena,
                             const void *bytes, size_t size_bytes, const ProtobufCMessage **ret,
                             struct error *error);
 
-/* ERROR_UNSUPPORTED when the message carries fields that this version doesn't know. */
+/* Returns ERROR_UNSUPPORTED if the message has fields that this version doesn't know. */
 enum error_code bind_check_known(const ProtobufCMessage *message, struct error *error);
 
-/* Appends the message's bytes. On failure (over limit_bytes; memory) `out` is as it was. */
+/* Appends the encoded message to `out`. Fails, and leaves `out` unchanged, if the message is
+ * larger than limit_bytes or there is no memory. */
 enum error_code bind_pack(const ProtobufCMessage *message, size_t limit_bytes, struct buffer *out,
                           struct error *error);
 
-/* ERROR_PROTOCOL unless the message's bytes are exactly these. */
+/* Returns ERROR_PROTOCOL unless encoding the message gives exactly these bytes. */
 enum error_code bind_check_canonical(const ProtobufCMessage *message, const void *bytes,
                                      size_t size_bytes, struct error *error);
 

@@ -1,12 +1,11 @@
-/* Messages to bytes and back: parsing, packing, comparing and digesting.
+/* Converts between protobuf-c's messages and bytes: parses, packs, compares and hashes them.
  *
- * Always into one piece of memory: protobuf_c_message_pack_to_buffer() would need none, but
- * measures what lies in a message anew at each level above it, which takes several times as long.
- */
+ * A message is always packed into one block of memory. protobuf_c_message_pack_to_buffer() would
+ * need no such block, but it computes the size of a nested message again at each level above it,
+ * which takes several times as long. */
 #include "bind.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +17,7 @@ enum error_code bind_unpack(const ProtobufCMessageDescriptor *descriptor, struct
     const ProtobufCMessage *message =
         protobuf_c_message_unpack(descriptor, &arena->allocator, size_bytes, bytes);
     if (message == NULL && arena->out_of_memory) {
-        /* The bytes may be in order: nobody must think that they are damaged. */
+        /* The bytes may well be valid, so don't report them as damaged. */
         return error_set(error, ERROR_NO_MEMORY, "no memory to decode a %s",
                          descriptor->short_name);
     }
@@ -75,7 +74,7 @@ enum error_code bind_check_canonical(const ProtobufCMessage *message, const void
 
 void bind_digest(const ProtobufCMessage *message, uint8_t digest[32]) {
     size_t size = protobuf_c_message_get_packed_size(message);
-    void *bytes = malloc(size + 1); /* an empty message has a digest as well */
+    void *bytes = malloc(size + 1); /* malloc(0) might return NULL for an empty message */
     unsigned digest_size = 0;
     /* Only a lack of memory can fail here, and a wrong digest would stop the whole group. */
     if (bytes == NULL) {

@@ -1,3 +1,5 @@
+/* Copies a parsed protobuf message into a struct of core, following the rows of a table
+ * (bind.h). Every value is checked against its row's limits before it is stored. */
 #include "bind.h"
 
 #include <assert.h>
@@ -41,7 +43,8 @@ static uint64_t read_number(const ProtobufCFieldDescriptor *field, const void *a
         memcpy(&u64, at, sizeof u64);
         return u64;
     default:
-        /* uint32; an enum's int and a boolean, of which a negative one is beyond every limit. */
+        /* The field is a uint32, an enum or a boolean. protobuf-c stores the last two as an int.
+         * A negative int is read as a large number here, which the row's limit refuses. */
         memcpy(&u32, at, sizeof u32);
         return u32;
     }
@@ -123,12 +126,8 @@ static enum error_code read_element(const struct bind_row *row,
     return ERROR_INTERNAL;
 }
 
-static size_t wire_size(const ProtobufCFieldDescriptor *field) {
-    return field->type == PROTOBUF_C_TYPE_UINT32 ? sizeof(uint32_t) : sizeof(uint64_t);
-}
-_Static_assert(sizeof(void *) == sizeof(uint64_t), "repeated elements are 4 or 8 bytes wide");
-
-/* The number of elements in the message against the row, and into the struct's count. */
+/* Checks the number of elements that the message has for this row. For BIND_COUNTED, also stores
+ * that number in the struct. */
 static enum error_code read_count(const struct bind_row *row, size_t count, char *core,
                                   struct error *error) {
     uint32_t u32;
@@ -172,7 +171,7 @@ static enum error_code read_array(const struct bind_row *row, const ProtobufCFie
     }
     for (size_t i = 0; i < count && code == ERROR_OK; i++) {
         char *to = core + row->core + (first + i) % row->max * row->size;
-        code = read_element(row, field, array + i * wire_size(field), core, to, error);
+        code = read_element(row, field, array + i * bind_element_size(field), core, to, error);
         if (code != ERROR_OK) {
             error_prefix(error, "[%zu]", i);
         }

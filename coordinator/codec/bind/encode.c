@@ -1,3 +1,5 @@
+/* Makes a protobuf message from a struct of core, following the rows of a table (bind.h). The
+ * message is allocated in an arena, and points into the struct for its texts and bytes. */
 #include "bind.h"
 
 #include <assert.h>
@@ -8,7 +10,7 @@
 
 #define PLACE_SMALL 512 /* bytes */
 
-/* The row's count (or size in bytes) in the struct. */
+/* Returns the struct's count of elements, or of bytes, for this row. */
 static uint64_t read_count(const struct bind_row *row, const char *core) {
     if (row->shape == BIND_RING) {
         uint64_t total;
@@ -66,13 +68,14 @@ static bool element_is_default(const struct bind_row *row, const char *core, con
     return true;
 }
 
-/* Most places of most arrays have never been used: that shows at once where an element is small. */
+/* Like element_is_default, with a shortcut. Most elements of most arrays have never been used,
+ * and for a small element it is quicker to test whether all its bytes are zero. */
 static bool place_is_default(const struct bind_row *row, const char *core, const char *at) {
     return (row->size <= PLACE_SMALL && all_zero(at, row->size)) ||
            element_is_default(row, core, at);
 }
 
-/* How many elements the row writes. */
+/* Returns how many elements of the row's array are encoded. */
 static uint64_t element_count(const struct bind_row *row, const char *core) {
     if (row->shape == BIND_PLACES) {
         uint32_t count = row->max;
@@ -86,7 +89,7 @@ static uint64_t element_count(const struct bind_row *row, const char *core) {
     return row->shape == BIND_RING && count > row->max ? row->max : count;
 }
 
-/* Place in the array of the i-th element on the wire. */
+/* Returns the element of the struct's array that is encoded at position `i`. */
 static const char *element_at(const struct bind_row *row, const char *core, uint64_t count,
                               uint64_t i) {
     uint64_t place = i;
@@ -126,7 +129,7 @@ static void write_number(const ProtobufCFieldDescriptor *field, void *to, uint64
     }
 }
 
-/* A text in a fixed array of the struct, to which the message points. */
+/* Makes the message's field at `to` point to the text at `at`, which is an array in the struct. */
 static enum error_code write_text(const struct bind_row *row, const char *at, bool check, void *to,
                                   struct error *error) {
     size_t length = strnlen(at, row->size);
@@ -161,7 +164,7 @@ static enum error_code write_bytes(const struct bind_row *row, const char *core,
     return ERROR_OK;
 }
 
-/* One element at `at` of the struct into the place `to` of the message. */
+/* Converts one value, from the address `at` in the struct to the address `to` in the message. */
 static enum error_code write_element(const struct bind_row *row,
                                      const ProtobufCFieldDescriptor *field, struct arena *arena,
                                      const char *core, const char *at, bool check, void *to,
@@ -184,7 +187,8 @@ static enum error_code write_element(const struct bind_row *row,
     case BIND_BYTES:
         return write_bytes(row, core, at, check, to, error);
     case BIND_MESSAGE:
-        /* A lone message without content is left out; in an array it holds its place. */
+        /* An empty message is left out, unless it is an element of an array, where later
+         * elements must keep their indexes. */
         if (row->shape == BIND_ONE && bind_is_default(row->table, at)) {
             return ERROR_OK;
         }
@@ -198,7 +202,7 @@ static enum error_code write_element(const struct bind_row *row,
     return ERROR_INTERNAL;
 }
 
-static size_t wire_size(const ProtobufCFieldDescriptor *field) {
+size_t bind_element_size(const ProtobufCFieldDescriptor *field) {
     switch (field->type) {
     case PROTOBUF_C_TYPE_UINT64:
         return sizeof(uint64_t);
@@ -223,7 +227,7 @@ static enum error_code write_array(const struct bind_row *row,
         return error_set(error, ERROR_LIMIT, "%" PRIu64 " of them, at most %" PRIu32, count,
                          row->max);
     }
-    size_t size = wire_size(field);
+    size_t size = bind_element_size(field);
     char *array = arena_alloc(arena, (size_t)count * size);
     if (array == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory to encode");

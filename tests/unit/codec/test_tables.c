@@ -17,70 +17,42 @@
 
 #define ARENA_LIMIT (64 * 1024 * 1024)
 
-static const struct bind_table *const all_tables[] = {
-    &spec_region_table,
-    &status_range_table,
-    &spec_check_table,
-    &check_source_table,
-    &spec_zone_table,
-    &spec_record_table,
-    &spec_policy_table,
-    &spec_mongo_table,
-    &spec_capacity_table,
-    &spec_run_step_table,
-    &spec_run_input_table,
-    &run_input_table,
-    &spec_clock_change_table,
-    &spec_time_zone_table,
-    &spec_schedule_table,
-    &spec_latch_table,
-    &spec_runbook_table,
-    &spec_service_table,
-    &spec_record_value_table,
-    &gate_reading_table,
-    &cited_report_table,
-    &plan_step_table,
-    &plan_table,
-    &blob_table,
-    &origin_table,
-    &configured_node_table,
-    &node_table,
-    &opinion_table,
-    &opinion_row_table,
-    &suspect_table,
-    &step_table,
-    &execution_table,
-    &debt_table,
-    &service_table,
-    &override_table,
-    &client_table,
-    &event_table,
-    &move_table,
-    &outage_record_table,
-    &run_tally_table,
-    &run_day_table,
-    &spec_backup_table,
-    &spec_revision_table,
-    &lease_grant_table,
-    &lease_answer_table,
-    &report_program_table,
-    &lost_link_table,
-    &report_route_table,
-    &report_checks_table,
-    &report_head_table,
-    &report_opinion_table,
-    &report_window_table,
-    &mongo_optime_table,
-    &mongo_member_table,
-    &mongo_facts_table,
-    &mongo_view_table,
-    &roster_member_table,
-    &roster_table,
-    &run_step_table,
-    &run_table,
-    &spec_table,
-    &state_table,
-};
+/* Every table that the codec uses, found by following the rows from the outermost tables. */
+static const struct bind_table *all_tables[128];
+static size_t table_count;
+
+static void collect(const struct bind_table *table) {
+    for (size_t i = 0; i < table_count; i++) {
+        if (all_tables[i] == table) {
+            return;
+        }
+    }
+    assert_true(table_count < ARRAY_LENGTH(all_tables));
+    all_tables[table_count++] = table;
+    for (uint32_t i = 0; i < table->row_count; i++) {
+        if (table->rows[i].kind == BIND_MESSAGE) {
+            collect(table->rows[i].table);
+        }
+    }
+}
+
+static int collect_tables(void **state) {
+    static const struct bind_table *const outermost[] = {
+        &state_table,       &origin_table,        &lease_answer_table,
+        &report_head_table, &report_window_table, &report_opinion_table,
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(outermost); i++) {
+        collect(outermost[i]);
+    }
+    for (unsigned kind = 1; kind < COMMAND_KIND_END; kind++) {
+        if (kind != COMMAND_SPEC) {
+            assert_non_null(command_table(kind));
+            collect(command_table(kind));
+        }
+    }
+    return 0;
+}
 
 static bool type_fits(const struct bind_row *row, const ProtobufCFieldDescriptor *field) {
     switch (row->kind) {
@@ -129,12 +101,7 @@ TEST(each_row_is_its_field) {
     for (size_t i = 0; i < ARRAY_LENGTH(all_tables); i++) {
         assert_table_fits(all_tables[i]);
     }
-    for (unsigned kind = 1; kind < COMMAND_KIND_END; kind++) {
-        if (kind != COMMAND_SPEC) {
-            assert_non_null(command_table(kind));
-            assert_table_fits(command_table(kind));
-        }
-    }
+    assert_true(table_count >= 88);
     assert_null(command_table(0));
     assert_null(command_table(COMMAND_KIND_END));
 }
@@ -173,6 +140,16 @@ TEST(each_kind_has_its_field) {
 #endif
 
 #ifdef CAN_SEE_PADDING
+static const struct bind_table *table_of(const char *message) {
+    for (size_t i = 0; i < table_count; i++) {
+        if (text_equal(all_tables[i]->descriptor->short_name, message)) {
+            return all_tables[i];
+        }
+    }
+    fail_msg("no table binds the message %s", message);
+    return NULL;
+}
+
 /* Bytes of the struct that are bound by the table, set in `covered`. */
 static void cover(const struct bind_table *table, unsigned char *covered) {
     for (uint32_t i = 0; i < table->row_count; i++) {
@@ -228,55 +205,55 @@ static void assert_covers(const struct bind_table *table, const unsigned char *u
 #define COMMAND_BODY(member) __typeof__(((struct command *)0)->member)
 
 TEST(every_byte_of_core_is_bound) {
-    ASSERT_COVERS(struct spec_region, &spec_region_table);
-    ASSERT_COVERS(struct status_range, &status_range_table);
-    ASSERT_COVERS(struct spec_check, &spec_check_table);
-    ASSERT_COVERS(struct check_source, &check_source_table);
-    ASSERT_COVERS(struct spec_zone, &spec_zone_table);
-    ASSERT_COVERS(struct spec_record_value, &spec_record_value_table);
-    ASSERT_COVERS(struct spec_record, &spec_record_table);
-    ASSERT_COVERS(struct spec_policy, &spec_policy_table);
-    ASSERT_COVERS(struct spec_mongo, &spec_mongo_table);
-    ASSERT_COVERS(struct spec_capacity, &spec_capacity_table);
-    ASSERT_COVERS(struct spec_run_step, &spec_run_step_table);
-    ASSERT_COVERS(struct spec_run_input, &spec_run_input_table);
-    ASSERT_COVERS(struct run_input, &run_input_table);
-    ASSERT_COVERS(struct spec_latch, &spec_latch_table);
-    ASSERT_COVERS_LARGE(struct spec_runbook, &spec_runbook_table);
-    ASSERT_COVERS_LARGE(struct spec_service, &spec_service_table);
-    ASSERT_COVERS_LARGE(struct spec, &spec_table);
-    ASSERT_COVERS(struct gate_reading, &gate_reading_table);
-    ASSERT_COVERS(struct cited_report, &cited_report_table);
-    ASSERT_COVERS_LARGE(struct plan, &plan_table);
-    ASSERT_COVERS(__typeof__(((struct plan *)0)->steps[0]), &plan_step_table);
-    ASSERT_COVERS(struct blob, &blob_table);
-    ASSERT_COVERS(struct command_origin, &origin_table);
-    ASSERT_COVERS(__typeof__(((struct command_nodes *)0)->nodes[0]), &configured_node_table);
-    ASSERT_COVERS(struct node, &node_table);
-    ASSERT_COVERS(struct opinion, &opinion_table);
-    ASSERT_COVERS(__typeof__(((struct service *)0)->opinions[0]), &opinion_row_table);
-    ASSERT_COVERS(struct suspect, &suspect_table);
-    ASSERT_COVERS(struct step, &step_table);
-    ASSERT_COVERS_LARGE(struct execution, &execution_table);
-    ASSERT_COVERS(struct debt, &debt_table);
-    ASSERT_COVERS_LARGE(struct service, &service_table);
-    ASSERT_COVERS(struct override, &override_table);
-    ASSERT_COVERS(struct client, &client_table);
-    ASSERT_COVERS(struct event, &event_table);
-    ASSERT_COVERS(struct move, &move_table);
-    ASSERT_COVERS(struct run_step, &run_step_table);
-    ASSERT_COVERS_LARGE(struct run, &run_table);
-    ASSERT_COVERS_LARGE(struct state, &state_table);
-    ASSERT_COVERS(struct report_program, &report_program_table);
-    ASSERT_COVERS(struct lost_link, &lost_link_table);
-    ASSERT_COVERS(struct report_checks, &report_checks_table);
-    ASSERT_COVERS(struct reach_entry, &report_route_table);
-    ASSERT_COVERS(struct report_opinion, &report_opinion_table);
-    ASSERT_COVERS(struct report_window, &report_window_table);
-    ASSERT_COVERS(struct mongo_optime, &mongo_optime_table);
-    ASSERT_COVERS(struct mongo_member, &mongo_member_table);
-    ASSERT_COVERS_LARGE(struct mongo_facts, &mongo_facts_table);
-    ASSERT_COVERS_LARGE(struct mongo_view, &mongo_view_table);
+    ASSERT_COVERS(struct spec_region, table_of("SpecRegion"));
+    ASSERT_COVERS(struct status_range, table_of("StatusRange"));
+    ASSERT_COVERS(struct spec_check, table_of("SpecCheck"));
+    ASSERT_COVERS(struct check_source, table_of("CheckSource"));
+    ASSERT_COVERS(struct spec_zone, table_of("SpecZone"));
+    ASSERT_COVERS(struct spec_record_value, table_of("SpecRecordValue"));
+    ASSERT_COVERS(struct spec_record, table_of("SpecRecord"));
+    ASSERT_COVERS(struct spec_policy, table_of("SpecPolicy"));
+    ASSERT_COVERS(struct spec_mongo, table_of("SpecMongo"));
+    ASSERT_COVERS(struct spec_capacity, table_of("SpecCapacity"));
+    ASSERT_COVERS(struct spec_run_step, table_of("SpecRunStep"));
+    ASSERT_COVERS(struct spec_run_input, table_of("SpecRunInput"));
+    ASSERT_COVERS(struct run_input, table_of("RunInput"));
+    ASSERT_COVERS(struct spec_latch, table_of("SpecLatch"));
+    ASSERT_COVERS_LARGE(struct spec_runbook, table_of("SpecRunbook"));
+    ASSERT_COVERS_LARGE(struct spec_service, table_of("SpecService"));
+    ASSERT_COVERS_LARGE(struct spec, table_of("Spec"));
+    ASSERT_COVERS(struct gate_reading, table_of("GateReading"));
+    ASSERT_COVERS(struct cited_report, table_of("CitedReport"));
+    ASSERT_COVERS_LARGE(struct plan, table_of("Plan"));
+    ASSERT_COVERS(__typeof__(((struct plan *)0)->steps[0]), table_of("PlanStep"));
+    ASSERT_COVERS(struct blob, table_of("Blob"));
+    ASSERT_COVERS(struct command_origin, table_of("Origin"));
+    ASSERT_COVERS(__typeof__(((struct command_nodes *)0)->nodes[0]), table_of("ConfiguredNode"));
+    ASSERT_COVERS(struct node, table_of("Node"));
+    ASSERT_COVERS(struct opinion, table_of("Opinion"));
+    ASSERT_COVERS(__typeof__(((struct service *)0)->opinions[0]), table_of("OpinionRow"));
+    ASSERT_COVERS(struct suspect, table_of("Suspect"));
+    ASSERT_COVERS(struct step, table_of("Step"));
+    ASSERT_COVERS_LARGE(struct execution, table_of("Execution"));
+    ASSERT_COVERS(struct debt, table_of("Debt"));
+    ASSERT_COVERS_LARGE(struct service, table_of("Service"));
+    ASSERT_COVERS(struct override, table_of("Override"));
+    ASSERT_COVERS(struct client, table_of("Client"));
+    ASSERT_COVERS(struct event, table_of("Event"));
+    ASSERT_COVERS(struct move, table_of("MoveRow"));
+    ASSERT_COVERS(struct run_step, table_of("RunStep"));
+    ASSERT_COVERS_LARGE(struct run, table_of("Run"));
+    ASSERT_COVERS_LARGE(struct state, table_of("State"));
+    ASSERT_COVERS(struct report_program, table_of("ReportProgram"));
+    ASSERT_COVERS(struct lost_link, table_of("LostLink"));
+    ASSERT_COVERS(struct report_checks, table_of("ObservedChecks"));
+    ASSERT_COVERS(struct reach_entry, table_of("ReportRoute"));
+    ASSERT_COVERS(struct report_opinion, table_of("ObservedOpinion"));
+    ASSERT_COVERS(struct report_window, table_of("ObservedWindow"));
+    ASSERT_COVERS(struct mongo_optime, table_of("MongoOptime"));
+    ASSERT_COVERS(struct mongo_member, table_of("MongoMember"));
+    ASSERT_COVERS_LARGE(struct mongo_facts, table_of("MongoFacts"));
+    ASSERT_COVERS_LARGE(struct mongo_view, table_of("MongoView"));
     ASSERT_COVERS_LARGE(struct command_nodes, command_table(COMMAND_NODES));
     ASSERT_COVERS(COMMAND_BODY(leader), command_table(COMMAND_LEADER));
     ASSERT_COVERS(COMMAND_BODY(feature), command_table(COMMAND_FEATURE));
@@ -346,11 +323,6 @@ TEST(what_is_written_is_read_back) {
     for (size_t i = 0; i < ARRAY_LENGTH(all_tables); i++) {
         assert_round_trips(all_tables[i]);
     }
-    for (unsigned kind = 1; kind < COMMAND_KIND_END; kind++) {
-        if (kind != COMMAND_SPEC) {
-            assert_round_trips(command_table(kind));
-        }
-    }
 }
 
 /* At the limit an array is read and written, one beyond it is neither. */
@@ -378,7 +350,7 @@ TEST(counts_end_at_their_limits) {
     uint32_t seen = 0;
     for (size_t i = 0; i < ARRAY_LENGTH(all_tables); i++) {
         const struct bind_table *table = all_tables[i];
-        void *core = malloc(table->core_size);
+        void *core = malloc(table->core_size + 1); /* the empty command has no size */
         assert_non_null(core);
         for (uint32_t r = 0; r < table->row_count; r++) {
             if (table->rows[r].shape == BIND_COUNTED) {
@@ -389,4 +361,8 @@ TEST(counts_end_at_their_limits) {
         free(core);
     }
     assert_true(seen >= 10);
+}
+
+int main(void) {
+    return test_run_all(collect_tables, NULL);
 }

@@ -1,8 +1,9 @@
-/* Log entries: a batch of commands that were proposed together, as canonical protobuf (the rules
- * stand at the top of proto/noctua.proto). Pure functions of their input, from any thread.
+/* Encodes and decodes log entries. An entry is a batch of commands that were proposed together.
+ * The format is canonical protobuf, in which each value has only one valid encoding; the rules
+ * are at the top of proto/noctua.proto. The functions are pure, and any thread may call them.
  *
- * A decoded command is safe for core: each length, count, enum, place, text and number is within
- * its limit. Whether it makes sense is state_apply's business. */
+ * A decoded command is safe to pass to core, because each length, count, enum, index, text and
+ * number is within its limit. state_apply checks whether the command makes sense. */
 #ifndef CODEC_COMMAND_CODEC_H
 #define CODEC_COMMAND_CODEC_H
 
@@ -15,26 +16,27 @@
 
 #define CODEC_BATCH_VERSION 1
 #define CODEC_BATCH_COMMAND_MAX 256
-#define CODEC_BATCH_SIZE_MAX                                                                       \
-    (2 * 1024 * 1024) /* bytes; a spec with its text is the largest part                           \
-                       */
+/* In bytes. The largest command is a spec with its text. */
+#define CODEC_BATCH_SIZE_MAX (2 * 1024 * 1024)
 
 struct command_batch {
     struct command **commands;
     uint32_t count;
 };
 
-/* Appends one entry to `out`. Refuses what no node could read (ERROR_INVALID, ERROR_LIMIT), because
- * an entry that can't be decoded would stop the whole group; then `out` is as it was.
- * command.spec.text may be NULL when text_size is 0. */
+/* Appends one entry to `out`. Refuses commands that no node could decode (ERROR_INVALID,
+ * ERROR_LIMIT), because such an entry would stop the whole group. On failure `out` is unchanged.
+ * command.spec.text may be NULL if text_size is 0. */
 enum error_code codec_encode_batch(const struct command *const *commands, uint32_t count,
                                    struct buffer *out, struct error *error);
 
-/* The commands of one entry, on the heap; end with codec_batch_finish. Bytes behind the texts and
- * in unused places are zero.
- * ERROR_UNSUPPORTED: an unknown version, kind, field or enum value: a newer node wrote it.
- * ERROR_PROTOCOL: not an entry, or not canonical. ERROR_LIMIT, ERROR_INVALID: over a limit, out of
- * range. ERROR_NO_MEMORY. */
+/* Decodes one entry into commands on the heap, which codec_batch_finish frees. Unused array
+ * elements, and the bytes after each text, are zero.
+ *
+ * Returns ERROR_UNSUPPORTED for an unknown version, kind, field or enum value, which means that
+ * a newer node wrote the entry. Returns ERROR_PROTOCOL if the bytes aren't an entry in canonical
+ * form, ERROR_LIMIT or ERROR_INVALID if a value is too large or out of range, and
+ * ERROR_NO_MEMORY. */
 enum error_code codec_decode_batch(const void *bytes, size_t size_bytes, struct command_batch *ret,
                                    struct error *error);
 

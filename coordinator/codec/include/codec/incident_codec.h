@@ -22,12 +22,15 @@
 
 #define INCIDENT_REGION_PREFIX "region:"
 #define INCIDENT_SUBJECT_SIZE (sizeof INCIDENT_REGION_PREFIX - 1 + NAME_SIZE)
-#define INCIDENT_MAX 2048 /* every alarm for every service and region, and some that still end */
+/* Room for every alarm of every service and region, and for some that are being resolved. */
+#define INCIDENT_MAX 2048
 #define INCIDENT_TEXT_MAX ((size_t)INCIDENT_MAX * 128)
 
 struct incident_key {
     enum alarm alarm;
-    char subject[INCIDENT_SUBJECT_SIZE]; /* a service; the prefix and a region; "": the group */
+    /* A service's name, or INCIDENT_REGION_PREFIX and a region's name, or "" for the whole
+     * group. */
+    char subject[INCIDENT_SUBJECT_SIZE];
 };
 
 enum incident_receiver { INCIDENT_PAGERDUTY, INCIDENT_WEBHOOK, INCIDENT_RECEIVER_COUNT };
@@ -37,24 +40,24 @@ enum incident_known { INCIDENT_UNTOLD, INCIDENT_MAYBE_TOLD, INCIDENT_TOLD };
 
 struct incident {
     struct incident_key key;
-    bool holds; /* false: the end is on its way */
+    bool holds; /* false if the alarm is over, and its end is still being delivered */
     enum incident_known known[INCIDENT_RECEIVER_COUNT];
 };
 
 struct incident_list {
-    struct incident *items; /* free() */
+    struct incident *items; /* the caller frees this with free() */
     uint32_t count;
 };
 
 bool incident_key_equal(const struct incident_key *a, const struct incident_key *b);
 
-/* A list is its beginning, a line for each incident, and its end. */
+/* To write a list, call the first function, then the second for each incident, then the third. */
 void codec_begin_incidents(struct buffer *out);
 void codec_encode_incident(const struct incident *incident, struct buffer *out);
 void codec_end_incidents(struct buffer *out);
 
-/* Leaves out the alarms that only a later version knows, and ignores what follows the end.
- * ERROR_CORRUPT, ERROR_LIMIT, ERROR_NO_MEMORY. */
+/* Parses a list. Skips alarms that only a later version knows, and ignores any text after the
+ * line "end". Fails with ERROR_CORRUPT, ERROR_LIMIT or ERROR_NO_MEMORY. */
 enum error_code codec_decode_incidents(const void *bytes, size_t size_bytes,
                                        struct incident_list *ret, struct error *error);
 

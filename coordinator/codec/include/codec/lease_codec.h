@@ -10,11 +10,13 @@
 
 #define CODEC_LEASE_SIZE_MAX (64 * 1024) /* bytes */
 
-/* Appends the answer. Refuses what no node could read; then `out` is as it was. */
+/* Appends the answer to `out`. Refuses an answer that no node could decode, and then leaves
+ * `out` unchanged. */
 enum error_code codec_encode_lease(const struct lease_answer *answer, struct buffer *out,
                                    struct error *error);
 
-/* Reads one into `ret`, all of it; untouched on failure. Codes as codec_decode_batch. */
+/* Decodes an answer, and overwrites all of *ret. On failure *ret is unchanged. The errors are
+ * those of codec_decode_batch. */
 enum error_code codec_decode_lease(const void *bytes, size_t size_bytes, struct lease_answer *ret,
                                    struct error *error);
 

@@ -1,7 +1,8 @@
-/* Snapshots: the whole committed state as canonical protobuf, and its digest. Every field of
- * `struct state` is in it: same state, same bytes; another state, other bytes. Places beyond an
- * array's count are not part of the state and are never touched (they are mostly not resident).
- * Pure functions of their input, from any thread. */
+/* Encodes the whole committed state as a snapshot in canonical protobuf, and computes its
+ * digest. A snapshot has every member of `struct state`, so two states give the same bytes
+ * exactly if they are equal. Elements beyond an array's count aren't part of the state. They are
+ * never touched, so that their memory needn't become resident. The functions are pure, and any
+ * thread may call them. */
 #ifndef CODEC_STATE_CODEC_H
 #define CODEC_STATE_CODEC_H
 
@@ -15,15 +16,18 @@
 #define CODEC_SNAPSHOT_VERSION 1
 #define CODEC_SNAPSHOT_SIZE_MAX (64 * 1024 * 1024) /* bytes */
 
-/* Appends a snapshot to `out`. A state that no node could read back is refused with ERROR_INTERNAL
- * (our own mistake: name it in the log, and don't write the snapshot); then `out` is as it was. */
+/* Appends a snapshot to `out`. A state that no node could decode again is refused with
+ * ERROR_INTERNAL, and `out` is unchanged. That error means a bug: the caller should log it, and
+ * not write the snapshot. */
 enum error_code codec_encode_state(const struct state *state, struct buffer *out,
                                    struct error *error);
 
-/* Reads a snapshot into `into`, which is made all zero first: its pages are given back, so it must
- * be private memory (malloc's, not a file's). On failure its content is undefined and the caller
- * discards it. ERROR_UNSUPPORTED: of a newer format or feature level. ERROR_PROTOCOL, ERROR_LIMIT,
- * ERROR_INVALID: as codec_decode_batch. */
+/* Decodes a snapshot into `into`. That state is first zeroed by returning its pages to the
+ * kernel, so it must be private memory, as from malloc, and not a mapped file. On failure its
+ * content is undefined, and the caller must discard it.
+ *
+ * Returns ERROR_UNSUPPORTED for a newer format or feature level. ERROR_PROTOCOL, ERROR_LIMIT and
+ * ERROR_INVALID mean the same as for codec_decode_batch. */
 enum error_code codec_decode_state(const void *bytes, size_t size_bytes, struct state *into,
                                    struct error *error);
 
