@@ -12,7 +12,7 @@
 
 #include "base/text.h"
 #include "core/pending.h"
-#include "run_rules.h"
+#include "apply/apply.h"
 #include "words.h"
 
 /* --- the regions that may be writable --- */

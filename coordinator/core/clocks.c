@@ -37,17 +37,12 @@ static struct clock_agreement measure_agreement(const uint64_t now_ms[NODE_MAX],
                                                 uint32_t around) {
     assert(around < count && count <= NODE_MAX);
     struct clock_agreement found = {0, UINT64_MAX};
-    uint64_t sorted[NODE_MAX];
+    uint64_t off_ms[NODE_MAX];
     for (uint32_t n = 0; n < count; n++) {
-        uint64_t off_ms = now_ms[n] == 0 ? UINT64_MAX : apart_ms(now_ms[n], now_ms[around]);
-        uint32_t at = n;
-        for (; at > 0 && sorted[at - 1] > off_ms; at--) {
-            sorted[at] = sorted[at - 1];
-        }
-        sorted[at] = off_ms;
-        found.near += off_ms <= CLOCK_SPREAD_MAX_MS;
+        off_ms[n] = now_ms[n] == 0 ? UINT64_MAX : apart_ms(now_ms[n], now_ms[around]);
+        found.near += off_ms[n] <= CLOCK_SPREAD_MAX_MS;
     }
-    found.spread_ms = sorted[majority(count) - 1];
+    found.spread_ms = value_at_rank(off_ms, count, count - majority(count));
     return found;
 }
 

@@ -5,63 +5,30 @@
  *
  * A fence may stay at its target for years, and must remain readable. Never change these formats;
  * add a new format beside the old one instead. */
-#include <assert.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "core/execution.h"
 
-/* Appends text to a buffer that ends at `end`, truncating if necessary. Returns the position of the
- * terminating NUL. */
-static char *append(char *at, const char *end, const char *text) {
-    assert(at < end);
-    while (*text != '\0' && at + 1 < end) {
-        *at++ = *text++;
-    }
-    *at = '\0';
-    return at;
-}
-
-static char *append_u64(char *at, const char *end, uint64_t value) {
-    char digits[24];
-    char *first = digits + sizeof digits - 1;
-    *first = '\0';
-    do {
-        *--first = (char)('0' + value % 10);
-        value /= 10;
-    } while (value > 0);
-    return append(at, end, first);
-}
-
 void eid_format(char eid[EID_SIZE], const char *service, uint64_t incarnation, uint64_t epoch,
                 uint32_t step) {
-    const char *end = eid + EID_SIZE;
-    char *at = append(eid, end, service);
-    at = append(at, end, "/");
-    at = append_u64(at, end, incarnation);
-    at = append(at, end, ".");
-    at = append_u64(at, end, epoch);
-    at = append(at, end, "/");
-    (void)append_u64(at, end, step);
+    eid[0] = '\0';
+    (void)text_append(eid, EID_SIZE, "%s/%" PRIu64 ".%" PRIu64 "/%" PRIu32, service, incarnation,
+                      epoch, step);
 }
 
 void fence_format(char fence[FENCE_SIZE], const char *cluster, const char *eid) {
-    const char *end = fence + FENCE_SIZE;
-    char *at = append(fence, end, cluster);
-    at = append(at, end, "/");
-    (void)append(at, end, eid);
+    fence[0] = '\0';
+    (void)text_append(fence, FENCE_SIZE, "%s/%s", cluster, eid);
 }
 
 void fence_format_void(char fence[FENCE_SIZE], const char *cluster, const char *eid) {
-    const char *end = fence + FENCE_SIZE;
-    char *at = append(fence, end, "void(");
-    at = append(at, end, cluster);
-    at = append(at, end, "/");
-    at = append(at, end, eid);
-    (void)append(at, end, ")");
+    fence[0] = '\0';
+    (void)text_append(fence, FENCE_SIZE, "void(%s/%s)", cluster, eid);
 }
 
-/* Parses a decimal number as append_u64 writes it, and returns the position after the number.
+/* Parses a decimal number as eid_format writes it, and returns the position after the number.
  * Returns NULL if there is no number, if it has a leading zero, or if it is too large. */
 static const char *read_u64(const char *at, uint64_t *ret_value) {
     uint64_t value = 0;

@@ -3,7 +3,6 @@
 #include "core/message.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "apply/apply.h"
 #include "base/text.h"

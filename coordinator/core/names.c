@@ -7,7 +7,7 @@
 #include "core/state.h"
 
 #include "base/text.h"
-#include "plan_rules.h"
+#include "core/steady.h"
 
 static const char *word_at(const char *const *words, unsigned count, unsigned value) {
     return value < count && words[value] != NULL ? words[value] : "?";
@@ -72,9 +72,10 @@ const char *step_phase_text(enum step_phase phase) {
 static const struct {
     const char *word;
     bool manual;
+    enum gate_unit unit;
     const char *doc;
 } gate_table[] = {
-#define X(name, word, manual, doc) {word, manual, doc},
+#define X(name, word, manual, unit, doc) {word, manual, GATE_UNIT_##unit, doc},
     GATE_TABLE(X)
 #undef X
 };
@@ -117,28 +118,7 @@ bool gate_is_of_set(enum gate gate) {
 }
 
 enum gate_unit gate_unit(enum gate gate) {
-    switch (gate) {
-    case GATE_CONFIRMED:
-    case GATE_COOLDOWN:
-    case GATE_REPLICATION_LAG:
-    case GATE_MONGO_ELECTION:
-    case GATE_MONGO_OPLOG:
-    case GATE_CLOCK:
-        return GATE_UNIT_MS;
-    case GATE_VERDICT:
-    case GATE_OBSERVERS:
-    case GATE_TARGET_HEALTHY:
-        return GATE_UNIT_VOTES;
-    case GATE_FLAPPING:
-    case GATE_MONGO_MEMBER:
-    case GATE_MONGO_MAJORITY:
-    case GATE_MONGO_DATA:
-    case GATE_MONGO_ROLLBACK:
-    case GATE_DEBTS:
-        return GATE_UNIT_COUNT;
-    default:
-        return GATE_UNIT_NONE;
-    }
+    return (unsigned)gate < GATE_COUNT ? gate_table[gate].unit : GATE_UNIT_NONE;
 }
 
 static const struct {

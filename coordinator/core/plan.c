@@ -7,18 +7,22 @@
 #include <assert.h>
 #include <string.h>
 
-#include "apply/apply.h"
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/debts.h"
 #include "core/lease.h"
-#include "mongo/judge.h"
 #include "old_moves.h"
 #include "plan_rules.h"
 
-/* Appends a step and returns its index. The step's name is its kind's word plus the suffix, such as
- * "dns", "dns-2" or "adopt-set". */
-static uint32_t add_step(struct plan *plan, enum step_kind kind, const char *suffix) {
+static uint64_t step_bit(uint32_t step) {
+    return UINT64_C(1) << step;
+}
+
+/* Appends a step and returns its bit. The step's name is its kind's word plus the suffix, such as
+ * "dns", "dns-2" or "adopt-set". `target` is the number of the target that the step works on, or
+ * NONE_INDEX. */
+static uint64_t add_step(struct plan *plan, enum step_kind kind, const char *suffix,
+                         uint32_t target, uint64_t needs) {
     assert(plan->count < STEP_MAX);
     uint32_t i = plan->count++;
     const char *word = step_kinds[kind].word;
@@ -26,24 +30,22 @@ static uint32_t add_step(struct plan *plan, enum step_kind kind, const char *suf
     (void)TEXT_COPY(plan->steps[i].name, word);
     (void)text_copy(plan->steps[i].name + strlen(word), NAME_SIZE - strlen(word), suffix);
     plan->steps[i].kind = kind;
-    plan->steps[i].zone = NONE_INDEX;
+    plan->steps[i].zone = target;
+    plan->steps[i].needs = needs;
     plan->steps[i].debt = NONE_INDEX;
-    return i;
+    return step_bit(i);
 }
 
-/* Appends the step for the zone or debt with this index: "dns" for index 0, "dns-2" for index 1. */
-static uint32_t add_numbered(struct plan *plan, enum step_kind kind, uint32_t number) {
-    char suffix[] = {'-', (char)('1' + number), '\0'};
-    return add_step(plan, kind, number == 0 ? "" : suffix);
+/* Returns the suffix for the step at the zone or debt with this index, which makes the names "dns",
+ * "dns-2" and so on. */
+static const char *number_suffix(uint32_t index) {
+    static const char *const suffixes[] = {"", "-2", "-3", "-4", "-5", "-6", "-7", "-8"};
+    return suffixes[index];
 }
 
-_Static_assert(ZONE_MAX < 9 && DEBT_MAX < 9, "one digit is enough for a step's name");
+_Static_assert(ZONE_MAX <= 8 && DEBT_MAX <= 8, "each zone and debt has a suffix");
 _Static_assert(1 + DEBT_MAX + ZONE_MAX + 2 + 5 + CAPACITY_MAX + 1 <= STEP_MAX,
                "every derived plan fits");
-
-static uint64_t step_bit(uint32_t step) {
-    return UINT64_C(1) << step;
-}
 
 /* Appends a step such as "scale-app" or "lower-app" for each capacity in the bitmask. */
 static void add_scaling_steps(const struct spec_service *spec, enum step_kind kind,
@@ -55,9 +57,8 @@ static void add_scaling_steps(const struct spec_service *spec, enum step_kind ki
         }
         char suffix[NAME_SIZE] = "-";
         (void)text_copy(suffix + 1, sizeof suffix - 1, spec->capacity[i].name);
-        uint32_t step = add_step(plan, kind, suffix);
-        plan->steps[step].zone = TARGET_NUMBER_OF_CAPACITY + i;
-        plan->steps[step].continue_on_failure = kind == STEP_SCALE;
+        (void)add_step(plan, kind, suffix, TARGET_NUMBER_OF_CAPACITY + i, 0);
+        plan->steps[plan->count - 1].continue_on_failure = kind == STEP_SCALE;
     }
 }
 
@@ -72,7 +73,7 @@ static uint64_t add_capacity(const struct spec_service *spec, enum execution_kin
         return 0;
     }
     add_scaling_steps(spec, STEP_SCALE, UINT32_MAX, plan);
-    return step_bit(add_step(plan, STEP_CAPACITY, ""));
+    return add_step(plan, STEP_CAPACITY, "", NONE_INDEX, 0);
 }
 
 /* If this execution replaces a move that is still scaling up, appends the move's unfinished `scale`
@@ -94,11 +95,9 @@ static uint64_t add_latch(const struct spec_service *spec, enum step_kind kind, 
     if (!spec_has_latch(spec)) {
         return 0;
     }
-    uint32_t step = add_step(plan, kind, "-latch");
-    plan->steps[step].zone = TARGET_NUMBER_OF_LATCH;
-    plan->steps[step].needs = needs;
-    plan->steps[step].continue_on_failure = operation != EXECUTION_PREPARE;
-    return step_bit(step);
+    uint64_t bit = add_step(plan, kind, "-latch", TARGET_NUMBER_OF_LATCH, needs);
+    plan->steps[plan->count - 1].continue_on_failure = operation != EXECUTION_PREPARE;
+    return bit;
 }
 
 /* Appends the steps that write the fences at every zone, the replica set and the latch, or that
@@ -112,16 +111,10 @@ static uint64_t add_fence_steps(const struct spec_service *spec, enum execution_
         return add_latch(spec, kind, before, operation, plan);
     }
     for (uint32_t i = 0; i < spec->zone_count; i++) {
-        uint32_t step = add_numbered(plan, kind, i);
-        plan->steps[step].zone = i;
-        plan->steps[step].needs = before;
-        marks |= step_bit(step);
+        marks |= add_step(plan, kind, number_suffix(i), i, before);
     }
     if (spec_writes_config(&spec->mongo)) {
-        uint32_t step = add_step(plan, kind, "-set");
-        plan->steps[step].zone = TARGET_NUMBER_OF_SET;
-        plan->steps[step].needs = before;
-        marks |= step_bit(step);
+        marks |= add_step(plan, kind, "-set", TARGET_NUMBER_OF_SET, before);
     }
     (void)add_latch(spec, kind, before, operation, plan);
     return marks;
@@ -132,21 +125,10 @@ static uint64_t add_fence_steps(const struct spec_service *spec, enum execution_
 static void add_traffic(const struct spec_service *spec, enum execution_kind kind, uint64_t needs,
                         struct plan *plan) {
     for (uint32_t i = 0; i < spec->zone_count; i++) {
-        uint32_t step = add_numbered(plan, STEP_DNS, i);
-        plan->steps[step].zone = i;
-        plan->steps[step].needs = needs;
+        (void)add_step(plan, STEP_DNS, number_suffix(i), i, needs);
     }
     if (kind != EXECUTION_PREPARE) {
         (void)add_latch(spec, STEP_DNS, needs, kind, plan);
-    }
-}
-
-/* Makes the steps at the latch wait for the debts at the latch. No other step waits for those
- * debts, because the latch's region may be the one that has died, and because the next write to the
- * latch makes the old request void. */
-static void latch_waits_for(struct plan *plan, uint64_t debts) {
-    for (uint32_t i = 0; i < plan->count; i++) {
-        plan->steps[i].needs |= plan->steps[i].zone == TARGET_NUMBER_OF_LATCH ? debts : 0;
     }
 }
 
@@ -159,12 +141,6 @@ static bool passes_zone_debts(const struct state *state, uint32_t service, enum 
            (state->feature_level >= 4 || old_move_passes_zone_debts(state, service, to));
 }
 
-static void zones_wait_for(struct plan *plan, uint64_t debts) {
-    for (uint32_t i = 0; i < plan->count; i++) {
-        plan->steps[i].needs |= plan->steps[i].zone < ZONE_MAX ? debts : 0;
-    }
-}
-
 /* Bitmasks of the steps that settle debts, grouped by which steps must wait for them: all later
  * steps, only those at the latch, or only those at zones. */
 struct settle_steps {
@@ -175,26 +151,32 @@ static struct settle_steps add_debts(const struct service *service, bool prepare
                                      bool passes_zones, uint64_t needs, struct plan *plan) {
     struct settle_steps settle_steps = {0};
     for (uint32_t i = 0; i < debts_count(service); i++) {
-        uint32_t step = add_numbered(plan, STEP_SETTLE, i);
-        plan->steps[step].debt = i;
-        plan->steps[step].needs = needs;
+        uint64_t bit = add_step(plan, STEP_SETTLE, number_suffix(i), NONE_INDEX, needs);
+        plan->steps[plan->count - 1].debt = i;
         if (debts_target_of(service, i) == DEBT_AT_LATCH && !prepares) {
-            plan->steps[step].continue_on_failure = true;
-            settle_steps.latch |= step_bit(step);
+            plan->steps[plan->count - 1].continue_on_failure = true;
+            settle_steps.latch |= bit;
         } else if (passes_zones && debts_target_of(service, i) == DEBT_AT_ZONE) {
-            settle_steps.zones |= step_bit(step);
+            settle_steps.zones |= bit;
         } else {
-            settle_steps.all |= step_bit(step);
+            settle_steps.all |= bit;
         }
     }
     return settle_steps;
 }
 
-static uint32_t add_on_set(struct plan *plan, enum step_kind kind, uint64_t needs) {
-    uint32_t step = add_step(plan, kind, "");
-    plan->steps[step].zone = TARGET_NUMBER_OF_SET;
-    plan->steps[step].needs = needs;
-    return step;
+/* Makes the steps at the latch, and the steps at zones, wait for the debts that only they must wait
+ * for. No other step waits for the debts at the latch, because the latch's region may be the one
+ * that has died, and because the next write to the latch makes the old request void. */
+static void wait_for_own_debts(struct plan *plan, const struct settle_steps *debts) {
+    for (uint32_t i = 0; i < plan->count; i++) {
+        plan->steps[i].needs |= plan->steps[i].zone == TARGET_NUMBER_OF_LATCH ? debts->latch : 0;
+        plan->steps[i].needs |= plan->steps[i].zone < ZONE_MAX ? debts->zones : 0;
+    }
+}
+
+static uint64_t add_on_set(struct plan *plan, enum step_kind kind, uint64_t needs) {
+    return add_step(plan, kind, "", TARGET_NUMBER_OF_SET, needs);
 }
 
 /* Which steps a move takes at the replica set, and in which order. */
@@ -278,17 +260,17 @@ static bool may_prepare(const struct state *state, uint32_t service) {
 static uint64_t add_promotion(enum promotion promotion, uint64_t before, struct plan *plan) {
     uint64_t prefer = 0;
     if (promotion == PROMOTION_FORCED) {
-        before |= step_bit(add_on_set(plan, STEP_FORCE, before));
+        before |= add_on_set(plan, STEP_FORCE, before);
     } else if (prefers(promotion) && promotion != PROMOTION_FIRST) {
-        prefer = step_bit(add_on_set(plan, STEP_PREFER, before));
+        prefer = add_on_set(plan, STEP_PREFER, before);
     }
     if (promotion == PROMOTION_LAST) {
         before |= prefer;
     }
     if (promotes(promotion)) {
-        before |= step_bit(add_on_set(plan, STEP_PROMOTE, before));
+        before |= add_on_set(plan, STEP_PROMOTE, before);
     }
-    uint64_t write = step_bit(add_on_set(plan, STEP_WRITE, before));
+    uint64_t write = add_on_set(plan, STEP_WRITE, before);
     if (promotion == PROMOTION_FIRST) {
         (void)add_on_set(plan, STEP_PREFER, before);
     }
@@ -308,10 +290,9 @@ static bool has_before_switch(const struct state *state, uint32_t service, enum 
 /* Appends the step `before_switch`, and returns its bit. A failover goes on even if the step's
  * runbook fails, because users are no better off in the old region. */
 static uint64_t add_before_switch(enum execution_kind kind, uint64_t needs, struct plan *plan) {
-    uint32_t step = add_step(plan, STEP_BEFORE_SWITCH, "");
-    plan->steps[step].needs = needs;
-    plan->steps[step].continue_on_failure = kind == EXECUTION_FAILOVER;
-    return step_bit(step);
+    uint64_t bit = add_step(plan, STEP_BEFORE_SWITCH, "", NONE_INDEX, needs);
+    plan->steps[plan->count - 1].continue_on_failure = kind == EXECUTION_FAILOVER;
+    return bit;
 }
 
 enum core_error policy_plan(const struct state *state, uint32_t service, enum execution_kind kind,
@@ -344,9 +325,7 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     uint64_t before = kind == EXECUTION_SWITCHOVER ? capacity : 0;
     uint64_t lease = 0;
     if (lease_must_run_out(state, service, to)) {
-        uint32_t step = add_step(ret, STEP_LEASE, "");
-        ret->steps[step].needs = before;
-        lease = step_bit(step);
+        lease = add_step(ret, STEP_LEASE, "", NONE_INDEX, before);
     }
     struct settle_steps debts = {0};
     if ((skipped_gates & GATE_BIT(GATE_DEBTS)) == 0) {
@@ -370,15 +349,12 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
         return CORE_OK;
     }
     if (execution_kinds[kind].switches) {
-        uint32_t change = add_step(ret, STEP_SWITCH, "");
-        ret->steps[change].needs = before | lease | capacity;
-        before |= step_bit(change);
+        before |= add_step(ret, STEP_SWITCH, "", NONE_INDEX, before | lease | capacity);
     }
     if (!of_marks) {
         add_traffic(spec, kind, before & ~lease, ret);
     }
-    latch_waits_for(ret, debts.latch);
-    zones_wait_for(ret, debts.zones);
+    wait_for_own_debts(ret, &debts);
     continue_raise(state, service, kind, to, ret);
     return ret->count > 0 ? CORE_OK : CORE_PLAN;
 }
@@ -512,14 +488,9 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
     return true;
 }
 
-/* Returns the `needs` of the step whose bit is given, or 0 if there is no such step. */
+/* Returns the `needs` of the step whose bit is given. */
 static uint64_t needs_of(const struct plan *plan, uint64_t bit) {
-    for (uint32_t i = 0; i < plan->count; i++) {
-        if (step_bit(i) == bit) {
-            return plan->steps[i].needs;
-        }
-    }
-    return 0;
+    return plan->steps[__builtin_ctzll(bit)].needs;
 }
 
 /* Whether the plan has exactly the steps at the replica set that this kind of promotion calls for,

@@ -1,10 +1,11 @@
 /* Rules that the leader's policy and state_apply share inside core: whether a plan is sound,
- * whether a region can take a service, and how moves are counted for `cooldown` and `max_moves`. */
+ * what counts as evidence for a failover, whether a region and its replica set can take a
+ * service, and how moves are counted for `cooldown` and `max_moves`. */
 #ifndef CORE_PLAN_RULES_H
 #define CORE_PLAN_RULES_H
 
+#include "core/policy.h"
 #include "core/steady.h"
-#include "core/command.h"
 
 /* Whether a proposed plan may run. A sound plan first settles every debt, unless a person skipped
  * the gate `debts`. It waits for the lease to run out if the active region may hold one.
@@ -23,6 +24,35 @@
 bool plan_is_sound(const struct state *state, uint32_t service, enum execution_kind kind,
                    uint32_t to, uint32_t skipped_gates, const struct mongo_view *view,
                    const struct plan *plan);
+
+/* --- mongo/judge.c --- */
+
+/* Fills in the gates about the replica set for a move to the region `to`, and leaves the other
+ * gates unchanged. Without a replica set, these gates read GATE_NOT_APPLICABLE. */
+void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
+                      struct gate_reading gates[GATE_COUNT]);
+
+/* --- verdict/policy.c --- */
+
+/* The evidence for the decision to fail over. policy.c collects it from the nodes' reports and
+ * puts it into the DECIDE entry. gates.c evaluates the gates `verdict` and `confirmed` from it. */
+struct citations {
+    struct cited_report cited[NODE_MAX];
+    uint32_t count;
+    /* The regions that vote down, counting only reports that state_apply would accept as
+     * evidence. */
+    uint32_t votes;
+    /* Like `votes`, but also counting reports that are older than the last TICK entry. */
+    uint32_t votes_ignoring_tick;
+    /* A majority of all nodes has known of the suspicion for at least this long. Each node measures
+     * that time by its own clock, from when it applied the SUSPECT entry. */
+    uint64_t majority_age_ms;
+};
+
+/* Collects the nodes' newest reports as evidence for the service's open confirm window. *ret is all
+ * zero if no window is open or `input` is NULL. */
+void policy_cite(const struct state *state, const struct policy_input *input, uint32_t service,
+                 struct citations *ret);
 
 /* --- verdict/gates.c --- */
 /* Counts the services, other than this one, that are active in the region or are moving there. */

@@ -2,11 +2,10 @@
  * its schedule (a "slot") has come, or the runbook has the key `after` and a move has switched.
  * Each such occasion begins one run, or is recorded as missed. See invariant 29
  * (docs/internals/protocol.md). */
-#include <string.h>
 
 #include "base/text.h"
 #include "core/schedule.h"
-#include "run_rules.h"
+#include "apply/apply.h"
 #include "words.h"
 
 #define MISSED_MAX 1000 /* the most missed slots that one event counts */

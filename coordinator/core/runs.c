@@ -9,7 +9,6 @@
 #include "base/text.h"
 #include "core/pending.h"
 #include "core/run_nodes.h"
-#include "run_rules.h"
 #include "words.h"
 
 static struct run *find_run(struct state *state, uint64_t number) {

@@ -6,40 +6,31 @@
 
 #include "base/text.h"
 
-uint32_t spec_find_region(const struct spec *spec, const char *name) {
-    for (uint32_t i = 0; i < spec->region_count; i++) {
-        if (text_equal(spec->regions[i].name, name)) {
+/* Searches an array of `count` structs, each of which begins with its name. Returns the index of
+ * the first struct with this name, or NONE_INDEX. */
+static uint32_t find_named(const void *items, size_t item_size, uint32_t count, const char *name) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (text_equal((const char *)items + i * item_size, name)) {
             return i;
         }
     }
     return NONE_INDEX;
+}
+
+uint32_t spec_find_region(const struct spec *spec, const char *name) {
+    return find_named(spec->regions, sizeof *spec->regions, spec->region_count, name);
 }
 
 uint32_t spec_find_service(const struct spec *spec, const char *name) {
-    for (uint32_t i = 0; i < spec->service_count; i++) {
-        if (text_equal(spec->services[i].name, name)) {
-            return i;
-        }
-    }
-    return NONE_INDEX;
+    return find_named(spec->services, sizeof *spec->services, spec->service_count, name);
 }
 
 uint32_t spec_find_capacity(const struct spec_service *service, const char *name) {
-    for (uint32_t i = 0; i < service->capacity_count; i++) {
-        if (text_equal(service->capacity[i].name, name)) {
-            return i;
-        }
-    }
-    return NONE_INDEX;
+    return find_named(service->capacity, sizeof *service->capacity, service->capacity_count, name);
 }
 
 uint32_t spec_find_runbook(const struct spec_service *service, const char *name) {
-    for (uint32_t i = 0; i < service->runbook_count; i++) {
-        if (text_equal(service->runbooks[i].name, name)) {
-            return i;
-        }
-    }
-    return NONE_INDEX;
+    return find_named(service->runbooks, sizeof *service->runbooks, service->runbook_count, name);
 }
 
 bool spec_may_serve(const struct spec *spec, uint32_t service, uint32_t region) {
@@ -88,21 +79,11 @@ const char *spec_forbids_force(const struct spec_mongo *mongo) {
 }
 
 uint32_t spec_find_check(const struct spec_service *service, const char *name) {
-    for (uint32_t c = 0; c < service->check_count; c++) {
-        if (text_equal(service->checks[c].name, name)) {
-            return c;
-        }
-    }
-    return NONE_INDEX;
+    return find_named(service->checks, sizeof *service->checks, service->check_count, name);
 }
 
 uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name) {
-    for (uint32_t i = 0; i < runbook->input_count; i++) {
-        if (text_equal(runbook->inputs[i].name, name)) {
-            return i;
-        }
-    }
-    return NONE_INDEX;
+    return find_named(runbook->inputs, sizeof *runbook->inputs, runbook->input_count, name);
 }
 
 uint64_t spec_longest_ttl_ms(const struct spec_service *service) {

@@ -4,7 +4,7 @@
  * or after a list's last entry, may differ between nodes that hold the same spec, so they must
  * never decide anything. */
 #include "base/text.h"
-#include "spec_rules.h"
+#include "apply/apply.h"
 
 /* Each struct TAG gets a function TAG_is_equal(a, b, region_count). */
 /* NOLINTBEGIN(bugprone-macro-parentheses): the name of a member can't stand in parentheses. */

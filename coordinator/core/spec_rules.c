@@ -160,10 +160,8 @@ static const char *mongo_rule(const struct spec_service *service) {
     if (service->mode != MODE_OBSERVE && mongo->interval_ms > QUICK_INTERVAL_MAX_MS) {
         return "a replica set is asked too rarely to decide on: its interval is over 5s";
     }
-    for (uint32_t i = 0; i < service->check_count; i++) {
-        if (text_equal(service->checks[i].name, MONGO_CHECK_NAME)) {
-            return "a check has the name of the replica set's own";
-        }
+    if (spec_find_check(service, MONGO_CHECK_NAME) != NONE_INDEX) {
+        return "a check has the name of the replica set's own";
     }
     return NULL;
 }
@@ -185,10 +183,8 @@ static const char *capacity_rule(const struct spec_service *service) {
             capacity->enough_percent > 100 || capacity->ready_within_ms > TIME_MAX_MS) {
             return "a number of a capacity is out of range";
         }
-        for (uint32_t j = 0; j < i; j++) {
-            if (text_equal(capacity->name, service->capacity[j].name)) {
-                return "two capacities of a service have one name";
-            }
+        if (spec_find_capacity(service, capacity->name) != i) {
+            return "two capacities of a service have one name";
         }
     }
     return NULL;
@@ -359,10 +355,8 @@ static const char *service_rule(const struct spec *spec, const struct spec_servi
             service->checks[i].interval_ms > CRITICAL_INTERVAL_MAX_MS) {
             return "a critical check is too slow to decide on: its interval is over 30s";
         }
-        for (uint32_t j = 0; j < i; j++) {
-            if (text_equal(service->checks[i].name, service->checks[j].name)) {
-                return "two checks of a service have one name";
-            }
+        if (spec_find_check(service, service->checks[i].name) != i) {
+            return "two checks of a service have one name";
         }
     }
     if (!critical) {
@@ -391,10 +385,8 @@ const char *spec_broken_rule(const struct spec *spec) {
             (unsigned)spec->regions[i].role >= REGION_ROLE_COUNT) {
             return "a region's name or role is wrong";
         }
-        for (uint32_t j = 0; j < i; j++) {
-            if (text_equal(spec->regions[i].name, spec->regions[j].name)) {
-                return "two regions have one name";
-            }
+        if (spec_find_region(spec, spec->regions[i].name) != i) {
+            return "two regions have one name";
         }
     }
     for (uint32_t i = 0; i < spec->service_count; i++) {

@@ -383,7 +383,7 @@ DEAD_DESTINATION = {
     "records-pass-debts": Mutant(
         "the records of a failover don't wait for debts at zones",
         ["steps in their order (15)", "nothing of an older epoch (13, 16)"],
-        [(CORE + "plan.c", "    zones_wait_for(ret, debts.zones);\n", ""),
+        [(CORE + "plan.c", "< ZONE_MAX ? debts->zones : 0;", "< ZONE_MAX ? 0 : 0;"),
          (CORE + "plan.c", "passes_zones && !writes_records ?", "passes_zones ?")],
         world=(24, 100),
         options=("--with", "cold,errors,before-switch,lease,third-region"),

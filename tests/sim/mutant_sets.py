@@ -115,7 +115,7 @@ SET_MUTANTS = {
         ["a forced config is not undone (13)"],
         [("coordinator/driver/mongo/driver.c", "    return next > least ? next : least;",
           "    (void)least;\n    return next;"),
-         (CORE + "apply/step.c", "    if (c->forced_version <= (earlier == 0 ? 0 : earlier + MONGO_FORCE_JUMP)) {",
+         (CORE + "apply/left_out.c", "    if (c->forced_version <= (earlier == 0 ? 0 : earlier + MONGO_FORCE_JUMP)) {",
           "    (void)earlier;\n    if (c->forced_version == 0) {")],
         world=(4, 100),
         options=("--staged", "forced-dies"),

@@ -193,8 +193,8 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | {
     "override-ends-early": Mutant(
         "vetoes, pauses and maintenances end ten seconds before their time",
         ["none ends early (8)"],
-        [(CORE + "apply/facts.c", "held->until_ms > state->time_ms) {",
-          "held->until_ms > state->time_ms + 10000) {")],
+        [(CORE + "apply/operator_commands.c", "held->until_ms > a->state->time_ms) {",
+          "held->until_ms > a->state->time_ms + 10000) {")],
         world=(2, 100),
         options=("--wild",),
     ),
@@ -277,7 +277,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | {
     "one-clock": Mutant(
         "one clock moves committed time",
         ["committed time (18)"],
-        [(CORE + "apply/facts.c", "sorted[majority(c->count) - 1]", "sorted[0]")],
+        [(CORE + "apply/facts.c", "c->count, majority(c->count) - 1)", "c->count, 0)")],
         world=(1, 100),
         options=("--wild",),
     ),
@@ -438,7 +438,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | {
     "switch-without-copies": Mutant(
         "a service switches without waiting for capacity",
         ["users come to enough capacity (24)"],
-        [(CORE + "plan.c", "before | lease | capacity;", "before | lease;"),
+        [(CORE + "plan.c", "before | lease | capacity);", "before | lease);"),
          (CORE + "plan.c", "    return !must || needs_all(needs, facts->steps[STEP_CAPACITY]);",
           "    return true || !must || needs_all(needs, facts->steps[STEP_CAPACITY]);")],
         world=(9, 100),
@@ -476,7 +476,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | {
     "cancel-awaits-copies": Mutant(
         "a cancelled move goes on waiting for its copies",
         ["a cancel waits for no copies (24)"],
-        [(CORE + "apply/end.c", "    return execution->phase == EXECUTION_CANCELLING;\n}", "    return false;\n}")],
+        [(CORE + "apply/end.c", "has_failed || execution->phase == EXECUTION_CANCELLING;", "has_failed;")],
         world=(2, 100),
         options=("--with", "capacity"),
     ),

@@ -107,6 +107,26 @@ void history_add_move(struct apply *a, uint32_t service) {
     record_promotion_loss(a->state, service, move);
 }
 
+void array_remove(void *array, size_t element_size, uint32_t *count, uint32_t index) {
+    assert(index < *count);
+    char *element = (char *)array + index * element_size;
+    (*count)--;
+    memmove(element, element + element_size, (*count - index) * element_size);
+    memset((char *)array + *count * element_size, 0, element_size);
+}
+
+uint64_t value_at_rank(const uint64_t *values, uint32_t count, uint32_t rank) {
+    uint64_t sorted[NODE_MAX] = {0};
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t at = i;
+        for (; at > 0 && sorted[at - 1] < values[i]; at--) {
+            sorted[at] = sorted[at - 1];
+        }
+        sorted[at] = values[i];
+    }
+    return sorted[rank];
+}
+
 const char *region_name(const struct state *state, uint32_t region) {
     return region < state->spec.region_count ? state->spec.regions[region].name : "";
 }
@@ -144,10 +164,6 @@ enum core_error find_service_owned_by(const struct state *state, const struct co
 
 enum core_error find_owned_service(const struct apply *a, const char *name, uint32_t *ret_service) {
     return find_service_owned_by(a->state, &a->command->origin, name, ret_service);
-}
-
-static enum core_error apply_by_kind(struct apply *a) {
-    return command_kinds[a->command->kind].apply(a);
 }
 
 /* Returns the slot of state->clients that remembers the result of the last command of the client
@@ -203,7 +219,7 @@ static enum core_error apply_by_person(struct apply *a) {
         return error;
     }
     error = origin->role != ROLE_NODE && origin->role >= command_least_role(a->command->kind)
-                ? apply_by_kind(a)
+                ? command_kinds[a->command->kind].apply(a)
                 : CORE_ROLE;
     struct client *client = client_slot(a->state, origin->client_id);
     client->sequence = origin->sequence;
@@ -240,7 +256,7 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
     } else if (command_is_by_person(command->kind)) {
         error = apply_by_person(&a);
     } else {
-        error = apply_by_kind(&a);
+        error = command_kinds[command->kind].apply(&a);
     }
     if (error == CORE_OK) {
         repairs_withdraw(&a);

@@ -71,12 +71,7 @@ bool leaders_gates_pass(const struct state *state, const struct command_decide *
 bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip);
 
 /* step.c */
-enum core_error apply_intent(struct apply *a);
-enum core_error apply_attempt(struct apply *a);
-enum core_error apply_accepted(struct apply *a);
-enum core_error apply_closing(struct apply *a);
-enum core_error apply_outcome(struct apply *a);
-enum core_error apply_switch(struct apply *a);
+enum core_error apply_step(struct apply *a);
 /* Puts the step into its final phase, and frees its blobs (the stored state of its target before
  * and after the step). */
 void step_end(struct apply *a, struct step *step, enum step_phase phase);
@@ -93,6 +88,16 @@ void execution_give_way(struct apply *a, uint32_t service, enum move_ending endi
 void execution_note_withdrawal(struct apply *a, uint32_t service, const char *why);
 /* Calls execution_note_withdrawal, and then cancels the execution, which must be running. */
 void execution_withdraw(struct apply *a, uint32_t service, const char *why);
+
+/* left_out.c */
+
+/* Checks what an INTENT entry says about the members that a forced reconfiguration leaves out. */
+enum core_error left_out_check(const struct service *service, const struct step *step,
+                               const struct command_step *c);
+/* Records those members. Called for the INTENT entry of a step `force`. */
+void left_out_remember(struct service *service, const struct command_step *c);
+/* Called when a step `readmit` is done. */
+void left_out_note_readmission(struct service *service);
 
 /* repair.c */
 enum core_error apply_repair(struct apply *a);
@@ -168,6 +173,26 @@ void runs_note_end(struct apply *a, uint32_t service);
  * region or a capacity that the new spec removes or changes. */
 void runs_note_spec(struct apply *a, const struct spec *spec);
 
+/* Sets *ret to the index of the named runbook. Refuses a command that was made for another revision
+ * of the spec. Also checks hold_until_ms: it must lie in the future if the runbook has `moves:
+ * hold`, and must be 0 otherwise. */
+enum core_error run_find_runbook(const struct apply *a, uint32_t service, const char *name,
+                                 uint64_t spec_index, uint64_t hold_until_ms, uint32_t *ret);
+/* Returns the runbook's open run, or NULL if it has none. */
+struct run *run_find_open(const struct state *state, const char *service, const char *runbook);
+
+/* Begins a run in state->runs[run_index], and stops any open run that was there. The caller must
+ * have checked that the run may begin. If the run begins by itself, `starter` says what started it,
+ * such as WORDS_SCHEDULE. If a person started it with the entry RUN, `starter` is NULL. The entry's
+ * log index becomes the run's number, so one entry may begin only one run. */
+struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint32_t run_index,
+                      const char *starter);
+/* Sets a veto that holds the service's moves until until_ms, or until the run ends. */
+void run_hold_moves(struct apply *a, const struct run *run, uint64_t until_ms);
+/* Ends the run's current step for an outside reason, such as a move of the service, and puts the
+ * run into `phase`. `phase` is RUN_ASKS, or one of the phases of an ended run. */
+void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_phase phase);
+
 /* run_slots.c */
 enum core_error apply_slot(struct apply *a);
 /* Called after a switch that changed the active region or released the service. A runbook can ask,
@@ -217,6 +242,10 @@ enum core_error debt_add(struct apply *a, uint32_t service, uint32_t step_index)
  * have not begun end as lapsed. The caller must have validated the override, and checked that
  * state->overrides has room. */
 struct override *override_add(struct apply *a, const struct command_override *c);
+/* Called at each TICK entry. Ends each override (a veto, pause or maintenance) whose until_ms has
+ * been reached by committed time, the time in the log's TICK entries. */
+void overrides_end_expired(struct apply *a);
+
 /* Ends the override (a veto, pause or maintenance) that the log entry `index` added. Does nothing
  * if that override has ended already. */
 void override_drop(struct apply *a, uint64_t index);
@@ -225,6 +254,18 @@ void override_drop(struct apply *a, uint64_t index);
 /* Makes `spec` the state's spec, and moves the state of each service and region to the index that
  * its name has in the new spec. */
 void state_install_spec(struct state *state, const struct spec *spec);
+
+/* spec_equal.c */
+
+/* Whether service `ai` of spec `a` is the same as service `bi` of spec `b`, and both specs have the
+ * same regions in the same order. Runbooks and backups are not compared. Both specs must pass
+ * spec_broken_rule, so that their counts are within the limits. */
+bool spec_service_is_unchanged(const struct spec *a, uint32_t ai, const struct spec *b,
+                               uint32_t bi);
+
+/* Whether two schedules start their runs at the same times. The name of the time zone is ignored.
+ */
+bool spec_schedules_are_alike(const struct spec_schedule *a, const struct spec_schedule *b);
 
 /* apply.c */
 /* Appends an event to the ring buffer state->events, with the current entry's index, times, actor
@@ -244,6 +285,14 @@ enum core_error find_owned_service(const struct apply *a, const char *name, uint
 /* Like find_owned_service, for the person in `by` instead of the entry's author. */
 enum core_error find_service_owned_by(const struct state *state, const struct command_origin *by,
                                       const char *name, uint32_t *ret_service);
+
+/* Removes element `index` from an array of *count elements. The later elements move up, and the
+ * element that becomes unused is zeroed. */
+void array_remove(void *array, size_t element_size, uint32_t *count, uint32_t index);
+
+/* Returns the value that would be at index `rank` if the values were sorted with the largest first.
+ * There are at most NODE_MAX values, one for each node. */
+uint64_t value_at_rank(const uint64_t *values, uint32_t count, uint32_t rank);
 
 /* Returns "" if `region` is out of range, for example NONE_INDEX. */
 const char *region_name(const struct state *state, uint32_t region);

@@ -13,7 +13,6 @@
 #include "core/capacity.h"
 #include "core/errors.h"
 #include "core/move.h"
-#include "mongo/judge.h"
 #include "plan_rules.h"
 #include "words.h"
 
@@ -143,8 +142,7 @@ enum core_error check_overrides(const struct state *state, uint32_t service, uin
         state_override(state, OVERRIDE_PAUSE, name, NULL) != NULL) {
         return CORE_PAUSED;
     }
-    if ((skip & GATE_BIT(GATE_TARGET_MAINTENANCE)) == 0 &&
-        state_override(state, OVERRIDE_MAINTENANCE, name, region_name(state, to)) != NULL) {
+    if ((skip & GATE_BIT(GATE_TARGET_MAINTENANCE)) == 0 && under_maintenance(state, service, to)) {
         return CORE_MAINTENANCE;
     }
     return CORE_OK;
@@ -197,8 +195,7 @@ static enum core_error check_automatic_gates(const struct apply *a) {
     if (suspect->rejected) {
         return CORE_VETOED;
     }
-    uint64_t end_ms = service_last_move_ms(state, c->service);
-    if (end_ms != 0 && state->time_ms < end_ms + spec->policy.cooldown_ms) {
+    if (state->time_ms < policy_cooldown_end_ms(state, c->service)) {
         return CORE_GATE;
     }
     if (service_recent_moves(state, c->service) >= spec->policy.max_moves) {
@@ -410,11 +407,9 @@ static bool is_blocked_by_open_operation(const struct service *service, enum exe
  * region isn't suspected, the service isn't half-moved, no operation is open, and the cooldown
  * after the last move is over. */
 static bool may_lower_standby(const struct state *state, uint32_t service) {
-    uint64_t end_ms = service_last_move_ms(state, service);
-    uint64_t cooldown_ms = state->spec.services[service].policy.cooldown_ms;
     const struct service *s = &state->services[service];
     return !s->suspect.open && !s->half_moved && !execution_is_open(&s->execution) &&
-           (end_ms == 0 || state->time_ms >= end_ms + cooldown_ms);
+           state->time_ms >= policy_cooldown_end_ms(state, service);
 }
 
 static enum core_error check_move(const struct apply *a, const struct command_move *c,

@@ -3,7 +3,6 @@
  * for the service, such as being half-moved. The other files of apply call it whenever they have
  * ended a step or given up an execution. */
 #include <assert.h>
-#include <string.h>
 
 #include "apply.h"
 #include "base/text.h"
@@ -66,12 +65,8 @@ static enum execution_result compute_execution_result(const struct execution *ex
 
 /* Returns true if the execution has waited for the old region's lease to run out. */
 static bool lease_was_outlasted(const struct execution *execution) {
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        if (execution->steps[i].kind == STEP_LEASE) {
-            return step_satisfies(&execution->steps[i]);
-        }
-    }
-    return false;
+    const struct step *lease = execution_find_step(execution, STEP_LEASE);
+    return lease != NULL && step_satisfies(lease);
 }
 
 /* Returns true if the execution may have made its destination writable, or may still do so,
@@ -199,13 +194,9 @@ void execution_withdraw(struct apply *a, uint32_t service, const char *why) {
 /* Returns true if the execution is being cancelled or its switch has failed. No users will then
  * come to the destination, so there is no need to scale it up any further. */
 static bool needs_no_capacity(const struct execution *execution) {
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        const struct step *step = &execution->steps[i];
-        if (step->kind == STEP_SWITCH && step_is_ended(step->phase) && step->phase != STEP_DONE) {
-            return true;
-        }
-    }
-    return execution->phase == EXECUTION_CANCELLING;
+    const struct step *change = execution_find_step(execution, STEP_SWITCH);
+    bool has_failed = change != NULL && step_is_ended(change->phase) && change->phase != STEP_DONE;
+    return has_failed || execution->phase == EXECUTION_CANCELLING;
 }
 
 void execution_settle(struct apply *a, uint32_t service) {

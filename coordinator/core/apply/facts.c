@@ -27,28 +27,15 @@ void unsuspect(struct apply *a, uint32_t service, const char *why) {
     lapse(a, service, why);
 }
 
-static bool bytes_are_zero(const uint8_t *bytes, size_t size) {
-    for (size_t i = 0; i < size; i++) {
-        if (bytes[i] != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Refuses a change of a node's region, or of the ID of its data directory (`storage`), once these
- * are known. A new region would silently move the node's vote to that region. A new ID means that
- * the directory was wiped, and such a node is no longer the same node. */
-static enum core_error check_node_kept(const struct node *old, const char *region,
-                                       const uint8_t storage[16]) {
-    if (old->region[0] != '\0' && !text_equal(old->region, region)) {
-        return CORE_CHANGED;
-    }
-    if (!bytes_are_zero(old->storage, sizeof old->storage) &&
-        memcmp(old->storage, storage, sizeof old->storage) != 0) {
-        return CORE_CHANGED;
-    }
-    return CORE_OK;
+/* Returns true if the entry keeps the node's region and the ID of its data directory (`storage`).
+ * Neither may change once it is known. A new region would silently move the node's vote to that
+ * region. A new ID means that the directory was wiped, and such a node is no longer the same node.
+ */
+static bool node_is_kept(const struct node *old, const struct configured_node *new) {
+    static const uint8_t unknown[sizeof old->storage];
+    bool keeps_region = old->region[0] == '\0' || text_equal(old->region, new->region);
+    return keeps_region && (memcmp(old->storage, unknown, sizeof unknown) == 0 ||
+                            memcmp(old->storage, new->storage, sizeof unknown) == 0);
 }
 
 static enum core_error check_nodes(const struct apply *a) {
@@ -64,7 +51,7 @@ static enum core_error check_nodes(const struct apply *a) {
         (c->incarnation != state->incarnation || !text_equal(c->cluster, state->cluster))) {
         return CORE_CHANGED;
     }
-    /* Both the leader's policy (verdict/policy.c) and the code that adds or removes nodes
+    /* Both the leader's policy (verdict/node_facts.c) and the code that adds or removes nodes
      * (replica/members.c) propose NODES entries. Refuse an entry that was made from an outdated
      * list of nodes, because it would undo the change that was committed in between. */
     if (c->nodes_index != state->nodes_index) {
@@ -81,12 +68,8 @@ static enum core_error check_nodes(const struct apply *a) {
             }
         }
         uint32_t old = state_find_node(state, c->nodes[i].id);
-        if (old != NONE_INDEX) {
-            enum core_error error =
-                check_node_kept(&state->nodes[old], c->nodes[i].region, c->nodes[i].storage);
-            if (error != CORE_OK) {
-                return error;
-            }
+        if (old != NONE_INDEX && !node_is_kept(&state->nodes[old], &c->nodes[i])) {
+            return CORE_CHANGED;
         }
     }
     return CORE_OK;
@@ -265,10 +248,8 @@ static void derive_unsuspect(struct apply *a) {
         } else if (is_alive_again && service->suspect.of_errors) {
             unsuspect(a, s, WORDS_ERRORS_OVER);
         } else if (is_alive_again) {
-            /* Record the time of this false alarm in the ring buffer unsuspect_ms. Store at least
-             * 1, because 0 marks an unused element. */
-            service->unsuspect_ms[service->unsuspect_next] =
-                state->time_ms > 0 ? state->time_ms : 1;
+            /* Record the time of this false alarm in the ring buffer unsuspect_ms. */
+            service->unsuspect_ms[service->unsuspect_next] = committed_time_nonzero(state);
             service->unsuspect_next = (service->unsuspect_next + 1) % RECENT_MOVE_MAX;
             unsuspect(a, s, WORDS_ALIVE);
         } else if (votes.down >= votes.need && votes_down_since_suspect(state, s) < votes.need) {
@@ -357,27 +338,6 @@ enum core_error apply_expire(struct apply *a) {
     return CORE_OK;
 }
 
-/* Removes each override (a veto, pause or maintenance) that has expired. An override expires when
- * committed time, the time in the log's TICK entries, reaches its until_ms. */
-static void end_expired_overrides(struct apply *a) {
-    struct state *state = a->state;
-    for (uint32_t i = 0; i < state->override_count;) {
-        struct override *held = &state->overrides[i];
-        if (held->until_ms == 0 || held->until_ms > state->time_ms) {
-            i++;
-            continue;
-        }
-        struct event *event = event_add(a, EVENT_OVERRIDE_END);
-        event->value = held->kind;
-        memcpy(event->service, held->service, sizeof event->service);
-        memcpy(event->region, held->region, sizeof event->region);
-        (void)TEXT_COPY(event->detail, WORDS_ITS_TIME);
-        state->override_count--;
-        memmove(held, held + 1, (state->override_count - i) * sizeof *held);
-        memset(&state->overrides[state->override_count], 0, sizeof *held);
-    }
-}
-
 /* Corrects the start time of each move that a person has ordered since the previous TICK entry.
  * Committed time advances only with TICKs, so it may have been days out of date when the move was
  * opened. The first TICK after the order gives the real start time. */
@@ -401,19 +361,12 @@ enum core_error apply_tick(struct apply *a) {
     if (c->count != state->node_count) {
         return CORE_CHANGED;
     }
-    /* Sort the clocks, the latest first. */
-    uint64_t sorted[NODE_MAX] = {0};
     for (uint32_t i = 0; i < c->count; i++) {
         if (c->clock_ms[i] > TIME_MAX_MS) {
             return CORE_MALFORMED;
         }
-        uint32_t at = i;
-        for (; at > 0 && sorted[at - 1] < c->clock_ms[i]; at--) {
-            sorted[at] = sorted[at - 1];
-        }
-        sorted[at] = c->clock_ms[i];
     }
-    uint64_t reached = sorted[majority(c->count) - 1];
+    uint64_t reached = value_at_rank(c->clock_ms, c->count, majority(c->count) - 1);
     if (reached > state->time_ms) {
         state->time_ms = reached;
     }
@@ -421,10 +374,10 @@ enum core_error apply_tick(struct apply *a) {
     state->tick_index = a->index;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if (state->services[s].last_move_end_ms == MOVE_END_UNTIMED_MS) {
-            state->services[s].last_move_end_ms = state->time_ms > 0 ? state->time_ms : 1;
+            state->services[s].last_move_end_ms = committed_time_nonzero(state);
         }
     }
-    end_expired_overrides(a);
+    overrides_end_expired(a);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         standing_note_time(state, s, reached);
         move_end_if_due(a, s);
@@ -452,8 +405,7 @@ enum core_error apply_suspect(struct apply *a) {
     if (state->tick_index < state->leader_index) {
         return CORE_NO_TICK;
     }
-    if (state_override(state, OVERRIDE_MAINTENANCE, service->name, region_name(state, region)) !=
-        NULL) {
+    if (under_maintenance(state, s, region)) {
         return CORE_MAINTENANCE;
     }
     struct votes votes;

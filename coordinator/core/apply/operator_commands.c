@@ -10,7 +10,6 @@
 #include "core/capacity.h"
 #include "core/move.h"
 #include "core/pending.h"
-#include "spec_rules.h"
 #include "words.h"
 
 static bool latch_is_kept(const struct spec *from, uint32_t old, const struct spec *to,
@@ -236,24 +235,40 @@ enum core_error apply_override(struct apply *a) {
     return CORE_OK;
 }
 
-static void note_override_end(struct apply *a, enum override_kind kind, const char *service,
-                              const char *region) {
+static struct event *note_override_end(struct apply *a, enum override_kind kind,
+                                       const char *service, const char *region) {
     struct event *event = event_add(a, EVENT_OVERRIDE_END);
     event->value = kind;
     (void)TEXT_COPY(event->service, service);
     (void)TEXT_COPY(event->region, region);
+    return event;
+}
+
+/* Removes state->overrides[i], and returns the event that records its end. */
+static struct event *remove_override(struct apply *a, uint32_t i) {
+    struct state *state = a->state;
+    const struct override *held = &state->overrides[i];
+    struct event *event = note_override_end(a, held->kind, held->service, held->region);
+    array_remove(state->overrides, sizeof *held, &state->override_count, i);
+    return event;
+}
+
+void overrides_end_expired(struct apply *a) {
+    for (uint32_t i = 0; i < a->state->override_count;) {
+        const struct override *held = &a->state->overrides[i];
+        if (held->until_ms == 0 || held->until_ms > a->state->time_ms) {
+            i++;
+        } else {
+            struct event *event = remove_override(a, i);
+            (void)TEXT_COPY(event->detail, WORDS_ITS_TIME);
+        }
+    }
 }
 
 void override_drop(struct apply *a, uint64_t index) {
-    struct state *state = a->state;
-    for (uint32_t i = 0; i < state->override_count; i++) {
-        struct override held = state->overrides[i];
-        if (held.index == index) {
-            state->override_count--;
-            memmove(&state->overrides[i], &state->overrides[i + 1],
-                    (state->override_count - i) * sizeof held);
-            memset(&state->overrides[state->override_count], 0, sizeof held);
-            note_override_end(a, held.kind, held.service, held.region);
+    for (uint32_t i = 0; i < a->state->override_count; i++) {
+        if (a->state->overrides[i].index == index) {
+            (void)remove_override(a, i);
             return;
         }
     }
@@ -295,7 +310,7 @@ enum core_error apply_override_end(struct apply *a) {
     }
     memset(&state->overrides[kept], 0, (count - kept) * sizeof state->overrides[0]);
     state->override_count = kept;
-    note_override_end(a, c->kind, c->service, c->region);
+    (void)note_override_end(a, c->kind, c->service, c->region);
     return CORE_OK;
 }
 

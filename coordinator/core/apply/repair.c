@@ -46,10 +46,6 @@ static enum core_error check_repair_conditions(const struct state *state, uint32
     return error == CORE_OK ? CORE_OK : refuse_repair(error, core_error_text(error), ret_why);
 }
 
-static bool is_open_raise(const struct step *step) {
-    return step->kind == STEP_SCALE && !step_is_ended(step->phase);
-}
-
 /* Returns true if the execution has an open step other than `scale`. Such a step keeps a repair
  * from beginning. Open `scale` steps don't, because the repair takes them over from the last
  * move. */
@@ -141,9 +137,11 @@ static void add_repair_step(struct plan *plan, const char *name, enum step_kind 
     plan->steps[i].continue_on_failure = kind == STEP_SCALE;
 }
 
-/* Plans a step `dns` for each zone in the bit set `zones`, and continues the open `scale` steps of
- * the last execution. The other zones and the latch are not changed. */
-static void plan_repair(const struct execution *last, uint32_t zones, struct plan *ret) {
+/* Plans a step `dns` for each zone in the bit set `zones`, and continues the open `scale` steps
+ * of the last execution. The other zones and the latch are not changed. Returns false if the
+ * steps don't fit into a plan, or if a `scale` step has no capacity. Only a damaged snapshot can
+ * cause that. */
+static bool plan_repair(const struct execution *last, uint32_t zones, struct plan *ret) {
     memset(ret, 0, sizeof *ret);
     for (uint32_t z = 0; z < ZONE_MAX; z++) {
         const char numbered[] = {'d', 'n', 's', '-', (char)('1' + z), '\0'};
@@ -152,10 +150,16 @@ static void plan_repair(const struct execution *last, uint32_t zones, struct pla
         }
     }
     for (uint32_t i = 0; i < last->step_count; i++) {
-        if (is_open_raise(&last->steps[i])) {
-            add_repair_step(ret, last->steps[i].name, STEP_SCALE, last->steps[i].zone);
+        const struct step *step = &last->steps[i];
+        if (step->kind != STEP_SCALE || step_is_ended(step->phase)) {
+            continue;
         }
+        if (ret->count == STEP_MAX || step->zone - TARGET_NUMBER_OF_CAPACITY >= CAPACITY_MAX) {
+            return false;
+        }
+        add_repair_step(ret, step->name, STEP_SCALE, step->zone);
     }
+    return true;
 }
 
 enum core_error apply_repair(struct apply *a) {
@@ -166,7 +170,9 @@ enum core_error apply_repair(struct apply *a) {
     }
     struct service *s = &a->state->services[c->service];
     struct plan plan;
-    plan_repair(&s->execution, c->zones, &plan);
+    if (!plan_repair(&s->execution, c->zones, &plan)) {
+        return CORE_PLAN;
+    }
     struct execution *execution =
         open_execution(a, c->service, s->active, EXECUTION_REPAIR, c->epoch, &plan);
     /* A repair begins at once, without waiting in the phase DECIDED. It has no confirm window whose

@@ -9,7 +9,6 @@
 
 #include "apply.h"
 #include "base/text.h"
-#include "spec_rules.h"
 
 /* Copies the used elements of a list, and zeroes the elements that are no longer used. The rest of
  * the array is left alone: the arrays are large, and memory that is never written needn't be
@@ -121,9 +120,8 @@ static void reindex_regions(struct service *service, const struct spec *from,
 /* Moves what is stored about each capacity to the capacity's index in the new spec. A capacity that
  * keeps its name keeps its recorded peak (the most copies that lately ran in the active region),
  * and the numbers of copies that the last move asked for. */
-static void reindex_peaks(struct service *service, const struct spec *from, const struct spec *to) {
-    const struct spec_service *old = &from->services[spec_find_service(from, service->name)];
-    const struct spec_service *new = &to->services[spec_find_service(to, service->name)];
+static void reindex_peaks(struct service *service, const struct spec_service *old,
+                          const struct spec_service *new) {
     uint32_t kept[CAPACITY_MAX] = {0};
     struct raise raise = {.epoch = service->raise.epoch, .wall_ms = service->raise.wall_ms};
     for (uint32_t i = 0; i < old->capacity_count; i++) {
@@ -142,10 +140,8 @@ static void reindex_peaks(struct service *service, const struct spec *from, cons
 /* Moves each runbook's record (the history of its runs and scheduled times) to the runbook's index
  * in the new spec. A runbook that keeps its name keeps its record. If its schedule has changed, the
  * past scheduled times are forgotten, and the new schedule counts from now. */
-static void reindex_runbook_records(struct service *service, const struct spec *from,
-                                    const struct spec *to) {
-    const struct spec_service *old = &from->services[spec_find_service(from, service->name)];
-    const struct spec_service *new = &to->services[spec_find_service(to, service->name)];
+static void reindex_runbook_records(struct service *service, const struct spec_service *old,
+                                    const struct spec_service *new) {
     struct runbook_record kept[RUNBOOK_MAX];
     memset(kept, 0, sizeof kept);
     for (uint32_t i = 0; i < new->runbook_count; i++) {
@@ -167,18 +163,6 @@ static void reindex_runbook_records(struct service *service, const struct spec *
     memcpy(service->records, kept, sizeof kept);
 }
 
-/* Forgets the roster (the recorded members of the service's replica set) if the new spec changes
- * the set's `uri`. The new `uri` may lead to another replica set, even if the set's name is the
- * same. */
-static void reset_roster_if_changed(struct service *service, const struct spec *from,
-                                    const struct spec *to) {
-    const struct spec_mongo *old = &from->services[spec_find_service(from, service->name)].mongo;
-    const struct spec_mongo *new = &to->services[spec_find_service(to, service->name)].mongo;
-    if (!text_equal(old->uri, new->uri)) {
-        memset(&service->roster, 0, sizeof service->roster);
-    }
-}
-
 /* Drops the service's debts whose target is the replica set. Settling them would write the set's
  * config, which the new spec forbids because its `steer` isn't `config`. */
 static void drop_debts_of_set(struct service *service) {
@@ -194,10 +178,8 @@ static void drop_debts_of_set(struct service *service) {
 
 /* If the new spec changes the replica set's `uri` or `steer` (how much a move does to the set), the
  * set counts as one that has not been adopted yet. */
-static void reset_set_fence_if_changed(struct service *service, const struct spec *from,
-                                       const struct spec *to) {
-    const struct spec_mongo *old = &from->services[spec_find_service(from, service->name)].mongo;
-    const struct spec_mongo *new = &to->services[spec_find_service(to, service->name)].mongo;
+static void reset_set_fence_if_changed(struct service *service, const struct spec_mongo *old,
+                                       const struct spec_mongo *new) {
     if (!text_equal(old->uri, new->uri) || old->steer != new->steer) {
         service->set_is_new = true;
         service->set_fence_restored = false;
@@ -240,12 +222,20 @@ void state_install_spec(struct state *state, const struct spec *spec) {
     assert(spec->region_count <= REGION_MAX);
     uint32_t count = drop_removed(state, spec);
     for (uint32_t i = 0; i < count; i++) {
-        reindex_regions(&state->services[i], &state->spec, spec);
-        reindex_peaks(&state->services[i], &state->spec, spec);
-        reindex_runbook_records(&state->services[i], &state->spec, spec);
-        reset_roster_if_changed(&state->services[i], &state->spec, spec);
+        struct service *service = &state->services[i];
+        const struct spec_service *old =
+            &state->spec.services[spec_find_service(&state->spec, service->name)];
+        const struct spec_service *new = &spec->services[spec_find_service(spec, service->name)];
+        reindex_regions(service, &state->spec, spec);
+        reindex_peaks(service, old, new);
+        reindex_runbook_records(service, old, new);
+        if (!text_equal(old->mongo.uri, new->mongo.uri)) {
+            /* Forget the recorded members of the replica set. The new `uri` may lead to another
+             * set, even if the set's name is the same. */
+            memset(&service->roster, 0, sizeof service->roster);
+        }
         if (state->feature_level >= 3) {
-            reset_set_fence_if_changed(&state->services[i], &state->spec, spec);
+            reset_set_fence_if_changed(service, &old->mongo, &new->mongo);
         }
     }
     for (uint32_t i = 0; i < spec->service_count; i++) {

@@ -14,28 +14,6 @@
 #include "core/move.h"
 #include "core/pending.h"
 #include "plan_rules.h"
-#include "words.h"
-
-/* Finds the service and the step that the entry names. The step must belong to the open
- * execution. */
-static enum core_error find_step(const struct apply *a, struct service **ret_service,
-                                 struct step **ret_step) {
-    const struct command_step *c = &a->command->step;
-    if (c->service >= a->state->spec.service_count) {
-        return CORE_NO_SERVICE;
-    }
-    struct service *service = &a->state->services[c->service];
-    struct execution *execution = &service->execution;
-    if (!execution_is_open(execution) || execution->epoch != c->epoch) {
-        return CORE_NOT_OPEN;
-    }
-    if (c->step >= execution->step_count) {
-        return CORE_NO_STEP;
-    }
-    *ret_service = service;
-    *ret_step = &execution->steps[c->step];
-    return CORE_OK;
-}
 
 /* Checks the fence in an INTENT entry, which begins a step. The leader has read that fence at the
  * step's target.
@@ -177,107 +155,6 @@ static bool has_two_blobs_free(const struct state *state) {
     return count == 2;
 }
 
-static void left_out_remove(struct service *service, const char *host) {
-    for (uint32_t i = 0; i < service->left_out_count; i++) {
-        if (text_equal(service->left_out[i].host, host)) {
-            service->left_out_count--;
-            memmove(&service->left_out[i], &service->left_out[i + 1],
-                    (service->left_out_count - i) * sizeof service->left_out[0]);
-            memset(&service->left_out[service->left_out_count], 0, sizeof service->left_out[0]);
-            return;
-        }
-    }
-}
-
-static bool is_left_out(const struct command_step *c, const char *host) {
-    bool found = false;
-    for (uint32_t i = 0; i < c->left_out_count; i++) {
-        found = found || text_equal(c->left_out[i].host, host);
-    }
-    return found;
-}
-
-/* Checks the INTENT entry's list of the members that a forced reconfiguration leaves out of the
- * replica set. The list must name exactly the members that were declared dead. Each must come with
- * its part of the set's config, in a valid size. For any step other than `force`, the list must be
- * empty. */
-static enum core_error check_left_out(const struct service *service, const struct step *step,
-                                      const struct command_step *c) {
-    if (step->kind != STEP_FORCE) {
-        return c->left_out_count == 0 && c->forced_version == 0 ? CORE_OK : CORE_MALFORMED;
-    }
-    /* MongoDB adds a random number to the version of a forced config. That number is below
-     * MONGO_FORCE_JUMP. The version requested now must exceed the highest version that the previous
-     * forced config can have received in this way. */
-    uint64_t earlier = service->forced_version;
-    if (c->forced_version <= (earlier == 0 ? 0 : earlier + MONGO_FORCE_JUMP)) {
-        return CORE_MALFORMED;
-    }
-    const struct mongo_view *view = &service->execution.mongo;
-    uint32_t dead = 0;
-    for (uint32_t i = 0; i < view->facts.member_count; i++) {
-        bool declared = (view->dead >> i & 1) != 0;
-        dead += declared;
-        if (is_left_out(c, view->facts.members[i].host) != declared) {
-            return CORE_MALFORMED;
-        }
-    }
-    for (uint32_t i = 0; i < c->left_out_count; i++) {
-        uint32_t size = c->left_out[i].size_bytes;
-        if (size == 0 || size > LEFT_OUT_SIZE || c->left_out[i].term != 0 ||
-            c->left_out[i].known_term != 0) {
-            return CORE_MALFORMED;
-        }
-    }
-    return dead == c->left_out_count ? CORE_OK : CORE_MALFORMED;
-}
-
-/* Returns the lowest MongoDB election term in which the members that survive a forced
- * reconfiguration can elect a primary. A candidate uses the term that it knows plus one, even if
- * the members that were left out have already used higher terms. Any surviving voter may be elected
- * first, so the voter with the lowest term counts. */
-static uint64_t first_term_without(const struct mongo_view *view) {
-    uint64_t known = UINT64_MAX;
-    for (uint32_t i = 0; i < view->facts.member_count; i++) {
-        const struct mongo_member *member = &view->facts.members[i];
-        bool survives = (view->dead >> i & 1) == 0;
-        if (survives && member->votes && member->term < known) {
-            known = member->term;
-        }
-    }
-    return known == UINT64_MAX ? 1 : known + 1;
-}
-
-static uint64_t newest_known_term(const struct mongo_facts *facts) {
-    uint64_t known = facts->primary_term;
-    for (uint32_t i = 0; i < facts->member_count; i++) {
-        const struct mongo_member *member = &facts->members[i];
-        known = member->term > known ? member->term : known;
-        known = member->config_term > known ? member->config_term : known;
-    }
-    return known;
-}
-
-/* Adds the members that this forced reconfiguration leaves out to service->left_out, so that they
- * can be readmitted later. Older records about members of the current config are dropped first,
- * because each such member either stays in the config or gets a new record now. If the list is
- * full, the oldest records are dropped. */
-static void remember_left_out(struct service *service, const struct command_step *c) {
-    const struct mongo_facts *facts = &service->execution.mongo.facts;
-    for (uint32_t i = 0; i < facts->member_count; i++) {
-        left_out_remove(service, facts->members[i].host);
-    }
-    while (service->left_out_count + c->left_out_count > MONGO_MEMBER_MAX) {
-        left_out_remove(service, service->left_out[0].host);
-    }
-    for (uint32_t i = 0; i < c->left_out_count; i++) {
-        struct left_out *taken = &service->left_out[service->left_out_count++];
-        *taken = c->left_out[i];
-        taken->term = first_term_without(&service->execution.mongo);
-        taken->known_term = newest_known_term(facts);
-    }
-}
-
 static enum core_error check_intent(const struct apply *a, const struct service *service,
                                     const struct step *step) {
     const struct command_step *c = &a->command->step;
@@ -308,7 +185,7 @@ static enum core_error check_intent(const struct apply *a, const struct service 
     if (step_kinds[step->kind].has_states && !has_two_blobs_free(a->state)) {
         return CORE_LIMIT;
     }
-    error = check_left_out(service, step, c);
+    error = left_out_check(service, step, c);
     return error == CORE_OK && is_first ? check_step_start(a, service, step) : error;
 }
 
@@ -317,14 +194,9 @@ static bool adopts_set(const struct state *state, const struct step *step) {
            step->zone == TARGET_NUMBER_OF_SET;
 }
 
-enum core_error apply_intent(struct apply *a) {
+static enum core_error apply_intent(struct apply *a, struct service *service, struct step *step) {
     const struct command_step *c = &a->command->step;
-    struct service *service;
-    struct step *step;
-    enum core_error error = find_step(a, &service, &step);
-    if (error == CORE_OK) {
-        error = check_intent(a, service, step);
-    }
+    enum core_error error = check_intent(a, service, step);
     if (error != CORE_OK) {
         return error;
     }
@@ -348,7 +220,7 @@ enum core_error apply_intent(struct apply *a) {
         service->set_is_new = true;
     }
     if (step->kind == STEP_FORCE) {
-        remember_left_out(service, c);
+        left_out_remember(service, c);
         service->forced_version = c->forced_version;
     }
     memcpy(step->detail, c->detail, sizeof step->detail);
@@ -359,14 +231,8 @@ enum core_error apply_intent(struct apply *a) {
     return CORE_OK;
 }
 
-enum core_error apply_attempt(struct apply *a) {
+static enum core_error apply_attempt(struct apply *a, struct service *service, struct step *step) {
     const struct command_step *c = &a->command->step;
-    struct service *service;
-    struct step *step;
-    enum core_error error = find_step(a, &service, &step);
-    if (error != CORE_OK) {
-        return error;
-    }
     const struct step_transition *row = step_transition_find(step, ON_ATTEMPT);
     if (row == NULL || c->attempt != step->attempts + 1 ||
         service->execution.phase == EXECUTION_CANCELLING) {
@@ -388,14 +254,8 @@ enum core_error apply_attempt(struct apply *a) {
     return CORE_OK;
 }
 
-enum core_error apply_accepted(struct apply *a) {
+static enum core_error apply_accepted(struct apply *a, struct step *step) {
     const struct command_step *c = &a->command->step;
-    struct service *service;
-    struct step *step;
-    enum core_error error = find_step(a, &service, &step);
-    if (error != CORE_OK) {
-        return error;
-    }
     const struct step_transition *row = step_transition_find(step, ON_ACCEPTED);
     if (row == NULL || c->attempt != step->attempts || c->change_id[0] == '\0') {
         return CORE_PHASE;
@@ -410,20 +270,14 @@ enum core_error apply_accepted(struct apply *a) {
     return CORE_OK;
 }
 
-enum core_error apply_closing(struct apply *a) {
+static enum core_error apply_closing(struct apply *a, struct service *service, struct step *step) {
     const struct command_step *c = &a->command->step;
-    struct service *service;
-    struct step *step;
-    enum core_error error = find_step(a, &service, &step);
-    if (error != CORE_OK) {
-        return error;
-    }
     const struct step_transition *row = step_transition_find(step, ON_CLOSING);
     if (row == NULL) {
         return CORE_PHASE;
     }
     if (step->phase == STEP_WAITING) {
-        error = check_step_start(a, service, step);
+        enum core_error error = check_step_start(a, service, step);
         if (error != CORE_OK) {
             return error;
         }
@@ -439,10 +293,7 @@ enum core_error apply_closing(struct apply *a) {
 static void debt_remove(struct service *service, const char *eid) {
     for (uint32_t i = 0; i < service->debt_count; i++) {
         if (text_equal(service->debts[i].eid, eid)) {
-            service->debt_count--;
-            memmove(&service->debts[i], &service->debts[i + 1],
-                    (service->debt_count - i) * sizeof service->debts[0]);
-            memset(&service->debts[service->debt_count], 0, sizeof service->debts[0]);
+            array_remove(service->debts, sizeof service->debts[0], &service->debt_count, i);
             return;
         }
     }
@@ -507,20 +358,6 @@ static bool is_of_later_incarnation(const struct state *state, const char *text)
     return fence_parse(text, state->cluster, &fence) && fence.incarnation > state->incarnation;
 }
 
-/* Returns true if this readmission has given the member its vote back. A member that was left out
- * needs two readmissions: the first adds it to the config without a vote, and the second gives it
- * the vote. So this returns true if the member was in the config already. The member's record in
- * service->left_out must stay until then. */
-static bool readmission_gives_vote(const struct execution *execution) {
-    const struct mongo_facts *facts = &execution->mongo.facts;
-    for (uint32_t i = 0; i < facts->member_count; i++) {
-        if (text_equal(facts->members[i].host, execution->mongo.readmit)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Called when an adoption has put its fence into the replica set. If the set was adopted before but
  * had no fence now, the earlier fence must have vanished. set_fence_restored records that. */
 static void note_set_fence(struct service *service, const struct step *step) {
@@ -530,14 +367,8 @@ static void note_set_fence(struct service *service, const struct step *step) {
     service->set_is_new = false;
 }
 
-enum core_error apply_outcome(struct apply *a) {
+static enum core_error apply_outcome(struct apply *a, struct service *service, struct step *step) {
     const struct command_step *c = &a->command->step;
-    struct service *service;
-    struct step *step;
-    enum core_error error = find_step(a, &service, &step);
-    if (error != CORE_OK) {
-        return error;
-    }
     enum step_event on = c->outcome == STEP_DONE      ? ON_DONE
                          : c->outcome == STEP_REFUSED ? ON_REFUSED
                                                       : ON_UNKNOWN;
@@ -595,9 +426,8 @@ enum core_error apply_outcome(struct apply *a) {
          * The latch only chooses between those two records, so it can no longer move traffic. */
         service->armed = false;
     }
-    if (step->kind == STEP_READMIT && row->to == STEP_DONE &&
-        readmission_gives_vote(&service->execution)) {
-        left_out_remove(service, service->execution.mongo.readmit);
+    if (step->kind == STEP_READMIT && row->to == STEP_DONE) {
+        left_out_note_readmission(service);
     }
     if ((row->to == STEP_UNKNOWN || row->to == STEP_REFUSED) &&
         step_is_overtaken(a->state, c->service, c->step, c->fence) &&
@@ -609,20 +439,14 @@ enum core_error apply_outcome(struct apply *a) {
     return CORE_OK;
 }
 
-enum core_error apply_switch(struct apply *a) {
+static enum core_error apply_switch(struct apply *a, struct service *service, struct step *step) {
     const struct command_step *c = &a->command->step;
-    struct service *service;
-    struct step *step;
-    enum core_error error = find_step(a, &service, &step);
-    if (error != CORE_OK) {
-        return error;
-    }
     const struct step_transition *row = step_transition_find(step, ON_SWITCH);
     if (row == NULL) {
         return CORE_PHASE;
     }
     bool is_held = move_hold_of(a->state, c->service, step->kind) != HOLD_NONE;
-    error = is_held ? CORE_GATE : check_step_start(a, service, step);
+    enum core_error error = is_held ? CORE_GATE : check_step_start(a, service, step);
     if (error != CORE_OK) {
         return error;
     }
@@ -649,4 +473,37 @@ enum core_error apply_switch(struct apply *a) {
     }
     execution_settle(a, c->service);
     return CORE_OK;
+}
+
+/* Finds the step that the entry names, and applies the entry to that step. The step must belong to
+ * the open execution. */
+enum core_error apply_step(struct apply *a) {
+    const struct command_step *c = &a->command->step;
+    if (c->service >= a->state->spec.service_count) {
+        return CORE_NO_SERVICE;
+    }
+    struct service *service = &a->state->services[c->service];
+    struct execution *execution = &service->execution;
+    if (!execution_is_open(execution) || execution->epoch != c->epoch) {
+        return CORE_NOT_OPEN;
+    }
+    if (c->step >= execution->step_count) {
+        return CORE_NO_STEP;
+    }
+    struct step *step = &execution->steps[c->step];
+    switch (a->command->kind) {
+    case COMMAND_INTENT:
+        return apply_intent(a, service, step);
+    case COMMAND_ATTEMPT:
+        return apply_attempt(a, service, step);
+    case COMMAND_ACCEPTED:
+        return apply_accepted(a, step);
+    case COMMAND_CLOSING:
+        return apply_closing(a, service, step);
+    case COMMAND_OUTCOME:
+        return apply_outcome(a, service, step);
+    default:
+        assert(a->command->kind == COMMAND_SWITCH);
+        return apply_switch(a, service, step);
+    }
 }

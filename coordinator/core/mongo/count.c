@@ -44,17 +44,8 @@ bool mongo_survivor_votes(const struct mongo_member *member, struct mongo_premis
 
 /* Returns true if a member in this state can vote in an election. */
 static bool member_state_can_vote(enum mongo_state state) {
-    switch (state) {
-    case MONGO_PRIMARY:
-    case MONGO_SECONDARY:
-    case MONGO_RECOVERING:
-    case MONGO_STARTUP2:
-    case MONGO_ROLLBACK:
-    case MONGO_ARBITER:
-        return true;
-    default:
-        return false;
-    }
+    return state == MONGO_PRIMARY || state == MONGO_SECONDARY || state == MONGO_RECOVERING ||
+           state == MONGO_STARTUP2 || state == MONGO_ROLLBACK || state == MONGO_ARBITER;
 }
 
 struct mongo_count mongo_count(const struct mongo_facts *facts, struct mongo_premise premise) {

@@ -3,13 +3,12 @@
  * member may be readmitted. The leader calls these functions with its current view. Every node
  * calls them again with the view in the log entry when it applies that entry, so their results must
  * depend only on their arguments. */
-#include "judge.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "core/mongo_count.h"
+#include "plan_rules.h"
 
 /* The number that stands for MongoDB 4.4. From that release on, a replica set's configs are ordered
  * by election term and then by config version, and a new config may change only one voter. */
@@ -105,14 +104,14 @@ static enum mongo_case find_promotion_case(const struct mongo_view *view, uint32
     return view->primary != NONE_INDEX ? MONGO_CASE_HANDOVER : MONGO_CASE_ELECTION;
 }
 
+static const struct mongo_verdict empty_verdict = {
+    .member = NONE_INDEX, .lag_ms = UINT64_MAX, .age_ms = UINT64_MAX};
+
 /* Counts the members that are not in the bit set `left_out`, and chooses the member to promote in
  * the region `to`. */
 static void count_members(const struct mongo_view *view, uint32_t to, uint32_t left_out,
                           struct mongo_verdict *ret) {
-    memset(ret, 0, sizeof *ret);
-    ret->member = NONE_INDEX;
-    ret->lag_ms = UINT64_MAX;
-    ret->age_ms = UINT64_MAX;
+    *ret = empty_verdict;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
         if ((left_out >> i & 1) != 0) {
@@ -138,10 +137,7 @@ static void count_members(const struct mongo_view *view, uint32_t to, uint32_t l
 
 void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                  struct mongo_verdict *ret) {
-    memset(ret, 0, sizeof *ret);
-    ret->member = NONE_INDEX;
-    ret->lag_ms = UINT64_MAX;
-    ret->age_ms = UINT64_MAX;
+    *ret = empty_verdict;
     if (!mongo->used) {
         return;
     }
@@ -214,13 +210,10 @@ static uint32_t inapplicable_gates(const struct spec_mongo *mongo) {
 
 void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                       struct gate_reading gates[GATE_COUNT]) {
-    static const enum gate own[] = {
-        GATE_REPLICATION_LAG, GATE_MONGO_MEMBER,   GATE_MONGO_MAJORITY,
-        GATE_MONGO_DATA,      GATE_MONGO_ELECTION, GATE_MONGO_ROLLBACK,
-        GATE_MONGO_CONFIG,    GATE_MONGO_OPLOG,    GATE_MONGO_VERSIONS,
-    };
-    for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
-        gates[own[i]] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
+    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
+        if (gate_is_of_set((enum gate)gate)) {
+            gates[gate] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
+        }
     }
     if (!mongo->used) {
         return;

@@ -1,5 +1,6 @@
-/* Small helpers for the types in core/mongo.h: the texts for members' states and for servers that
- * are not members of the set, and the order of optimes (positions in the oplog). */
+/* Small helpers for the types in core/mongo.h: the texts for members' states and for servers
+ * that are not members of the set, the order of optimes (positions in the oplog), and the
+ * estimate of the writes that are lost if a lagging member becomes primary. */
 #include "core/mongo.h"
 
 #include "base/text.h"
@@ -39,4 +40,31 @@ int mongo_optime_compare(const struct mongo_optime *a, const struct mongo_optime
     order = order != 0 ? order : compare(a->term, b->term);
     order = order != 0 ? order : compare(a->seconds, b->seconds);
     return order != 0 ? order : compare(a->count, b->count);
+}
+
+/* Returns the number of writes in `ms` milliseconds, rounded up, or UINT64_MAX if that number is
+ * unknown. `rate_milli` is the write rate, in thousandths of a write per second. */
+static uint64_t writes_in(uint32_t rate_milli, uint64_t ms) {
+    const uint64_t unit = UINT64_C(1000) * 1000;
+    if (rate_milli == MONGO_RATE_UNKNOWN || ms > UINT32_MAX) {
+        /* There is no estimate if the write rate or the lag (`ms`) is unknown. Nor is there one for
+         * a lag of over seven weeks, because the current rate says nothing about such a long
+         * time. */
+        return UINT64_MAX;
+    }
+    return (rate_milli * ms + unit - 1) / unit;
+}
+
+struct mongo_loss mongo_loss(const struct mongo_view *view, uint32_t member) {
+    struct mongo_loss loss = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    if (member >= view->facts.member_count || member >= MONGO_MEMBER_MAX) {
+        return loss;
+    }
+    const struct mongo_member *candidate = &view->facts.members[member];
+    uint32_t age_ms =
+        candidate->optime_age_ms > view->head_age_ms ? candidate->optime_age_ms : view->head_age_ms;
+    loss.lag_ms = mongo_lag_ms(&view->head, &candidate->optime);
+    loss.age_ms = age_ms == MONGO_AGE_NEVER ? UINT64_MAX : age_ms;
+    loss.writes = writes_in(view->facts.write_rate_milli, loss.lag_ms);
+    return loss;
 }

@@ -8,9 +8,11 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "judge.h"
+#include "core/policy.h"
 
-uint64_t mongo_fresh_ms(const struct spec_mongo *mongo) {
+/* Returns how long a member's answer counts as fresh: two polling intervals, one timeout, and
+ * the time that a report takes to reach the leader. */
+static uint64_t mongo_fresh_ms(const struct spec_mongo *mongo) {
     return 2 * (uint64_t)mongo->interval_ms + mongo->timeout_ms + REPORT_INTERVAL_MS;
 }
 

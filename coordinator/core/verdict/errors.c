@@ -6,10 +6,8 @@
 #include <assert.h>
 
 #include "apply/apply.h"
-#include "base/text.h"
 #include "core/capacity.h"
 #include "core/policy.h"
-#include "plan_rules.h"
 
 /* A condition on one node's opinion. The tests whose names end in "_since" require that the
  * condition has held since before the log entry `index`. The other tests ignore `index`. */

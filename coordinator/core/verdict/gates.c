@@ -12,9 +12,7 @@
 #include "core/clocks.h"
 #include "core/errors.h"
 #include "core/move.h"
-#include "mongo/judge.h"
 #include "plan_rules.h"
-#include "policy_private.h"
 
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region) {
     return state_override(state, OVERRIDE_MAINTENANCE, state->services[service].name,

@@ -1,7 +1,7 @@
-/* The leader's policy (core/policy.h). policy_next compares committed state with the nodes' latest
- * reports, and lists the entries that the leader should propose: changed opinions, TICKs (which
- * advance committed time), suspicions, decisions, repairs and scheduled runs. It is a pure
- * function, and core/apply/ checks every proposal again.
+/* The leader's policy (core/policy.h). policy_next compares committed state with the nodes'
+ * latest reports, and lists the entries that the leader should propose: facts about the nodes
+ * (node_facts.c), TICKs (which advance committed time), suspicions, decisions, repairs and
+ * scheduled runs. It is a pure function, and core/apply/ checks every proposal again.
  *
  * Among the indexes in this file, `s` is a service, `g` a region, and `n` a node. */
 #include "core/policy.h"
@@ -10,14 +10,13 @@
 #include <string.h>
 
 #include "apply/apply.h"
-#include "base/text.h"
 #include "core/clocks.h"
 #include "core/errors.h"
 #include "core/move.h"
 #include "core/repair.h"
 #include "core/schedule.h"
 #include "plan_rules.h"
-#include "policy_private.h"
+#include "policy_round.h"
 
 /* SUSPECT and REPAIR entries are proposed only if the last TICK entry is at most this old. */
 #define TICK_FRESH_MS 2000
@@ -33,17 +32,7 @@
 
 #define AGAIN_MS 250 /* the longest time between two calls of policy_next */
 
-/* The context of one call of policy_next. */
-struct policy_round {
-    const struct state *state;
-    const struct policy_input *input;
-    struct policy_output *out;
-    bool wants_tick;
-};
-
-/* Appends an empty command of this kind to the output. Returns NULL if the output is full; a later
- * call of policy_next then proposes the command. */
-static struct command *add_proposal(struct policy_round *r, enum command_kind kind) {
+struct command *add_proposal(struct policy_round *r, enum command_kind kind) {
     if (r->out->count >= POLICY_COMMAND_MAX) {
         return NULL;
     }
@@ -53,182 +42,6 @@ static struct command *add_proposal(struct policy_round *r, enum command_kind ki
     command->term = r->input->term;
     command->wall_ms = r->input->wall_ms;
     return command;
-}
-
-static bool report_is_usable(const struct policy_round *r, uint32_t node) {
-    const struct report *report = r->input->reports[node];
-    return report != NULL && r->input->now_ms - r->input->received_ms[node] <= REPORT_EXPIRE_MS &&
-           report->spec_index == r->state->spec_index;
-}
-
-/* Proposes a NODES entry (the list of the group's nodes) when a node whose region was unknown has
- * reported its region. The entry also fills in the IDs of data directories that were unknown. */
-static void propose_nodes(struct policy_round *r) {
-    static const uint8_t zero[16];
-    bool has_new_region = false;
-    for (uint32_t n = 0; n < r->state->node_count; n++) {
-        const struct report *report = r->input->reports[n];
-        const struct node *node = &r->state->nodes[n];
-        has_new_region = has_new_region ||
-                         (report != NULL && node->region[0] == '\0' && report->region[0] != '\0');
-    }
-    struct command *command = has_new_region ? add_proposal(r, COMMAND_NODES) : NULL;
-    if (command == NULL) {
-        return;
-    }
-    struct command_nodes *c = &command->nodes;
-    memcpy(c->cluster, r->state->cluster, sizeof c->cluster);
-    c->incarnation = r->state->incarnation;
-    c->nodes_index = r->state->nodes_index;
-    c->count = r->state->node_count;
-    for (uint32_t n = 0; n < c->count; n++) {
-        const struct report *report = r->input->reports[n];
-        const struct node *node = &r->state->nodes[n];
-        bool fill = report != NULL && node->region[0] == '\0';
-        bool fill_storage = report != NULL && memcmp(node->storage, zero, sizeof zero) == 0;
-        c->nodes[n].id = node->id;
-        memcpy(c->nodes[n].name, node->name, sizeof c->nodes[n].name);
-        memcpy(c->nodes[n].region, fill ? report->region : node->region, sizeof c->nodes[n].region);
-        memcpy(c->nodes[n].storage, fill_storage ? report->storage : node->storage,
-               sizeof c->nodes[n].storage);
-    }
-}
-
-/* Proposes FEATURE when every node has reported that it supports a higher feature level. */
-static void propose_feature(struct policy_round *r) {
-    uint32_t level = FEATURE_LEVEL_NEWEST;
-    for (uint32_t n = 0; n < r->state->node_count; n++) {
-        const struct report *report = r->input->reports[n];
-        uint32_t supported = report == NULL ? 0 : report->feature_level;
-        level = supported < level ? supported : level;
-    }
-    if (level > r->state->feature_level) {
-        struct command *command = add_proposal(r, COMMAND_FEATURE);
-        if (command != NULL) {
-            command->feature.level = level;
-        }
-    }
-}
-
-/* Proposes a HALT entry, which stops automation, if two nodes report different digests of their
- * state after the same log entry. Such a difference means corruption or a bug. */
-static void propose_halt(struct policy_round *r) {
-    if (r->state->halted) {
-        return;
-    }
-    for (uint32_t i = 0; i < r->state->node_count; i++) {
-        for (uint32_t j = 0; j < i; j++) {
-            const struct report *a = r->input->reports[i];
-            const struct report *b = r->input->reports[j];
-            if (a == NULL || b == NULL || a->digest_index == 0 ||
-                a->digest_index != b->digest_index ||
-                memcmp(a->digest, b->digest, sizeof a->digest) == 0) {
-                continue;
-            }
-            struct command *command = add_proposal(r, COMMAND_HALT);
-            if (command != NULL) {
-                command->halt.index = a->digest_index;
-                command->halt.node_id = a->node_id;
-            }
-            return;
-        }
-    }
-}
-
-static bool is_probed(const struct state *state, uint32_t service, uint32_t region) {
-    return spec_may_serve(&state->spec, service, region);
-}
-
-static bool opinion_is_committed(const struct report_opinion *reported,
-                                 const struct opinion *committed) {
-    return reported->value == committed->value && reported->errors == committed->errors &&
-           reported->is_better == committed->is_better;
-}
-
-/* Returns how long the node's probes have been failing by now, including the time since its report
- * arrived. Returns 0 unless the opinion is "down" and the feature level is 3 or higher. */
-static uint32_t failing_ms_of(const struct policy_round *r, uint32_t n,
-                              const struct report_opinion *reported) {
-    uint64_t ms = reported->failing_ms + (r->input->now_ms - r->input->received_ms[n]);
-    bool is_recorded = r->state->feature_level >= 3 && reported->value == OPINION_DOWN;
-    return is_recorded && ms <= UINT32_MAX ? (uint32_t)ms : 0;
-}
-
-/* Proposes an OPINION entry for each service and region about which node `n` reports another
- * opinion than the committed one. Comparing a report with the node's previous report would not be
- * enough. An earlier OPINION entry may have been lost when a leader died, or an EXPIRE entry may
- * have reset the committed opinion. */
-static void propose_opinions_of(struct policy_round *r, uint32_t n) {
-    const struct report *report = r->input->reports[n];
-    const struct node *node = &r->state->nodes[n];
-    bool new_boot = report->boot != node->boot;
-    bool proposed = false;
-    for (uint32_t s = 0; s < r->state->spec.service_count; s++) {
-        for (uint32_t g = 0; g < r->state->spec.region_count; g++) {
-            static const struct opinion unknown;
-            const struct report_opinion *reported = &report->opinions[s][g];
-            if (!is_probed(r->state, s, g) ||
-                opinion_is_committed(reported,
-                                     new_boot ? &unknown : &r->state->services[s].opinions[g][n])) {
-                continue;
-            }
-            struct command *command = add_proposal(r, COMMAND_OPINION);
-            if (command == NULL) {
-                return;
-            }
-            command->opinion = (struct command_opinion){.node_id = node->id,
-                                                        .boot = report->boot,
-                                                        .sequence = report->sequence,
-                                                        .service = s,
-                                                        .region = g,
-                                                        .value = reported->value,
-                                                        .errors = reported->errors,
-                                                        .is_better = reported->is_better,
-                                                        .spec_index = report->spec_index};
-            command->opinion.failing_ms = failing_ms_of(r, n, reported);
-            proposed = true;
-        }
-    }
-    if (!proposed && (new_boot || node->expired) && r->state->spec.service_count > 0) {
-        /* No opinion differs, but the node has restarted or was marked as silent (expired). Propose
-         * the opinion "unknown" anyway. Applying that entry drops the opinions from before the
-         * node's restart, and removes the mark. */
-        struct command *command = add_proposal(r, COMMAND_OPINION);
-        if (command != NULL) {
-            command->opinion = (struct command_opinion){.node_id = node->id,
-                                                        .boot = report->boot,
-                                                        .sequence = report->sequence,
-                                                        .spec_index = report->spec_index};
-        }
-    }
-}
-
-/* Proposes an EXPIRE entry, which resets a node's opinions to unknown, for each node that has
- * stopped reporting. For the other nodes, proposes the opinions that have changed. */
-static void propose_opinions(struct policy_round *r) {
-    for (uint32_t n = 0; n < r->state->node_count; n++) {
-        const struct node *node = &r->state->nodes[n];
-        const struct report *report = r->input->reports[n];
-        uint64_t heard_ms = report != NULL ? r->input->received_ms[n] : r->input->term_start_ms;
-        bool silent = r->input->now_ms - heard_ms > REPORT_EXPIRE_MS;
-        bool older =
-            report != NULL && (report->boot < node->boot ||
-                               (report->boot == node->boot && report->sequence < node->sequence));
-        if (silent && !node->expired && (node->boot != 0 || report != NULL)) {
-            struct command *command = add_proposal(r, COMMAND_EXPIRE);
-            if (command != NULL) {
-                bool newer = report != NULL && !older;
-                command->expire =
-                    (struct command_expire){.node_id = node->id,
-                                            .boot = newer ? report->boot : node->boot,
-                                            .sequence = newer ? report->sequence : node->sequence};
-            }
-        } else if (!silent && !older && report_is_usable(r, n) &&
-                   !(node->expired && report->boot == node->boot &&
-                     report->sequence == node->sequence)) {
-            propose_opinions_of(r, n);
-        }
-    }
 }
 
 void policy_cite(const struct state *state, const struct policy_input *input, uint32_t service,
@@ -274,27 +87,15 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
     }
     ret->votes = votes_tally(state, region, down).others;
     ret->votes_ignoring_tick = votes_tally(state, region, nodes_down_ignoring_tick).others;
-    /* Each age says how long a node has known of the suspicion. Sort the ages in descending order,
-     * to find the age that a majority of the nodes has reached. */
-    for (uint32_t i = 1; i < state->node_count; i++) {
-        uint64_t age = ages[i];
-        uint32_t at = i;
-        for (; at > 0 && ages[at - 1] < age; at--) {
-            ages[at] = ages[at - 1];
-        }
-        ages[at] = age;
-    }
-    ret->majority_age_ms = state->node_count == 0 ? 0 : ages[majority(state->node_count) - 1];
-}
-
-static bool tick_is_of_term(const struct policy_round *r) {
-    return r->state->tick_index > r->state->leader_index;
+    /* Each age says how long a node has known of the suspicion. Find the age that a majority of the
+     * nodes has reached. */
+    ret->majority_age_ms = value_at_rank(ages, state->node_count, majority(state->node_count) - 1);
 }
 
 /* Returns the time since this leader proposed the last TICK entry. Returns UINT64_MAX if no TICK
  * has been committed in this leader's Raft term. */
 static uint64_t tick_age_ms(const struct policy_round *r) {
-    return tick_is_of_term(r) && r->input->tick_proposed_ms != 0
+    return r->state->tick_index > r->state->leader_index && r->input->tick_proposed_ms != 0
                ? r->input->now_ms - r->input->tick_proposed_ms
                : UINT64_MAX;
 }
@@ -454,9 +255,7 @@ static void propose_suspect(struct policy_round *r, uint32_t s) {
     const struct state *state = r->state;
     const struct service *service = &state->services[s];
     if (!service_is_managed(service) || service->suspect.open ||
-        move_holds_failover(service, true) ||
-        state_override(state, OVERRIDE_MAINTENANCE, service->name,
-                       region_name(state, service->active)) != NULL) {
+        move_holds_failover(service, true) || under_maintenance(state, s, service->active)) {
         return;
     }
     struct votes votes;
@@ -591,11 +390,11 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
     if (!window_is_about_to_end(state, s, &citations)) {
         return;
     }
-    if (tick_is_too_old_to_decide(r) || state->tick_index < state->services[s].suspect.index) {
-        if (others == 0) {
-            r->wants_tick = true;
-            return;
-        }
+    bool needs_tick =
+        tick_is_too_old_to_decide(r) || state->tick_index < state->services[s].suspect.index;
+    if (needs_tick && others == 0) {
+        r->wants_tick = true;
+        return;
     }
     if (others == GATE_BIT(GATE_TARGET_HEALTHY) &&
         gates[GATE_TARGET_HEALTHY].value == GATE_TARGET_WAS_DOWN) {
@@ -650,16 +449,9 @@ void policy_next(const struct state *state, const struct policy_input *input,
     struct policy_round r = {.state = state, .input = input, .out = out};
     out->count = 0;
     out->again_ms = AGAIN_MS;
-    propose_nodes(&r);
+    propose_node_facts(&r);
     if (out->count > 0) {
-        /* Propose nothing else, because the NODES entry may change the indexes of the nodes. */
-        return;
-    }
-    propose_feature(&r);
-    propose_halt(&r);
-    propose_opinions(&r);
-    if (out->count > 0) {
-        /* The entries proposed above must be committed before anything is decided. */
+        /* The entries about the nodes must be committed before anything is decided. */
         return;
     }
     want_due_tick(&r);

@@ -177,7 +177,7 @@ static const struct {
                NUMBER(STEP_REFUSED),
                NUMBER(STEP_UNKNOWN),
                NUMBER(STEP_RELEASED),
-#define X(name, word, manual, doc) NUMBER(GATE_##name),
+#define X(name, ...) NUMBER(GATE_##name),
                GATE_TABLE(X)
 #undef X
 #define X(name, text) NUMBER(CORE_##name),

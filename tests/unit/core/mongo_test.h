@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include "core_test.h"
-#include "mongo/judge.h"
 #include "plan_rules.h"
 
 struct scene {

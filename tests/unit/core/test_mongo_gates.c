@@ -145,3 +145,34 @@ TEST(test_apply_checks_the_facts, ADOPTED) {
         }
     }
 }
+
+static void assert_rule_is_broken(struct spec *spec, struct spec_mongo broken, const char *words) {
+    struct spec_mongo kept = spec->services[0].mongo;
+    spec->services[0].mongo = broken;
+    const char *rule = spec_broken_rule(spec);
+    assert_non_null(rule);
+    assert_non_null(strstr(rule, words));
+    spec->services[0].mongo = kept;
+    assert_null(spec_broken_rule(spec));
+}
+
+#define ASSERT_REFUSED(field, value, words)                                                        \
+    do {                                                                                           \
+        struct spec_mongo broken = spec->services[0].mongo;                                        \
+        broken.field = (value);                                                                    \
+        assert_rule_is_broken(spec, broken, (words));                                              \
+    } while (0)
+
+TEST(test_each_setting_of_a_replica_set_has_its_range, ADOPTED) {
+    struct spec *spec = &scene_of(state).group->state->spec;
+    ASSERT_REFUSED(on_own_election, MONGO_ELECTION_COUNT, "is unknown");
+    ASSERT_REFUSED(steer, MONGO_STEER_COUNT, "is unknown");
+    ASSERT_REFUSED(region_tag[0], '\0', "no region_tag");
+    ASSERT_REFUSED(max_lag_ms, TIME_MAX_MS + 1, "over its limit");
+    ASSERT_REFUSED(max_lag_age_ms, TIME_MAX_MS + 1, "over its limit");
+    ASSERT_REFUSED(fall, 0, "fall or rise");
+    ASSERT_REFUSED(rise, 0, "fall or rise");
+    ASSERT_REFUSED(fall, CHECK_RUN_MAX + 1, "fall or rise");
+    ASSERT_REFUSED(rise, CHECK_RUN_MAX + 1, "fall or rise");
+    ASSERT_REFUSED(timeout_ms, 0, "timeout is zero");
+}

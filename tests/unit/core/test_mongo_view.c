@@ -187,3 +187,65 @@ TEST(test_rollbacks, ADOPTED) {
         assert_int_equal(mongo_member_fell_silent_in_rollback(&one), rows[i].silent);
     }
 }
+
+/* The config of the later election term wins. If a config has no term, the higher version wins. */
+TEST(test_which_config_is_the_newest, ADOPTED) {
+    static const struct {
+        uint64_t west_term, west_version, other_term, other_version, wanted_version;
+    } rows[] = {
+        {8, 10, 7, 20, 10}, {7, 20, 8, 10, 10}, {7, 20, 7, 10, 20},
+        {0, 20, 8, 10, 20}, {8, 10, 0, 20, 20},
+    };
+    struct scene scene = scene_of(state);
+    struct group *group = scene.group;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        scene.facts.config_term = rows[i].other_term;
+        scene.facts.config_version = rows[i].other_version;
+        look(&scene);
+        group->reports[WEST]->mongo[0].config_term = rows[i].west_term;
+        group->reports[WEST]->mongo[0].config_version = rows[i].west_version;
+        policy_merge_set_view(group->state, &group->input, 0, &scene.view);
+        assert_int_equal(scene.view.facts.config_version, rows[i].wanted_version);
+    }
+}
+
+TEST(test_a_member_that_another_node_knows_by_another_host, ADOPTED) {
+    struct scene scene = scene_of(state);
+    struct group *group = scene.group;
+    look(&scene);
+    uint32_t age_ms = scene.view.facts.members[W1].age_ms;
+    struct mongo_member *stranger = &group->reports[EU]->mongo[0].members[W1];
+    (void)TEXT_COPY(stranger->host, "elsewhere:27017");
+    stranger->age_ms = 1;
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
+    assert_int_not_equal(age_ms, 1);
+    assert_int_equal(scene.view.facts.members[W1].age_ms, age_ms);
+}
+
+TEST(test_ages_stop_at_never, ADOPTED) {
+    struct scene scene = scene_of(state);
+    struct group *group = scene.group;
+    member(&scene, W1)->age_ms = MONGO_AGE_NEVER - 10;
+    look(&scene);
+    group->input.now_ms = group->now_ms + 1000;
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
+    assert_int_equal(scene.view.facts.members[W1].age_ms, MONGO_AGE_NEVER);
+    assert_false(scene.view.facts.members[W1].answers);
+}
+
+TEST(test_the_hold_follows_the_election_timeout_within_bounds) {
+    assert_int_equal(mongo_hold_s(&(struct mongo_facts){.election_timeout_ms = 1999}), 2);
+    assert_int_equal(mongo_hold_s(&(struct mongo_facts){.election_timeout_ms = 5500}), 5);
+    assert_int_equal(mongo_hold_s(&(struct mongo_facts){.election_timeout_ms = 60000}), 10);
+}
+
+TEST(test_lag_from_incomplete_positions) {
+    const struct mongo_optime head = {.term = 8, .seconds = 100, .wall_ms = 100500};
+    const struct mongo_optime unknown = {0};
+    const struct mongo_optime whole_seconds = {.term = 8, .seconds = 98};
+    const struct mongo_optime of_old_term = {.term = 7, .seconds = 105};
+    assert_int_equal(mongo_lag_ms(&head, &unknown), UINT64_MAX);
+    assert_int_equal(mongo_lag_ms(&unknown, &head), UINT64_MAX);
+    assert_int_equal(mongo_lag_ms(&head, &whole_seconds), 3000);
+    assert_int_equal(mongo_lag_ms(&head, &of_old_term), 1000);
+}

@@ -326,3 +326,61 @@ TEST(test_a_report_is_copied_whole) {
     report_copy(&to, &from);
     assert_memory_equal(&to, &from, sizeof to);
 }
+
+/* A delayed report must not take the node's committed boot and sequence numbers back. */
+TEST(test_a_report_older_than_the_committed_one, ADOPTED) {
+    struct group *group = *state;
+    struct node *node = &group->state->nodes[EU];
+    group_report(group, EVERYBODY, all_up);
+    struct report *report = group->reports[EU];
+    report->opinions[0][EAST].value = OPINION_DOWN;
+    assert_non_null(proposed(group, COMMAND_OPINION));
+    node->sequence = report->sequence + 1;
+    assert_null(proposed(group, COMMAND_OPINION));
+    node->boot = report->boot + 1;
+    assert_null(proposed(group, COMMAND_OPINION));
+
+    group->now_ms += REPORT_EXPIRE_MS + 1;
+    group_report(group, BIT(EAST) | BIT(WEST), all_up);
+    const struct command *expire = proposed(group, COMMAND_EXPIRE);
+    assert_non_null(expire);
+    assert_int_equal(expire->expire.boot, node->boot);
+    assert_int_equal(expire->expire.sequence, node->sequence);
+}
+
+TEST(test_an_expired_node_counts_again_only_with_a_newer_report, ADOPTED) {
+    struct group *group = *state;
+    struct node *node = &group->state->nodes[EU];
+    group_report(group, EVERYBODY, all_up);
+    node->expired = true;
+    node->sequence = group->reports[EU]->sequence;
+    assert_null(proposed(group, COMMAND_OPINION));
+    group->reports[EU]->sequence++;
+    assert_non_null(proposed(group, COMMAND_OPINION));
+    group->reports[EU]->spec_index++;
+    assert_null(proposed(group, COMMAND_OPINION));
+}
+
+TEST(test_a_node_that_never_reported_is_not_expired, ADOPTED) {
+    struct group *group = *state;
+    group->now_ms += REPORT_EXPIRE_MS + 1;
+    group_report(group, EVERYBODY, all_up);
+    group->input.reports[EU] = NULL;
+    assert_non_null(proposed(group, COMMAND_EXPIRE));
+    group->state->nodes[EU].boot = 0;
+    assert_null(proposed(group, COMMAND_EXPIRE));
+}
+
+TEST(test_copying_and_clearing_a_report_leave_nothing_behind) {
+    static struct report to, from;
+    from.service_count = 1;
+    from.windows[0].age_ms = 7;
+    to.service_count = 2;
+    to.opinions[1][WEST].value = OPINION_DOWN;
+    to.mongo[1].member_total = 3;
+    report_copy(&to, &from);
+    assert_memory_equal(&to, &from, sizeof to);
+    report_clear(&to);
+    memset(&from, 0, sizeof from);
+    assert_memory_equal(&to, &from, sizeof to);
+}

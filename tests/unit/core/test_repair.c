@@ -296,3 +296,22 @@ TEST(test_it_continues_the_raise, setup_scaled, teardown_group) {
     group_carry_out(group);
     assert_int_equal(execution->result, RESULT_DONE);
 }
+
+/* No log leads to these states, but a damaged snapshot that holds one passes its checks. */
+TEST(test_damaged_scale_steps_are_not_continued, setup_scaled, teardown_group) {
+    struct group *group = *state;
+    struct execution *execution = &group_service(group)->execution;
+    execution->phase = EXECUTION_RUNNING;
+    execution->step_count = STEP_MAX;
+    for (uint32_t i = 0; i < STEP_MAX; i++) {
+        execution->steps[i] = (struct step){
+            .name = "scale-app", .kind = STEP_SCALE, .zone = TARGET_NUMBER_OF_CAPACITY};
+    }
+    assert_null(state_broken_invariant(group->state));
+    assert_int_equal(repair(group), CORE_PLAN); /* no room for the step `dns` */
+
+    execution->step_count = 1;
+    execution->steps[0].zone = NONE_INDEX;
+    assert_null(state_broken_invariant(group->state));
+    assert_int_equal(repair(group), CORE_PLAN); /* the step has no capacity */
+}

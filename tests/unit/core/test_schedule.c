@@ -464,3 +464,15 @@ TEST(test_records_that_wait_hold_no_backup, SCHEDULES) {
     assert_int_equal(record_of(group, 0)->good, 1);
     assert_true(execution_is_moving(group_execution(group)));
 }
+
+/* At feature level 2, a schedule starts anew only if the clocks went back by more than a day. */
+TEST(test_when_a_schedule_counts_at_level_2, ADOPTED) {
+    struct group *group = *state;
+    const struct runbook_record fresh = {0};
+    const struct runbook_record followed = {.slot_ms = 10 * DAY_MS};
+    group->state->feature_level = 2;
+    assert_false(schedule_counts(group->state, &fresh, 10 * DAY_MS));
+    assert_true(schedule_counts(group->state, &followed, 11 * DAY_MS));
+    assert_true(schedule_counts(group->state, &followed, 9 * DAY_MS));
+    assert_false(schedule_counts(group->state, &followed, 9 * DAY_MS - 1));
+}

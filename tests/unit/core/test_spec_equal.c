@@ -2,7 +2,6 @@
  * by unused elements. */
 #include "apply/apply.h"
 #include "core_test.h"
-#include "spec_rules.h"
 
 /* Two of each array used, every text full, so that each byte that counts is in use. */
 static void fill(struct spec *spec) {

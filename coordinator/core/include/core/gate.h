@@ -12,62 +12,63 @@
 /* Logs and snapshots hold a gate by its number, so add rows only at the end, here and in enum Gate
  * of proto/noctua.proto. */
 /* The columns are: NAME for the constant GATE_NAME, the gate's name for people, whether the gate
- * also applies to an operator's move, and a text that says when the gate passes. That text is shown
- * by `noctuactl explain` and in docs/reference/cli.md. */
+ * also applies to an operator's move, the unit of its value (GATE_UNIT_...), and a text that
+ * says when the gate passes. That text is shown by `noctuactl explain` and in
+ * docs/reference/cli.md. */
 /* clang-format off */
 #define GATE_TABLE(X) \
-    X(MODE, "mode", false, \
+    X(MODE, "mode", false, NONE, \
       "the service's mode is `auto`, or a person approved this move") \
-    X(AUTOMATION, "automation", false, \
+    X(AUTOMATION, "automation", false, NONE, \
       "automation is on; it stops when nodes hold different states") \
-    X(PAUSED, "paused", true, \
+    X(PAUSED, "paused", true, NONE, \
       "no pause covers the service") \
-    X(VETOED, "vetoed", true, \
+    X(VETOED, "vetoed", true, NONE, \
       "no veto covers the service, and nobody rejected this move") \
-    X(VERDICT, "verdict", false, \
+    X(VERDICT, "verdict", false, VOTES, \
       "enough regions vote, from fresh probes, that the active region is down or exceeds a check's `errors`") \
-    X(CONFIRMED, "confirmed", false, \
+    X(CONFIRMED, "confirmed", false, MS, \
       "a majority of nodes has seen the region down for `confirm`; after 5 false alarms in 30 minutes, for four times as long") \
-    X(OBSERVERS, "observers", false, \
+    X(OBSERVERS, "observers", false, VOTES, \
       "there are nodes in three regions or more, and enough regions can vote") \
-    X(IN_PROGRESS, "in_progress", true, \
+    X(IN_PROGRESS, "in_progress", true, NONE, \
       "no operation is open for the service; for an automatic move, it isn't half-moved either") \
-    X(COOLDOWN, "cooldown", false, \
+    X(COOLDOWN, "cooldown", false, MS, \
       "the last automatic move ended at least `cooldown` ago; operators' moves don't count") \
-    X(FLAPPING, "flapping", false, \
+    X(FLAPPING, "flapping", false, COUNT, \
       "fewer automatic moves than `max_moves` allows") \
-    X(TARGET_HEALTHY, "target_healthy", true, \
+    X(TARGET_HEALTHY, "target_healthy", true, VOTES, \
       "enough regions see the target up, or it is a cold standby, which the move scales up and probes first; for an automatic move, a target that was down has been up for `confirm`; for a move because of `errors`, the target is clearly better") \
-    X(TARGET_MAINTENANCE, "target_maintenance", true, \
+    X(TARGET_MAINTENANCE, "target_maintenance", true, NONE, \
       "the target is not in maintenance") \
-    X(TARGET_READY, "target_ready", true, \
+    X(TARGET_READY, "target_ready", true, NONE, \
       "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover with `switchover_needs_dns`, DNS can follow. It can't be skipped while a fence is newer") \
-    X(REPLICATION_LAG, "replication_lag", true, \
+    X(REPLICATION_LAG, "replication_lag", true, MS, \
       "the member to promote is at most `max_lag` behind, measured at most `max_lag_age` ago") \
-    X(MONGO_MEMBER, "mongo_member", true, \
+    X(MONGO_MEMBER, "mongo_member", true, COUNT, \
       "the target region has a member that can be promoted") \
-    X(MONGO_MAJORITY, "mongo_majority", true, \
+    X(MONGO_MAJORITY, "mongo_majority", true, COUNT, \
       "a majority of the set's voters answers; members that were declared dead don't count") \
-    X(MONGO_DATA, "mongo_data", true, \
+    X(MONGO_DATA, "mongo_data", true, COUNT, \
       "enough voters answer to acknowledge a majority write; arbiters and delayed members don't count") \
-    X(MONGO_ELECTION, "mongo_election", true, \
+    X(MONGO_ELECTION, "mongo_election", true, MS, \
       "there is a writable primary, or the set has had twice its election timeout to elect one") \
-    X(MONGO_ROLLBACK, "mongo_rollback", true, \
+    X(MONGO_ROLLBACK, "mongo_rollback", true, COUNT, \
       "no member is rolling back") \
-    X(MONGO_CONFIG, "mongo_config", true, \
+    X(MONGO_CONFIG, "mongo_config", true, NONE, \
       "a majority of the voters has the newest config, and no forced config has replaced that config. It can't be skipped if only members that a forced config left out answer") \
-    X(MONGO_OPLOG, "mongo_oplog", true, \
+    X(MONGO_OPLOG, "mongo_oplog", true, MS, \
       "every member can still catch up from the primary's oplog") \
-    X(MONGO_VERSIONS, "mongo_versions", true, \
+    X(MONGO_VERSIONS, "mongo_versions", true, NONE, \
       "all members run MongoDB 4.4 or later, or all run an earlier version: the two order configs differently") \
-    X(DEBTS, "debts", true, \
+    X(DEBTS, "debts", true, COUNT, \
       "there is room for one more debt (a released step whose request may still take effect)") \
-    X(CLOCK, "clock", false, \
+    X(CLOCK, "clock", false, MS, \
       "a majority's clocks agree within 5 s, and the leader's is one of them")
 /* clang-format on */
 
 enum gate {
-#define X(name, word, manual, doc) GATE_##name,
+#define X(name, ...) GATE_##name,
     GATE_TABLE(X)
 #undef X
         GATE_COUNT

@@ -27,8 +27,6 @@ struct effect {
     uint64_t epoch;
 };
 
-#define EFFECT_MAX (SERVICE_MAX * STEP_MAX)
-
 /* Calls on_effect for each step that has work to do now, in the order of services and steps. */
 void state_pending(const struct state *state,
                    void (*on_effect)(void *context, const struct effect *), void *context);

@@ -11,7 +11,6 @@
 #include <stdint.h>
 
 #include "core/spec.h"
-#include "core/told.h"
 
 enum run_step_phase {
     RUN_STEP_WAITING,
@@ -65,6 +64,14 @@ struct run_step {
 struct run_input {
     char name[NAME_SIZE];
     char value[RUN_INPUT_SIZE];
+};
+
+/* The last message that a receiver has got about a move, or about a run's incident
+ * (core/message.h). Both services and runs hold such records. */
+struct told {
+    char receiver[NAME_SIZE];
+    uint64_t epoch; /* of the move; in a run, the id of the incident */
+    uint32_t number;
 };
 
 struct run {
