@@ -99,7 +99,7 @@ static DEFINE_TABLE(mongo_optime_table, struct mongo_optime, mongo_optime,
     ROW_TIME(struct mongo_optime, wall_ms),
 );
 
-static DEFINE_TABLE(mongo_member_table, struct mongo_member, mongo_member,
+DEFINE_TABLE(mongo_member_table, struct mongo_member, mongo_member,
     ROW_ANY(struct mongo_member, id),
     ROW_TEXT(struct mongo_member, host),
     ROW_PLACE(struct mongo_member, region, REGION_MAX),

@@ -76,7 +76,7 @@ static DEFINE_TABLE(step_table, struct step, step,
     ROW_INDEX(struct step, start_index),
 );
 
-static DEFINE_TABLE(execution_table, struct execution, execution,
+DEFINE_TABLE(execution_table, struct execution, execution,
     ROW_ENUM(struct execution, phase, EXECUTION_PHASE_COUNT),
     ROW_ENUM(struct execution, kind, EXECUTION_KIND_COUNT),
     ROW_ENUM(struct execution, result, EXECUTION_RESULT_COUNT),
@@ -184,7 +184,7 @@ static DEFINE_TABLE(started_program_table, struct started_program, started_progr
     ROW_ID(struct started_program, node_id),
 );
 
-static DEFINE_TABLE(service_table, struct service, service,
+DEFINE_TABLE(service_table, struct service, service,
     ROW_NAME(struct service, name),
     ROW_BOOL(struct service, adopted),
     ROW_PLACE(struct service, active, REGION_MAX),
@@ -196,9 +196,9 @@ static DEFINE_TABLE(service_table, struct service, service,
     ROW_COUNTED(struct service, debts, debt_count, debt_table),
     ROW_TIME(struct service, last_move_end_ms),
     ROW_PLACES_NUMBERS(struct service, recent_move_ms, TIME_MAX_MS),
-    ROW_ANY(struct service, recent_move_next),
+    ROW_NUMBER(struct service, recent_move_next, RECENT_MOVE_MAX - 1),
     ROW_PLACES_NUMBERS(struct service, unsuspect_ms, TIME_MAX_MS),
-    ROW_ANY(struct service, unsuspect_next),
+    ROW_NUMBER(struct service, unsuspect_next, RECENT_MOVE_MAX - 1),
     ROW_TIME(struct service, longest_lease_ms),
     ROW_BOOL(struct service, released),
     ROW_COUNTED(struct service, left_out, left_out_count, left_out_table),
@@ -225,7 +225,7 @@ static DEFINE_TABLE(service_table, struct service, service,
     ROW_NUMBER(struct service, users_behind, UINT64_C(1) << (REGION_MAX - 1)),
 );
 
-static DEFINE_TABLE(override_table, struct override, override,
+DEFINE_TABLE(override_table, struct override, override,
     ROW_ENUM(struct override, kind, OVERRIDE_KIND_COUNT),
     ROW_NAME_OR_NONE(struct override, service),
     ROW_NAME_OR_NONE(struct override, region),
@@ -243,7 +243,7 @@ static DEFINE_TABLE(client_table, struct client, client,
     ROW_INDEX(struct client, index),
 );
 
-static DEFINE_TABLE(event_table, struct event, event,
+DEFINE_TABLE(event_table, struct event, event,
     ROW_INDEX(struct event, index),          ROW_TIME(struct event, time_ms),
     ROW_TIME(struct event, wall_ms),         ROW_ENUM(struct event, kind, EVENT_KIND_COUNT),
     ROW_NAME_OR_NONE(struct event, service), ROW_NAME_OR_NONE(struct event, region),

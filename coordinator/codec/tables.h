@@ -8,6 +8,7 @@
 #define GATE_BITS ((UINT64_C(1) << GATE_COUNT) - 1) /* the bitmask of all gates */
 
 /* spec_tables.c */
+extern const struct bind_table spec_service_table;
 extern const struct bind_table spec_zone_table;
 extern const struct bind_table spec_run_step_table;
 extern const struct bind_table spec_table;
@@ -26,10 +27,15 @@ extern const struct bind_table run_input_table;
 const struct bind_table *command_table(unsigned kind);
 
 /* state_tables.c */
+extern const struct bind_table service_table;
+extern const struct bind_table override_table;
+extern const struct bind_table execution_table;
+extern const struct bind_table event_table;
 extern const struct bind_table told_table;
 extern const struct bind_table state_table;
 
 /* report_codec.c */
+extern const struct bind_table mongo_member_table;
 extern const struct bind_table report_head_table;
 extern const struct bind_table report_window_table;
 extern const struct bind_table report_opinion_table;

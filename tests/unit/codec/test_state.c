@@ -365,3 +365,22 @@ TEST(digests_are_quick) {
     assert_true(us < 20000); /* some hundred even under a sanitizer; 20 ms would be a mistake */
     free(original);
 }
+
+/* These two members are indexes into arrays, at which the next move or false alarm is written. */
+TEST(the_rings_of_recent_times_have_a_bounded_index) {
+    struct state *damaged = state_scene_create(1, 4);
+    uint32_t *const indexes[] = {&damaged->services[0].recent_move_next,
+                                 &damaged->services[0].unsuspect_next};
+    struct buffer bytes;
+    buffer_init(&bytes, 0);
+    *indexes[0] = *indexes[1] = RECENT_MOVE_MAX - 1;
+    assert_int_equal(codec_encode_state(damaged, &bytes, NULL), ERROR_OK);
+    for (size_t i = 0; i < 2; i++) {
+        *indexes[i] = RECENT_MOVE_MAX;
+        /* The encoder refuses exactly those values that the decoder refuses. */
+        assert_int_equal(codec_encode_state(damaged, &bytes, NULL), ERROR_INTERNAL);
+        *indexes[i] = 0;
+    }
+    buffer_finish(&bytes);
+    free(damaged);
+}

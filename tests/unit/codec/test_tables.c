@@ -98,7 +98,7 @@ static void assert_table_fits(const struct bind_table *table) {
 }
 
 TEST(each_row_is_its_field) {
-    for (size_t i = 0; i < ARRAY_LENGTH(all_tables); i++) {
+    for (size_t i = 0; i < table_count; i++) {
         assert_table_fits(all_tables[i]);
     }
     assert_true(table_count >= 88);
@@ -320,7 +320,7 @@ static void assert_round_trips(const struct bind_table *table) {
 }
 
 TEST(what_is_written_is_read_back) {
-    for (size_t i = 0; i < ARRAY_LENGTH(all_tables); i++) {
+    for (size_t i = 0; i < table_count; i++) {
         assert_round_trips(all_tables[i]);
     }
 }
@@ -348,7 +348,7 @@ static void assert_limit(const struct bind_table *table, const struct bind_row *
 
 TEST(counts_end_at_their_limits) {
     uint32_t seen = 0;
-    for (size_t i = 0; i < ARRAY_LENGTH(all_tables); i++) {
+    for (size_t i = 0; i < table_count; i++) {
         const struct bind_table *table = all_tables[i];
         void *core = malloc(table->core_size + 1); /* the empty command has no size */
         assert_non_null(core);
