@@ -5,7 +5,6 @@
  *
  * A fence may stay at its target for years, and must remain readable. Never change these formats;
  * add a new format beside the old one instead. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -14,8 +13,8 @@
 void eid_format(char eid[EID_SIZE], const char *service, uint64_t incarnation, uint64_t epoch,
                 uint32_t step) {
     eid[0] = '\0';
-    (void)text_append(eid, EID_SIZE, "%s/%" PRIu64 ".%" PRIu64 "/%" PRIu32, service, incarnation,
-                      epoch, step);
+    (void)text_append(eid, EID_SIZE, "%s/%llu.%llu/%u", service, (unsigned long long)incarnation,
+                      (unsigned long long)epoch, (unsigned)step);
 }
 
 void fence_format(char fence[FENCE_SIZE], const char *cluster, const char *eid) {

@@ -476,7 +476,8 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | {
     "cancel-awaits-copies": Mutant(
         "a cancelled move goes on waiting for its copies",
         ["a cancel waits for no copies (24)"],
-        [(CORE + "apply/end.c", "has_failed || execution->phase == EXECUTION_CANCELLING;", "has_failed;")],
+        [(CORE + "apply/end.c",
+          "has_failed || execution->phase == EXECUTION_CANCELLING;", "has_failed;")],
         world=(2, 100),
         options=("--with", "capacity"),
     ),

@@ -188,3 +188,21 @@ TEST(test_words) {
     }
     assert_string_equal(command_kind_text((enum command_kind)0), "?");
 }
+
+TEST(test_a_degraded_destination_is_healthy, ADOPTED) {
+    struct group *group = *state;
+    for (uint32_t n = 0; n < 3; n++) {
+        assert_int_equal(group_opinion(group, n, WEST, OPINION_DEGRADED), CORE_OK);
+    }
+    (void)policy_read_gates(group->state, &group->input, 0, WEST, false, 0, NULL, gates);
+    assert_int_equal(gates[GATE_TARGET_HEALTHY].result, GATE_PASS);
+    assert_int_equal(gates[GATE_TARGET_HEALTHY].value, 3);
+}
+
+TEST(test_nodes_in_two_regions_are_too_few_observers, ADOPTED) {
+    struct group *group = *state;
+    (void)TEXT_COPY(group->state->nodes[EU].region, "us-west-2");
+    (void)policy_read_gates(group->state, &group->input, 0, WEST, true, 0, NULL, gates);
+    assert_int_equal(gates[GATE_OBSERVERS].result, GATE_FAIL);
+    assert_int_equal(gates[GATE_OBSERVERS].limit, VERDICT_REGIONS_MIN);
+}

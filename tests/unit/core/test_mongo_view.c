@@ -249,3 +249,33 @@ TEST(test_lag_from_incomplete_positions) {
     assert_int_equal(mongo_lag_ms(&head, &whole_seconds), 3000);
     assert_int_equal(mongo_lag_ms(&head, &of_old_term), 1000);
 }
+
+/* The other nodes fill in what the node with the newest config has left unknown. */
+TEST(test_the_default_write_concern_is_taken_from_any_node, ADOPTED) {
+    struct scene scene = scene_of(state);
+    struct group *group = scene.group;
+    look(&scene);
+    group->reports[WEST]->mongo[0].default_w = 2;
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
+    assert_int_equal(scene.view.facts.default_w, 2);
+    group->input.reports[WEST] = NULL;
+    policy_merge_set_view(group->state, &group->input, 0, &scene.view);
+    assert_int_equal(scene.view.facts.default_w, 0);
+}
+
+TEST(test_an_unknown_position_of_the_primary_has_no_age, ADOPTED) {
+    struct scene scene = scene_of(state);
+    member(&scene, E1)->optime = (struct mongo_optime){0};
+    look(&scene);
+    assert_int_equal(scene.view.primary, E1);
+    assert_int_equal(scene.view.head_age_ms, MONGO_AGE_NEVER);
+}
+
+TEST(test_a_removed_member_answers_but_does_not_vote, ADOPTED) {
+    struct scene scene = scene_of(state);
+    look(&scene);
+    assert_int_equal(scene.verdict.voters_alive, 5);
+    member(&scene, X1)->state = MONGO_REMOVED;
+    look(&scene);
+    assert_int_equal(scene.verdict.voters_alive, 4);
+}

@@ -181,3 +181,39 @@ TEST(test_fences_are_read_as_written) {
     endless[100] = '/';
     assert_false(fence_parse(endless, "g", &fence)); /* a service's name of 98 */
 }
+
+TEST(test_fences_with_a_missing_or_overlong_part) {
+    char long_name[FENCE_SIZE] = "";
+    struct fence fence;
+    assert_false(fence_parse("void(prod/", "prod", &fence));
+    memset(long_name, 'a', NAME_SIZE);
+    assert_true(TEXT_APPEND(long_name, "/1.2/0"));
+    assert_false(eid_parse(long_name, &fence));
+    assert_true(eid_parse(long_name + 1, &fence));
+    assert_false(fence_is_after(&fence, 2, 1)); /* the incarnation is compared first */
+}
+
+/* The step `unmark` found no fence to delete, and has sent nothing. */
+TEST(test_a_fence_that_appears_during_a_release_is_left_alone, ADOPTED) {
+    struct group *group = *state;
+    const char *why;
+    struct target_reading reading = {.fence_present = true, .fence = "somebody else's"};
+    group_service(group)->execution.steps[0] =
+        (struct step){.kind = STEP_UNMARK, .phase = STEP_INTENDED};
+    assert_int_equal(step_after_read(group->state, 0, 0, &reading, &why), ACTION_REFUSED);
+    reading.fence_present = false;
+    assert_int_equal(step_after_read(group->state, 0, 0, &reading, &why), ACTION_DONE);
+}
+
+TEST(test_another_services_fence_does_not_settle_a_debt, ADOPTED) {
+    struct group *group = *state;
+    char fence[FENCE_SIZE];
+    group_service(group)->execution.steps[0] =
+        (struct step){.kind = STEP_SETTLE, .debt_eid = "nocturnal/1.2/0"};
+    fence_format(fence, group->state->cluster, "nocturnal/1.3/0");
+    assert_true(step_is_overtaken(group->state, 0, 0, fence));
+    assert_false(step_fence_is_overwritten(group->state, 0, 0, fence));
+    fence_format(fence, group->state->cluster, "reports/1.3/0");
+    assert_false(step_is_overtaken(group->state, 0, 0, fence));
+    assert_true(step_fence_is_overwritten(group->state, 0, 0, fence));
+}

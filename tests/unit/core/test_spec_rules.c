@@ -564,3 +564,34 @@ TEST(test_overrides_outlive_their_service, OPENED) {
     assert_int_equal(group_do(group, again), CORE_OK);
     assert_int_equal(group->state->override_count, 0);
 }
+
+TEST(test_each_number_of_a_capacity_has_its_range) {
+    struct spec *spec = spec_example();
+    struct spec_capacity *capacity = spec_add_capacity(spec, "app");
+    uint32_t *const numbers[] = {&capacity->minimum, &capacity->replicas, &capacity->standby,
+                                 &capacity->enough_percent};
+    for (size_t i = 0; i < ARRAY_LENGTH(numbers); i++) {
+        uint32_t kept = *numbers[i];
+        *numbers[i] = COPIES_MAX + 1;
+        assert_string_equal(spec_broken_rule(spec), "a number of a capacity is out of range");
+        *numbers[i] = kept;
+        assert_null(spec_broken_rule(spec));
+    }
+    capacity->ready_within_ms = TIME_MAX_MS + 1;
+    assert_string_equal(spec_broken_rule(spec), "a number of a capacity is out of range");
+    capacity->kind = TARGET_KIND_COUNT;
+    assert_string_equal(spec_broken_rule(spec), "a capacity has no right name, kind or settings");
+    spec->services[0].capacity_count = CAPACITY_MAX + 1;
+    assert_string_equal(spec_broken_rule(spec), "a service has too many capacities");
+    free(spec);
+}
+
+TEST(test_services_may_have_the_same_fence_name_in_different_zones) {
+    struct spec *spec = spec_example();
+    struct spec_zone *zone = &spec->services[spec_add_service(spec, "reports")].zones[0];
+    *zone = spec->services[0].zones[0];
+    assert_string_equal(spec_broken_rule(spec), "two services share a fence");
+    (void)TEXT_COPY(zone->id, "ZOTHER");
+    assert_null(spec_broken_rule(spec));
+    free(spec);
+}
