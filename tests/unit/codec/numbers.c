@@ -182,7 +182,7 @@ static const struct {
                NUMBER(STEP_CAUSE_NO_FENCE),
                NUMBER(STEP_CAUSE_WRONG_FENCE),
                NUMBER(STEP_CAUSE_NO_TARGET),
-#define X(name, word, manual, doc) NUMBER(GATE_##name),
+#define X(name, ...) NUMBER(GATE_##name),
                GATE_TABLE(X)
 #undef X
 #define X(name, text) NUMBER(CORE_##name),
