@@ -171,9 +171,19 @@ static void read_copies(struct capacity_watch *watch) {
                   on_copies_read, watch);
 }
 
+/* Clears only the readings that were made. The table has room for the largest spec, so clearing all
+ * of it would make 14 MB resident on every leader. */
 static void forget_readings(struct poller *poller) {
     struct capacity_watch *watch = (struct capacity_watch *)poller;
-    memset(watch->found, 0, sizeof watch->found);
+    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
+        for (uint32_t c = 0; c < CAPACITY_MAX; c++) {
+            for (uint32_t r = 0; r < REGION_MAX; r++) {
+                if (watch->found[s][c][r].read_ms != 0) {
+                    memset(&watch->found[s][c][r], 0, sizeof watch->found[s][c][r]);
+                }
+            }
+        }
+    }
     memset(watch->busiest, 0, sizeof watch->busiest);
     watch->service = watch->capacity = watch->region = 0;
 }

@@ -2,15 +2,19 @@
 
 import json
 import os
+import re
 import shutil
 import signal
 import socket
 import subprocess
 import threading
+from pathlib import Path
 
 import noctua
 import pytest
 from conftest import running_group
+
+HUGE_PAGES = Path("/sys/kernel/mm/transparent_hugepage/enabled")
 
 
 def last_leads(group):
@@ -340,3 +344,22 @@ def test_the_daemon_is_its_programs_runner(tmp_path):
                        start_new_session=True, preexec_fn=lambda: os.dup2(file.fileno(), 3))
     result = json.loads(record.read_text())
     assert (result["end"], result["number"], result["output"]) == ("exited", 0, "hello there\n")
+
+
+# --- memory
+
+
+@pytest.mark.skipif(HUGE_PAGES.exists() and "[always]" in HUGE_PAGES.read_text(),
+                    reason="one written byte may make 2 MB resident")
+def test_an_idle_node_touches_little_of_its_large_tables(tmp_path):
+    """The state and the pollers' tables have room for the largest spec, about 100 MB in all. A node
+    that clears or copies such a table whole makes it resident. An idle node has written to 6 MB."""
+    with running_group(tmp_path / "group", None) as group:
+        group.apply_spec("""version: 1
+regions: {us-east-1: {}, us-west-2: {}, eu-west-1: {role: witness}}
+services: {web: {home: us-east-1, checks: {api: {url: "tcp://127.0.0.1:1"}}}}
+""")
+        group.adopt("web")
+        for node in group.nodes.values():
+            status = Path(f"/proc/{node.process.pid}/status").read_text()
+            assert int(re.search(r"RssAnon:\s+(\d+) kB", status)[1]) < 10 * 1024, node.name
