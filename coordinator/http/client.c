@@ -6,10 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/queue.h>
 
+#include "base/allocate.h"
 #include "base/buffer.h"
 #include "base/text.h"
-#include "base/allocate.h"
 #include "http/multi.h"
 #include "tls.h"
 
@@ -23,7 +24,7 @@ struct http_client {
     uv_timer_t defer_timer; /* ends calls that never started, and the close */
     uv_timer_t lost_timer;  /* ends calls that libcurl has lost */
     unsigned open_parts;    /* the multi handle and the two timers */
-    struct call *calls;
+    LIST_HEAD(, call) calls;
     uint32_t call_count;
     char ca_file[1024];
     bool closing;
@@ -33,7 +34,7 @@ struct http_client {
 
 struct call {
     struct http_client *http;
-    struct call *next;
+    LIST_ENTRY(call) in_client;
     CURL *easy;
     struct curl_slist *headers;
     struct http_tls_kept tls;
@@ -51,17 +52,10 @@ struct call {
 
 /* --- one call ------------------------------------------------------------------------------- */
 
-static void call_unlink(struct call *call) {
-    struct call **at = &call->http->calls;
-    while (*at != call) {
-        at = &(*at)->next;
-    }
-    *at = call->next;
-}
-
-/* The call is out of the list already. */
+/* Gives the response to the caller, and frees the call. */
 static void call_finish(struct call *call) {
     struct http_client *http = call->http;
+    LIST_REMOVE(call, in_client);
     if (call->started) {
         curl_multi_remove_handle(http->multi.curl, call->easy);
     }
@@ -202,7 +196,6 @@ static void call_conclude(struct call *call, CURLcode result) {
     if (call->response.status != 429 && call->response.status != 503) {
         call->response.retry_after_ms = 0; /* a redirect's, say */
     }
-    call_unlink(call);
     call_finish(call);
 }
 
@@ -215,33 +208,26 @@ static void on_transfer_done(void *transfer, CURLcode result) {
 /* Where libcurl lacks memory it may forget a socket or a timer, and then a call would never end. */
 static void on_lost_timer(uv_timer_t *timer) {
     struct http_client *http = timer->data;
-    struct call *call = http->calls;
+    struct call *call = LIST_FIRST(&http->calls);
     while (call != NULL) {
         bool lost = call->started && uv_now(http->loop) >= call->end_ms;
         if (lost) {
             call_conclude(call, CURLE_OPERATION_TIMEDOUT);
         }
-        call = lost ? http->calls : call->next; /* a callback may have sent, or closed */
+        /* The callback of a lost call may have changed the list, so begin again at its head. */
+        call = lost ? LIST_FIRST(&http->calls) : LIST_NEXT(call, in_client);
     }
-    if (http->calls == NULL) {
+    if (LIST_EMPTY(&http->calls)) {
         uv_timer_stop(timer);
     }
 }
 
 /* --- sending -------------------------------------------------------------------------------- */
 
-static bool add_header(struct call *call, const char *line) {
-    struct curl_slist *list = curl_slist_append(call->headers, line);
-    if (list != NULL) {
-        call->headers = list;
-    }
-    return list != NULL;
-}
-
 static bool set_headers(struct call *call, const struct http_request *request) {
     bool ok = true;
     for (unsigned i = 0; i < HTTP_CLIENT_HEADER_MAX && request->headers[i] != NULL; i++) {
-        ok = ok && add_header(call, request->headers[i]);
+        ok = ok && http_list_append(&call->headers, request->headers[i]);
     }
     return ok && (call->headers == NULL ||
                   curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers) == CURLE_OK);
@@ -336,14 +322,13 @@ static struct call *add_call(struct http_client *http, http_response_cb on_respo
     call->on_response = on_response;
     call->context = context;
     buffer_init(&call->body, HTTP_CLIENT_RESPONSE_MAX);
-    call->next = http->calls;
-    http->calls = call;
+    LIST_INSERT_HEAD(&http->calls, call, in_client);
     http->call_count++;
     return call;
 }
 
 /* One that never started ends at the loop's next turn; in a close, with the others. */
-static void end_if_stillborn(struct call *call) {
+static void end_if_unstarted(struct call *call) {
     if (!call->started && !call->http->closing) {
         uv_timer_start(&call->http->defer_timer, on_defer, 0, 0);
     }
@@ -355,14 +340,14 @@ void http_client_send(struct http_client *http, const struct http_request *reque
     call->deadline_boottime_ms = request->deadline_boottime_ms;
     call->connect_only = request->connect_only;
     call_start(call, request);
-    end_if_stillborn(call);
+    end_if_unstarted(call);
 }
 
 void http_client_fail(struct http_client *http, const struct error *error,
                       http_response_cb on_response, void *context) {
     struct call *call = add_call(http, on_response, context);
     call->response.error = *error;
-    end_if_stillborn(call);
+    end_if_unstarted(call);
 }
 
 /* --- life ----------------------------------------------------------------------------------- */
@@ -383,9 +368,9 @@ static void on_timer_closed(uv_handle_t *handle) {
 }
 
 static void end_all(struct http_client *http) {
-    while (http->calls != NULL) { /* their callbacks may send again: those end here, too */
-        struct call *call = http->calls;
-        http->calls = call->next;
+    /* A callback may send another request. This loop ends that request too. */
+    while (!LIST_EMPTY(&http->calls)) {
+        struct call *call = LIST_FIRST(&http->calls);
         error_set(&call->response.error, ERROR_CANCELLED, "cancelled");
         call_finish(call);
     }
@@ -394,15 +379,11 @@ static void end_all(struct http_client *http) {
     uv_close((uv_handle_t *)&http->lost_timer, on_timer_closed);
 }
 
-/* A call that could not be started, out of the list; NULL: none. */
-static struct call *take_stillborn(struct http_client *http) {
-    struct call **at = &http->calls;
-    while (*at != NULL && (*at)->started) {
-        at = &(*at)->next;
-    }
-    struct call *call = *at;
-    if (call != NULL) {
-        *at = call->next;
+/* Returns a call that could not be started, or NULL if there is none. */
+static struct call *find_unstarted(struct http_client *http) {
+    struct call *call = LIST_FIRST(&http->calls);
+    while (call != NULL && call->started) {
+        call = LIST_NEXT(call, in_client);
     }
     return call;
 }
@@ -410,7 +391,7 @@ static struct call *take_stillborn(struct http_client *http) {
 static void on_defer(uv_timer_t *timer) {
     struct http_client *http = timer->data;
     struct call *call;
-    while (!http->closing && (call = take_stillborn(http)) != NULL) {
+    while (!http->closing && (call = find_unstarted(http)) != NULL) {
         call_finish(call);
     }
     if (http->closing) {
@@ -420,11 +401,10 @@ static void on_defer(uv_timer_t *timer) {
 
 enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, const char *ca_file,
                                    struct http_client **ret_http, struct error *error) {
-    struct http_client *http = calloc(1, sizeof *http);
-    if (http == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        free(http);
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
         return error_set(error, ERROR_NO_MEMORY, "out of memory");
     }
+    struct http_client *http = allocate_zeroed(sizeof *http);
     http->loop = loop;
     http->clock = clock;
     if (ca_file != NULL && !TEXT_COPY(http->ca_file, ca_file)) {

@@ -11,6 +11,3 @@ http_dep = declare_dependency(
   include_directories: include_directories('include'),
   dependencies: [base_dep, uv_dep],
 )
-
-# For tests.
-http_private_include = include_directories('.')

@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/allocate.h"
+
 /* A socket that libcurl watches; freed in its close callback. */
 struct watch {
     uv_poll_t poll;
@@ -50,8 +52,8 @@ static void on_watch_closed(uv_handle_t *handle) {
 }
 
 static struct watch *open_watch(struct http_multi *multi, curl_socket_t socket) {
-    struct watch *watch = calloc(1, sizeof *watch);
-    if (watch == NULL || uv_poll_init_socket(multi->timer.loop, &watch->poll, socket) != 0) {
+    struct watch *watch = allocate_zeroed(sizeof *watch);
+    if (uv_poll_init_socket(multi->timer.loop, &watch->poll, socket) != 0) {
         free(watch);
         return NULL;
     }

@@ -52,7 +52,7 @@ static enum error_code set_certificates(CURL *easy, const struct http_tls *tls,
 
 /* --- names ---------------------------------------------------------------------------------- */
 
-static bool append_text(struct curl_slist **list, const char *text) {
+bool http_list_append(struct curl_slist **list, const char *text) {
     struct curl_slist *longer = curl_slist_append(*list, text);
     *list = longer != NULL ? longer : *list;
     return longer != NULL;
@@ -78,12 +78,12 @@ static bool rename_server(CURL *easy, CURLU *url, const char *host, const char *
               curl_url_set(url, CURLUPART_HOST, request->tls->server_name, 0) == CURLUE_OK &&
               curl_url_get(url, CURLUPART_URL, &renamed, 0) == CURLUE_OK &&
               curl_easy_setopt(easy, CURLOPT_URL, renamed) == CURLE_OK &&
-              append_text(&kept->connect_to, to) &&
+              http_list_append(&kept->connect_to, to) &&
               curl_easy_setopt(easy, CURLOPT_CONNECT_TO, kept->connect_to) == CURLE_OK;
     curl_free(renamed);
     if (ok && !has_host(request)) {
         (void)snprintf(line, sizeof line, "Host: %s:%s", host, port);
-        ok = append_text(headers, line) &&
+        ok = http_list_append(headers, line) &&
              curl_easy_setopt(easy, CURLOPT_HTTPHEADER, *headers) == CURLE_OK;
     }
     return ok;
@@ -105,10 +105,10 @@ enum error_code http_tls_apply(CURL *easy, const struct http_request *request,
     const struct http_tls *tls = request->tls;
     char *host = NULL, *port = NULL;
     enum error_code code = set_certificates(easy, tls, kept, error);
-    CURLU *url = code == ERROR_OK ? curl_url() : NULL;
     if (code != ERROR_OK) {
         return code;
     }
+    CURLU *url = curl_url();
     if (url == NULL || curl_url_set(url, CURLUPART_URL, request->url, CURLU_PATH_AS_IS) != 0 ||
         curl_url_get(url, CURLUPART_HOST, &host, 0) != CURLUE_OK ||
         curl_url_get(url, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) != CURLUE_OK) {

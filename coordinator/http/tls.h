@@ -19,4 +19,7 @@ enum error_code http_tls_apply(CURL *easy, const struct http_request *request,
                                struct error *error);
 void http_tls_finish(struct http_tls_kept *kept);
 
+/* Appends a copy of `text`. Returns false, and leaves the list as it is, if memory is short. */
+bool http_list_append(struct curl_slist **list, const char *text);
+
 #endif

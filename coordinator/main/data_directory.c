@@ -5,7 +5,6 @@
 
 #include "base/log.h"
 #include "replica/first_start.h"
-#include "replica/stage.h"
 
 enum error_code node_make_directory(const struct noctuad *node, bool bootstrap,
                                     struct error *error) {

@@ -13,6 +13,7 @@
 #include <curl/curl.h>
 #include <malloc.h>
 
+#include "base/allocate.h"
 #include "base/buffer.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -110,10 +111,7 @@ static error_t parse_option(int key, char *argument, struct argp_state *state) {
 /* Reads the configuration and prints its errors and warnings. With `quiet`, nothing is printed for
  * a valid configuration. Returns whether the configuration is valid. */
 static bool read_config(const char *path, bool quiet, struct node_config *ret) {
-    struct spec_findings *findings = calloc(1, sizeof *findings);
-    if (findings == NULL) {
-        return false;
-    }
+    struct spec_findings *findings = allocate_zeroed(sizeof *findings);
     enum error_code code = config_read_file(path, ret, findings);
     struct buffer text;
     buffer_init(&text, 0);
@@ -184,17 +182,19 @@ static int run_daemon(struct noctuad *node, const char *path) {
     return status;
 }
 
+static void print_and_finish(struct buffer *text, FILE *to) {
+    (void)fputs(text->data == NULL ? "" : text->data, to);
+    buffer_finish(text);
+}
+
 static void warn_of_control(const struct node_config *config, const char *path) {
-    struct spec_findings *findings = calloc(1, sizeof *findings);
+    struct spec_findings *findings = allocate_zeroed(sizeof *findings);
     struct buffer text;
     buffer_init(&text, 0);
-    if (findings != NULL) {
-        findings_init(findings, path);
-        control_check(config, findings);
-        findings_format(findings, &text);
-    }
-    (void)fputs(text.data == NULL ? "" : text.data, stderr);
-    buffer_finish(&text);
+    findings_init(findings, path);
+    control_check(config, findings);
+    findings_format(findings, &text);
+    print_and_finish(&text, stderr);
     free(findings);
 }
 
@@ -251,8 +251,7 @@ static int print_reference(void) {
     struct buffer text;
     buffer_init(&text, 0);
     config_print_reference(&text);
-    (void)fputs(text.data == NULL ? "" : text.data, stdout);
-    buffer_finish(&text);
+    print_and_finish(&text, stdout);
     return EXIT_SUCCESS;
 }
 
@@ -292,8 +291,7 @@ static int print_manual(void) {
                               ", a YAML file. A key with a dot is inside a mapping.\n");
     config_print_manual(&text);
     buffer_append_text(&text, ".SH SEE ALSO\n.BR noctuactl (1)\n");
-    (void)fputs(text.data == NULL ? "" : text.data, stdout);
-    buffer_finish(&text);
+    print_and_finish(&text, stdout);
     return EXIT_SUCCESS;
 }
 

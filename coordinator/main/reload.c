@@ -3,10 +3,9 @@
  * not applied. */
 #include "node.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 
@@ -29,11 +28,7 @@ enum error_code node_load_identity(const struct node_config *config,
 }
 
 static bool read_config(const struct noctuad *node, struct node_config *ret, struct error *error) {
-    struct spec_findings *findings = calloc(1, sizeof *findings);
-    if (findings == NULL) {
-        (void)error_set(error, ERROR_NO_MEMORY, "out of memory");
-        return false;
-    }
+    struct spec_findings *findings = allocate_zeroed(sizeof *findings);
     bool good = config_read_file(node->config_path, ret, findings) == ERROR_OK;
     if (!good) {
         const struct finding *first = findings->items;
@@ -68,12 +63,12 @@ static void apply_reloaded_config(struct noctuad *node, const struct node_config
 
 void node_on_reload_signal(uv_signal_t *signal, int number) {
     struct noctuad *node = signal->data;
-    struct node_config *next = calloc(1, sizeof *next);
+    struct node_config *next = allocate_zeroed(sizeof *next);
     struct tls_identity *identity = NULL;
     struct error error = {ERROR_OK, ""};
     (void)number;
     supervisor_notify("RELOADING=1");
-    bool good = next != NULL && read_config(node, next, &error);
+    bool good = read_config(node, next, &error);
     /* The certificates are read from the directory that the running configuration names
      * (node->config, not `next`), because changing that directory needs a restart. */
     if (good && node_load_identity(&node->config, &identity, &error) == ERROR_OK) {

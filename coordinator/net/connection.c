@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "hello.h"
@@ -42,7 +43,7 @@ struct waiting_report {
 
 struct connection {
     struct peers *peers;
-    struct connection *previous, *next;
+    LIST_ENTRY(connection) in_peers;
     struct link *link; /* NULL: accepted, HELLO not checked yet */
     enum connection_state state;
     struct tls_stream *stream;
@@ -72,11 +73,7 @@ static void free_when_closed(struct connection *connection) {
     if (!connection->stream_closed || !connection->timer_closed) {
         return;
     }
-    *(connection->previous != NULL ? &connection->previous->next : &peers->connections) =
-        connection->next;
-    if (connection->next != NULL) {
-        connection->next->previous = connection->previous;
-    }
+    LIST_REMOVE(connection, in_peers);
     frame_parser_finish(&connection->parser);
     buffer_finish(&connection->report.payload);
     free(connection);
@@ -130,7 +127,8 @@ void connection_end(struct connection *connection, enum error_code code, const c
 }
 
 void connection_end_all(struct peers *peers) {
-    for (struct connection *at = peers->connections; at != NULL; at = at->next) {
+    struct connection *at;
+    LIST_FOREACH(at, &peers->connections, in_peers) {
         connection_end(at, ERROR_CANCELLED, "closing");
         if (!at->stream_closed) {
             tls_stream_close(at->stream); /* also one that lingers over its last words */
@@ -160,19 +158,13 @@ static enum error_code write_frame(struct connection *connection, enum frame_typ
     enum { FEW = 16 };
     uv_buf_t few[FEW];
     uint8_t header[FRAME_HEADER_BYTES];
-    uv_buf_t *all = few;
-    if (buffer_count >= FEW) {
-        all = malloc((buffer_count + 1) * sizeof *all);
-        if (all == NULL) {
-            return ERROR_NO_MEMORY;
-        }
-    }
+    uv_buf_t *all = buffer_count < FEW ? few : allocate_zeroed((buffer_count + 1) * sizeof *all);
     frame_encode_header(type, size_bytes, header);
     all[0] = uv_buf_init((char *)header, sizeof header);
     for (size_t i = 0; i < buffer_count; i++) {
         all[i + 1] = buffers[i];
     }
-    struct send *send = peers_allocate(sizeof *send);
+    struct send *send = allocate_zeroed(sizeof *send);
     *send = (struct send){connection, sent, context};
     enum error_code code =
         tls_stream_write(connection->stream, all, buffer_count + 1, on_sent, send);
@@ -245,14 +237,6 @@ void connection_send(struct connection *connection, enum peers_message type,
 
 size_t connection_buffered_bytes(const struct connection *connection) {
     return tls_stream_buffered_bytes(connection->stream);
-}
-
-const struct peer_hello *connection_hello(const struct connection *connection) {
-    return &connection->hello;
-}
-
-const struct tls_stream *connection_stream(const struct connection *connection) {
-    return connection->stream;
 }
 
 /* --- HELLO --- */
@@ -401,7 +385,7 @@ static void become_up(struct connection *connection) {
     connection->ticked_ms = peers_now_ms(connection->peers);
     uv_timer_start(&connection->timer, on_heartbeat, PEERS_PING_INTERVAL_MS,
                    PEERS_PING_INTERVAL_MS);
-    link_on_up(connection->link, connection);
+    link_on_up(connection->link, connection, connection->stream, &connection->hello);
     if (connection->state == CONNECTION_UP) {
         send_ping(connection); /* how far the peer is, is known from the start */
     }
@@ -546,24 +530,15 @@ static const struct tls_stream_callbacks stream_callbacks = {on_ready, on_data, 
 
 /* --- beginning --- */
 
-/* NULL: no memory. */
 static struct connection *connection_create(struct peers *peers, struct link *link) {
-    struct connection *connection = calloc(1, sizeof *connection);
-    if (connection == NULL) {
-        return NULL;
-    }
+    struct connection *connection = allocate_zeroed(sizeof *connection);
     *connection = (struct connection){.peers = peers, .link = link, .state = CONNECTION_TLS};
     frame_parser_init(&connection->parser, 0, peers->snapshot_max_bytes);
     buffer_init(&connection->report.payload, FRAME_REPORT_MAX_BYTES);
     int rv = uv_timer_init(peers->loop, &connection->timer);
     assert(rv == 0);
-    (void)rv;
     connection->timer.data = connection;
-    connection->next = peers->connections;
-    if (connection->next != NULL) {
-        connection->next->previous = connection;
-    }
-    peers->connections = connection;
+    LIST_INSERT_HEAD(&peers->connections, connection, in_peers);
     peers->open_parts++;
     return connection;
 }
@@ -571,9 +546,6 @@ static struct connection *connection_create(struct peers *peers, struct link *li
 enum error_code connection_dial(struct link *link, const struct sockaddr *address,
                                 struct error *error) {
     struct connection *connection = connection_create(link->peers, link);
-    if (connection == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for a connection");
-    }
     enum error_code code = tls_stream_connect(link->peers->loop, link->peers->identity, address,
                                               PEERS_BUFFERED_MAX_BYTES, &stream_callbacks,
                                               connection, &connection->stream, error);
@@ -591,10 +563,6 @@ void connection_accept(struct peers *peers, struct tls_stream *stream) {
     struct connection *connection = connection_create(peers, NULL);
     const struct tls_peer *peer = tls_stream_peer(stream);
     struct error why;
-    if (connection == NULL) {
-        tls_stream_close(stream); /* its node dials again */
-        return;
-    }
     connection->stream = stream;
     tls_stream_attach(stream, &stream_callbacks, connection);
     begin_hello(connection, CONNECTION_WAIT_HELLO, FRAME_SET(FRAME_HELLO));
@@ -606,7 +574,8 @@ void connection_accept(struct peers *peers, struct tls_stream *stream) {
 
 void connection_verify_all(struct peers *peers, struct tls_identity *identity) {
     struct error error;
-    for (struct connection *at = peers->connections; at != NULL; at = at->next) {
+    struct connection *at;
+    LIST_FOREACH(at, &peers->connections, in_peers) {
         if (at->state != CONNECTION_ENDED && at->state != CONNECTION_TLS &&
             tls_stream_verify_again(at->stream, identity, &error) != ERROR_OK) {
             end(at, &error, false);

@@ -8,32 +8,23 @@
 /* Memory that a parser keeps between frames; after a longer frame it is given back. */
 enum { KEEP_BYTES = 64 * 1024 };
 
+/* Indexed by the number of the type. */
 static const struct {
     const char *text;
-    unsigned type;
     uint32_t max_bytes;
 } frame_table[] = {
-#define X(name, number, limit) {#name, number, limit},
+#define X(name, number, limit) [number] = {#name, limit},
     FRAME_TYPE_TABLE(X)
 #undef X
 };
 
 uint32_t frame_max_bytes(enum frame_type type) {
-    for (size_t i = 0; i < ARRAY_LENGTH(frame_table); i++) {
-        if (frame_table[i].type == type) {
-            return frame_table[i].max_bytes;
-        }
-    }
-    return 0;
+    return type < ARRAY_LENGTH(frame_table) ? frame_table[type].max_bytes : 0;
 }
 
 const char *frame_type_text(unsigned type) {
-    for (size_t i = 0; i < ARRAY_LENGTH(frame_table); i++) {
-        if (frame_table[i].type == type) {
-            return frame_table[i].text;
-        }
-    }
-    return "?";
+    bool exists = type < ARRAY_LENGTH(frame_table) && frame_table[type].text != NULL;
+    return exists ? frame_table[type].text : "?";
 }
 
 void frame_encode_header(enum frame_type type, size_t payload_bytes,

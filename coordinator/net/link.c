@@ -19,11 +19,9 @@ void link_init(struct link *link, struct peers *peers, const struct peers_peer *
     link->backoff_ms = PEERS_BACKOFF_MIN_MS;
     bool fits = TEXT_COPY(link->id, peer->id) && TEXT_COPY(link->host, peer->host);
     assert(fits); /* peers_create has checked it */
-    (void)fits;
     TEXT_COPY(link->seen.last_error, "not connected yet");
     int rv = uv_timer_init(peers->loop, &link->timer);
     assert(rv == 0);
-    (void)rv;
     link->timer.data = link;
     peers->open_parts++;
 }
@@ -128,7 +126,8 @@ void link_start(struct link *link) {
     }
 }
 
-void link_on_up(struct link *link, struct connection *connection) {
+void link_on_up(struct link *link, struct connection *connection, const struct tls_stream *stream,
+                const struct peer_hello *hello) {
     struct peers *peers = link->peers;
     if (link->dialing == connection) {
         link->dialing = NULL;
@@ -140,7 +139,6 @@ void link_on_up(struct link *link, struct connection *connection) {
             return; /* by the owner, when it heard that the old one is down */
         }
     }
-    const struct tls_stream *stream = connection_stream(connection);
     assert(link->up == NULL && link->dialing == NULL);
     link->up = connection;
     link->phase = DIAL_IDLE;
@@ -149,7 +147,7 @@ void link_on_up(struct link *link, struct connection *connection) {
     link->seen.changed_ms = peers_now_ms(peers);
     link->seen.round_trip_us = 0;
     link->seen.connect_count++;
-    link->seen.hello = *connection_hello(connection);
+    link->seen.hello = *hello;
     link->seen.not_after_ms = tls_stream_peer(stream)->not_after_ms;
     link->seen.last_error[0] = '\0';
     TEXT_COPY(link->seen.address, tls_stream_address(stream));

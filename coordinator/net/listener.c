@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "net/resolver.h"
 #include "stream_private.h"
 
@@ -12,10 +13,10 @@ struct tls_listener {
     struct tls_identity *identity;
     struct tls_listener_options options;
     uint16_t port;
-    struct tls_stream *first, *last; /* streams that have not begun to end, oldest first */
-    unsigned connection_count;       /* all in the list */
-    unsigned unauthenticated_count;  /* of them, not attached */
-    unsigned ending_count;           /* unattached ones whose end was begun */
+    TAILQ_HEAD(, tls_stream) streams; /* streams that have not begun to end, oldest first */
+    unsigned connection_count;        /* all in the list */
+    unsigned unauthenticated_count;   /* of them, not attached */
+    unsigned ending_count;            /* unattached ones whose end was begun */
     bool closing;
     bool handle_closed;
     void (*closed)(void *context);
@@ -24,18 +25,13 @@ struct tls_listener {
 
 void listener_on_accepted(struct tls_stream *stream) {
     struct tls_listener *listener = stream->listener;
-    stream->previous = listener->last;
-    stream->next = NULL;
-    *(listener->last != NULL ? &listener->last->next : &listener->first) = stream;
-    listener->last = stream;
+    TAILQ_INSERT_TAIL(&listener->streams, stream, in_listener);
     listener->connection_count++;
     listener->unauthenticated_count++;
 }
 
 static void take_out(struct tls_listener *listener, struct tls_stream *stream) {
-    *(stream->previous != NULL ? &stream->previous->next : &listener->first) = stream->next;
-    *(stream->next != NULL ? &stream->next->previous : &listener->last) = stream->previous;
-    stream->previous = stream->next = NULL;
+    TAILQ_REMOVE(&listener->streams, stream, in_listener);
     listener->connection_count--;
 }
 
@@ -93,9 +89,9 @@ void listener_on_closed(struct tls_stream *stream) {
 /* The oldest goes: it had the most time to prove itself, and a flood must not keep out a peer that
  * needs two round trips. */
 static void drop_oldest_unauthenticated(struct tls_listener *listener) {
-    struct tls_stream *stream = listener->first;
+    struct tls_stream *stream = TAILQ_FIRST(&listener->streams);
     while (stream != NULL && stream->attached) {
-        stream = stream->next;
+        stream = TAILQ_NEXT(stream, in_listener);
     }
     assert(stream != NULL);
     stream_end(stream, ERROR_LIMIT, "too many connections that prove nothing");
@@ -127,11 +123,12 @@ enum error_code tls_listener_create(uv_loop_t *loop, struct tls_identity *identi
         return error_set(error, ERROR_INVALID, "can't listen on '%s': not a numeric address",
                          options->host);
     }
-    struct tls_listener *listener = calloc(1, sizeof *listener);
-    if (listener == NULL || uv_tcp_init_ex(loop, &listener->tcp, address.ss_family) != 0) {
+    struct tls_listener *listener = allocate_zeroed(sizeof *listener);
+    if (uv_tcp_init_ex(loop, &listener->tcp, address.ss_family) != 0) {
         free(listener);
         return error_set(error, ERROR_NO_MEMORY, "no memory or file descriptor to listen");
     }
+    TAILQ_INIT(&listener->streams);
     listener->tcp.data = listener;
     listener->options = *options;
     listener->options.host = NULL; /* the caller's */
@@ -180,8 +177,8 @@ void tls_listener_close(struct tls_listener *listener, void (*closed)(void *cont
     listener->closing = true;
     listener->closed = closed;
     listener->closed_context = context;
-    while (listener->first != NULL) {
-        struct tls_stream *stream = listener->first;
+    while (!TAILQ_EMPTY(&listener->streams)) {
+        struct tls_stream *stream = TAILQ_FIRST(&listener->streams);
         if (stream->attached) {
             take_out(listener, stream);
             stream->listener = NULL;

@@ -2,6 +2,7 @@ net_dep = declare_dependency(
   link_with: static_library(
     'net',
     'connection.c',
+    'fields.c',
     'frame.c',
     'hello.c',
     'link.c',

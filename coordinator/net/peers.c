@@ -4,21 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "peers_private.h"
-
-void *peers_allocate(size_t size_bytes) {
-    void *memory = calloc(1, size_bytes);
-    assert(memory != NULL);
-    return memory;
-}
 
 uint64_t peers_now_ms(const struct peers *peers) {
     return clock_boottime_ms(peers->clock);
 }
 
-struct link *peers_find(const struct peers *peers, uint64_t numeric_id) {
+static struct link *find_link(const struct peers *peers, uint64_t numeric_id) {
     for (size_t i = 0; i < peers->link_count; i++) {
         if (peers->links[i].numeric_id == numeric_id) {
             return (struct link *)&peers->links[i];
@@ -51,16 +46,15 @@ static void on_deferred_closed(uv_handle_t *handle) {
 
 static void on_deferred(uv_idle_t *idle) {
     struct peers *peers = idle->data;
-    struct completion *list = peers->first_completion;
-    peers->first_completion = NULL;
-    peers->completions_end = &peers->first_completion;
-    while (list != NULL) {
-        struct completion *completion = list;
-        list = completion->next;
-        completion->sent(completion->code, completion->context);
-        free(completion);
+    /* A callback may add completions. Those wait for the next iteration of the loop. */
+    struct completion_list due = STAILQ_HEAD_INITIALIZER(due);
+    STAILQ_CONCAT(&due, &peers->completions);
+    for (struct completion *at = STAILQ_FIRST(&due), *next; at != NULL; at = next) {
+        next = STAILQ_NEXT(at, in_peers);
+        at->sent(at->code, at->context);
+        free(at);
     }
-    if (peers->first_completion != NULL) {
+    if (!STAILQ_EMPTY(&peers->completions)) {
         return;
     }
     if (!peers->closing) {
@@ -76,10 +70,9 @@ void peers_complete_later(struct peers *peers, enum error_code code, peers_sent_
         return;
     }
     assert(!uv_is_closing((uv_handle_t *)&peers->deferred));
-    struct completion *completion = peers_allocate(sizeof *completion);
+    struct completion *completion = allocate_zeroed(sizeof *completion);
     *completion = (struct completion){.code = code, .sent = sent, .context = context};
-    *peers->completions_end = completion;
-    peers->completions_end = &completion->next;
+    STAILQ_INSERT_TAIL(&peers->completions, completion, in_peers);
     uv_idle_start(&peers->deferred, on_deferred);
 }
 
@@ -115,8 +108,7 @@ void peers_close(struct peers *peers, void (*closed)(void *context), void *conte
 static enum error_code check_peer(const struct peers_options *options, size_t at,
                                   struct error *error) {
     const struct peers_peer *peer = &options->peers[at];
-    char name[TLS_NAME_SIZE];
-    if (!TEXT_COPY(name, peer->id) || !text_is_name(name, TLS_NAME_SIZE - 1)) {
+    if (!text_is_name(peer->id, TLS_NAME_SIZE - 1)) {
         return error_set(error, ERROR_INVALID, "peer %zu has no valid id", at + 1);
     }
     if (strlen(peer->host) == 0 || strlen(peer->host) >= PEERS_HOST_SIZE || peer->port == 0) {
@@ -154,13 +146,11 @@ static enum error_code check_options(const struct peers_options *options, struct
         return error_set(error, ERROR_LIMIT, "%zu nodes, the limit is %d", options->peer_count,
                          PEERS_MAX + 1);
     }
-    for (size_t i = 0; i < options->peer_count; i++) {
-        enum error_code code = check_peer(options, i, error);
-        if (code != ERROR_OK) {
-            return code;
-        }
+    enum error_code code = ERROR_OK;
+    for (size_t i = 0; code == ERROR_OK && i < options->peer_count; i++) {
+        code = check_peer(options, i, error);
     }
-    return ERROR_OK;
+    return code;
 }
 
 static void on_stream(struct tls_listener *listener, struct tls_stream *stream,
@@ -210,10 +200,7 @@ enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
     if (code != ERROR_OK) {
         return code;
     }
-    struct peers *peers = calloc(1, sizeof *peers);
-    if (peers == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the links between nodes");
-    }
+    struct peers *peers = allocate_zeroed(sizeof *peers);
     /* A thread for each link: a name that hangs delays no other link. */
     peers->resolver =
         resolver_create(loop, clock, &(struct resolver_options){.thread_count = PEERS_MAX});
@@ -233,10 +220,9 @@ enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
         options->snapshot_max_bytes != 0 ? options->snapshot_max_bytes : FRAME_SNAPSHOT_MAX_BYTES;
     peers->callbacks = options->callbacks;
     peers->context = options->context;
-    peers->completions_end = &peers->first_completion;
+    STAILQ_INIT(&peers->completions);
     int rv = uv_idle_init(loop, &peers->deferred);
     assert(rv == 0);
-    (void)rv;
     peers->deferred.data = peers;
     for (size_t i = 0; i < options->peer_count; i++) {
         if (!text_equal(options->peers[i].id, options->id)) {
@@ -270,7 +256,7 @@ void peers_start(struct peers *peers) {
 void peers_send(struct peers *peers, uint64_t peer, enum peers_message type,
                 const uv_buf_t *buffers, size_t buffer_count, peers_sent_callback sent,
                 void *context) {
-    struct link *link = peers_find(peers, peer);
+    struct link *link = find_link(peers, peer);
     size_t size_bytes = 0;
     size_t limit_bytes = type == PEERS_MESSAGE_SNAPSHOT ? peers->snapshot_max_bytes
                                                         : frame_max_bytes((enum frame_type)type);
@@ -290,14 +276,14 @@ void peers_send(struct peers *peers, uint64_t peer, enum peers_message type,
 }
 
 void peers_disconnect(struct peers *peers, uint64_t peer, const char *why) {
-    const struct link *link = peers_find(peers, peer);
+    const struct link *link = find_link(peers, peer);
     if (link != NULL && link->up != NULL) {
         connection_end(link->up, ERROR_REFUSED, why);
     }
 }
 
 bool peers_link(const struct peers *peers, uint64_t peer, struct peers_link *ret_link) {
-    const struct link *link = peers_find(peers, peer);
+    const struct link *link = find_link(peers, peer);
     if (link == NULL) {
         return false;
     }

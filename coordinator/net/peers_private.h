@@ -3,6 +3,8 @@
 #ifndef NET_PEERS_PRIVATE_H
 #define NET_PEERS_PRIVATE_H
 
+#include <sys/queue.h>
+
 #include "log_limit.h"
 #include "net/frame.h"
 #include "net/peers.h"
@@ -17,11 +19,12 @@ enum {
 };
 
 struct completion {
-    struct completion *next;
+    STAILQ_ENTRY(completion) in_peers;
     enum error_code code;
     peers_sent_callback sent;
     void *context;
 };
+STAILQ_HEAD(completion_list, completion);
 
 struct connection;
 
@@ -61,9 +64,9 @@ struct peers {
     struct resolver *resolver;
     struct link links[PEERS_MAX];
     size_t link_count;
-    struct connection *connections;
+    LIST_HEAD(, connection) connections;
     uv_idle_t deferred; /* active while there are completions, and while closing */
-    struct completion *first_completion, **completions_end;
+    struct completion_list completions;
     bool started, closing;
     unsigned open_parts; /* listener, resolver, timers of links, connections */
     void (*closed)(void *context);
@@ -72,19 +75,17 @@ struct peers {
 };
 
 /* peers.c */
-struct link *peers_find(const struct peers *peers, uint64_t numeric_id);
 struct link *peers_find_name(const struct peers *peers, const char *id);
 /* Calls `sent` (may be NULL) from the loop. */
 void peers_complete_later(struct peers *peers, enum error_code code, peers_sent_callback sent,
                           void *context);
-/* Zeroed, of a small size, for what must be answered: its lack ends the process, as in libuv. */
-void *peers_allocate(size_t size_bytes);
 uint64_t peers_now_ms(const struct peers *peers);
 
 /* link.c */
 void link_init(struct link *link, struct peers *peers, const struct peers_peer *peer);
 void link_start(struct link *link);
-void link_on_up(struct link *link, struct connection *connection);
+void link_on_up(struct link *link, struct connection *connection, const struct tls_stream *stream,
+                const struct peer_hello *hello);
 /* Both: the connection is ending. `refused`: the peer, or we, said no: don't try again soon. */
 void link_on_down(struct link *link, const struct error *error);
 void link_on_attempt_failed(struct link *link, const struct error *error, bool refused);
@@ -103,7 +104,5 @@ size_t connection_buffered_bytes(const struct connection *connection);
 /* Ends the connections whose other side the identity doesn't believe. */
 void connection_verify_all(struct peers *peers, struct tls_identity *identity);
 void connection_end_all(struct peers *peers);
-const struct peer_hello *connection_hello(const struct connection *connection);
-const struct tls_stream *connection_stream(const struct connection *connection);
 
 #endif

@@ -154,8 +154,7 @@ enum error_code pem_open(const char *path, BIO **ret_bio, struct error *error) {
     return ERROR_OK;
 }
 
-/* Empties OpenSSL's queue of errors: want of memory makes many of them. */
-static bool lacked_memory(void) {
+bool pem_lacked_memory(void) {
     bool lacked = false;
     for (unsigned long at = ERR_get_error(); at != 0; at = ERR_get_error()) {
         lacked = lacked || ERR_GET_REASON(at) == ERR_R_MALLOC_FAILURE;
@@ -166,7 +165,7 @@ static bool lacked_memory(void) {
 
 enum error_code pem_check_end(const char *path, struct error *error) {
     unsigned long last = ERR_peek_last_error();
-    if (lacked_memory()) {
+    if (pem_lacked_memory()) {
         return error_set(error, ERROR_NO_MEMORY, "no memory to read %s", path);
     }
     return ERR_GET_LIB(last) == ERR_LIB_PEM && ERR_GET_REASON(last) == PEM_R_NO_START_LINE
@@ -252,7 +251,7 @@ static enum error_code tell_content(const char *path, const char *what, struct e
 /* Why nothing could be read; empties OpenSSL's queue of errors. */
 static enum error_code fail(const char *path, const char *what, const struct question *question,
                             struct error *error) {
-    bool no_memory = lacked_memory();
+    bool no_memory = pem_lacked_memory();
     if (question->asked && question->passphrase != NULL) {
         return error_set(error, ERROR_DENIED, "%s: the passphrase doesn't open it", path);
     }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 
 enum { THREAD_STACK_BYTES = 1024 * 1024, HOST_BUCKETS = 1024 };
@@ -14,7 +15,7 @@ enum { THREAD_STACK_BYTES = 1024 * 1024, HOST_BUCKETS = 1024 };
 /* Belongs to the pool from queueing to completion. The host behind it is touched by the loop only.
  */
 struct resolver_job {
-    struct resolver_job *next, *previous;
+    TAILQ_ENTRY(resolver_job) in_pool;
     struct resolver_host *host;
     char name[RESOLVER_NAME_SIZE];
     bool running;
@@ -23,10 +24,8 @@ struct resolver_job {
     struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX];
     size_t address_count;
 };
-
-struct job_list {
-    struct resolver_job *first, *last;
-};
+TAILQ_HEAD(job_list, resolver_job);
+LIST_HEAD(host_list, resolver_host);
 
 /* What threads and loop share. A stuck thread may outlive the resolver: whoever leaves last frees
  * the pool. */
@@ -45,34 +44,17 @@ struct resolver {
     uv_async_t async;
     const struct clock *clock;
     struct pool *pool;
-    struct resolver_host *buckets[HOST_BUCKETS];
+    struct host_list buckets[HOST_BUCKETS];
     void (*on_closed)(void *context);
     void *context;
     uint32_t thread_count; /* without substitutes */
 };
 
-static void list_push(struct job_list *list, struct resolver_job *job) {
-    job->next = NULL;
-    job->previous = list->last;
-    *(list->last == NULL ? &list->first : &list->last->next) = job;
-    list->last = job;
-}
-
-static void list_remove(struct job_list *list, struct resolver_job *job) {
-    *(job->previous == NULL ? &list->first : &job->previous->next) = job->next;
-    *(job->next == NULL ? &list->last : &job->next->previous) = job->previous;
-    job->next = NULL;
-    job->previous = NULL;
-}
-
-static void list_free(struct job_list *list) {
-    struct resolver_job *job = list->first;
-    while (job != NULL) {
-        struct resolver_job *next = job->next;
+static void free_jobs(struct job_list *list) {
+    for (struct resolver_job *job = TAILQ_FIRST(list), *next; job != NULL; job = next) {
+        next = TAILQ_NEXT(job, in_pool);
         free(job);
-        job = next;
     }
-    *list = (struct job_list){0};
 }
 
 static int system_resolve(void *context, const char *host, struct sockaddr_storage *addresses,
@@ -99,9 +81,9 @@ static int system_resolve(void *context, const char *host, struct sockaddr_stora
 }
 
 static void pool_free(struct pool *pool) {
-    list_free(&pool->queued);
-    list_free(&pool->done);
-    assert(pool->running.first == NULL);
+    free_jobs(&pool->queued);
+    free_jobs(&pool->done);
+    assert(TAILQ_EMPTY(&pool->running));
     pthread_cond_destroy(&pool->wake);
     pthread_mutex_destroy(&pool->mutex);
     free(pool);
@@ -109,9 +91,9 @@ static void pool_free(struct pool *pool) {
 
 /* With the mutex held on entry and exit. */
 static void run_job(struct pool *pool, struct resolver_job *job) {
-    list_remove(&pool->queued, job);
+    TAILQ_REMOVE(&pool->queued, job, in_pool);
     pool->queued_count--;
-    list_push(&pool->running, job);
+    TAILQ_INSERT_TAIL(&pool->running, job, in_pool);
     job->running = true;
     pthread_mutex_unlock(&pool->mutex);
     size_t count = 0;
@@ -119,14 +101,13 @@ static void run_job(struct pool *pool, struct resolver_job *job) {
                                RESOLVER_ADDRESSES_MAX, &count);
     assert(count <= RESOLVER_ADDRESSES_MAX);
     pthread_mutex_lock(&pool->mutex);
-    list_remove(&pool->running, job);
+    TAILQ_REMOVE(&pool->running, job, in_pool);
     job->status = status == 0 && count == 0 ? EAI_NONAME : status;
     job->address_count = job->status == 0 ? count : 0;
-    list_push(&pool->done, job);
+    TAILQ_INSERT_TAIL(&pool->done, job, in_pool);
     if (!pool->closing) {
         int rc = uv_async_send(pool->async);
         assert(rc == 0);
-        (void)rc;
     }
 }
 
@@ -134,8 +115,8 @@ static void *run_thread(void *argument) {
     struct pool *pool = argument;
     pthread_mutex_lock(&pool->mutex);
     while (!pool->closing && pool->thread_count <= pool->wanted_count) {
-        if (pool->queued.first != NULL) {
-            run_job(pool, pool->queued.first);
+        if (!TAILQ_EMPTY(&pool->queued)) {
+            run_job(pool, TAILQ_FIRST(&pool->queued));
             continue;
         }
         pool->idle_count++;
@@ -183,22 +164,16 @@ static void complete(struct resolver *resolver, struct resolver_job *job) {
     }
     free(job);
     host->reference_count++;
-    struct resolver_wait *waits = host->waits;
-    host->waits = NULL;
-    /* Those who begin to wait again from their callback go to a new list; a callback may cancel
-     * others of this one, so its head must stay reachable. */
-    struct resolver_wait head = {.next = waits};
-    if (waits != NULL) {
-        waits->previous = &head;
+    /* Move the waiters to a list of their own. A callback that waits again then waits for the next
+     * lookup. A callback may also cancel other waiters, which takes them out of this list. */
+    struct resolver_wait_list due = host->waits;
+    LIST_INIT(&host->waits);
+    if (!LIST_EMPTY(&due)) {
+        LIST_FIRST(&due)->in_host.le_prev = &LIST_FIRST(&due); /* the list has a new head */
     }
-    while (head.next != NULL) {
-        struct resolver_wait *wait = head.next;
-        head.next = wait->next;
-        if (wait->next != NULL) {
-            wait->next->previous = &head;
-        }
-        wait->next = NULL;
-        wait->previous = NULL;
+    while (!LIST_EMPTY(&due)) {
+        struct resolver_wait *wait = LIST_FIRST(&due);
+        LIST_REMOVE(wait, in_host);
         wait->host = NULL;
         wait->on_done(wait);
     }
@@ -208,26 +183,27 @@ static void complete(struct resolver *resolver, struct resolver_job *job) {
 static void on_async(uv_async_t *async) {
     struct resolver *resolver = async->data;
     struct pool *pool = resolver->pool;
+    struct job_list done = TAILQ_HEAD_INITIALIZER(done);
     pthread_mutex_lock(&pool->mutex);
-    struct resolver_job *job = pool->done.first;
-    pool->done = (struct job_list){0};
+    TAILQ_CONCAT(&done, &pool->done, in_pool);
     pthread_mutex_unlock(&pool->mutex);
-    while (job != NULL) {
-        struct resolver_job *next = job->next;
+    for (struct resolver_job *job = TAILQ_FIRST(&done), *next; job != NULL; job = next) {
+        next = TAILQ_NEXT(job, in_pool);
         complete(resolver, job);
-        job = next;
     }
 }
 
 struct resolver *resolver_create(uv_loop_t *loop, const struct clock *clock,
                                  const struct resolver_options *options) {
-    struct resolver *resolver = calloc(1, sizeof *resolver);
-    struct pool *pool = calloc(1, sizeof *pool);
-    if (resolver == NULL || pool == NULL || uv_async_init(loop, &resolver->async, on_async) != 0) {
+    struct resolver *resolver = allocate_zeroed(sizeof *resolver);
+    if (uv_async_init(loop, &resolver->async, on_async) != 0) {
         free(resolver);
-        free(pool);
         return NULL;
     }
+    struct pool *pool = allocate_zeroed(sizeof *pool);
+    TAILQ_INIT(&pool->queued);
+    TAILQ_INIT(&pool->running);
+    TAILQ_INIT(&pool->done);
     pthread_mutex_init(&pool->mutex, NULL);
     pthread_cond_init(&pool->wake, NULL);
     pool->wanted_count = options->thread_count;
@@ -252,10 +228,10 @@ static void on_async_closed(uv_handle_t *handle) {
 /* Hosts that only a lookup under way kept alive. Its thread doesn't touch them. */
 static void free_hosts(struct resolver *resolver) {
     for (size_t i = 0; i < HOST_BUCKETS; i++) {
-        while (resolver->buckets[i] != NULL) {
-            struct resolver_host *host = resolver->buckets[i];
+        for (struct resolver_host *host = LIST_FIRST(&resolver->buckets[i]), *next; host != NULL;
+             host = next) {
             assert(host->reference_count == 0);
-            resolver->buckets[i] = host->next;
+            next = LIST_NEXT(host, in_bucket);
             free(host);
         }
     }
@@ -277,7 +253,7 @@ void resolver_destroy(struct resolver *resolver, void (*on_closed)(void *context
     uv_close((uv_handle_t *)&resolver->async, on_async_closed);
 }
 
-static struct resolver_host **find_bucket(struct resolver *resolver, const char *name) {
+static struct host_list *find_bucket(struct resolver *resolver, const char *name) {
     uint32_t hash = 2166136261u; /* FNV-1a, 32 bits */
     for (const char *p = name; *p != '\0'; p++) {
         hash = (hash ^ (unsigned char)*p) * 16777619u;
@@ -286,24 +262,20 @@ static struct resolver_host **find_bucket(struct resolver *resolver, const char 
 }
 
 struct resolver_host *resolver_acquire(struct resolver *resolver, const char *name) {
-    struct resolver_host **bucket = find_bucket(resolver, name);
-    for (struct resolver_host *host = *bucket; host != NULL; host = host->next) {
+    struct host_list *bucket = find_bucket(resolver, name);
+    struct resolver_host *host;
+    LIST_FOREACH(host, bucket, in_bucket) {
         if (text_equal(host->name, name)) {
             host->reference_count++;
             return host;
         }
     }
-    struct resolver_host *host = calloc(1, sizeof *host);
-    if (host == NULL) {
-        return NULL;
-    }
+    host = allocate_zeroed(sizeof *host);
     bool fits = TEXT_COPY(host->name, name);
     assert(fits);
-    (void)fits;
     host->resolver = resolver;
     host->reference_count = 1;
-    host->next = *bucket;
-    *bucket = host;
+    LIST_INSERT_HEAD(bucket, host, in_bucket);
     return host;
 }
 
@@ -313,12 +285,8 @@ void resolver_host_release(struct resolver_host *host) {
     if (host->reference_count > 0 || host->job != NULL) {
         return; /* a lookup under way comes back to it, and frees it then */
     }
-    assert(host->waits == NULL);
-    struct resolver_host **at = find_bucket(host->resolver, host->name);
-    while (*at != host) {
-        at = &(*at)->next;
-    }
-    *at = host->next;
+    assert(LIST_EMPTY(&host->waits));
+    LIST_REMOVE(host, in_bucket);
     free(host);
 }
 
@@ -329,10 +297,7 @@ bool resolver_host_is_fresh(const struct resolver_host *host, uint64_t now_ms, u
 
 static bool start_lookup(struct resolver_host *host) {
     struct pool *pool = host->resolver->pool;
-    struct resolver_job *job = calloc(1, sizeof *job);
-    if (job == NULL) {
-        return false;
-    }
+    struct resolver_job *job = allocate_zeroed(sizeof *job);
     memcpy(job->name, host->name, sizeof job->name);
     job->host = host;
     pthread_mutex_lock(&pool->mutex);
@@ -341,7 +306,7 @@ static bool start_lookup(struct resolver_host *host) {
     }
     bool served = pool->thread_count > 0;
     if (served) {
-        list_push(&pool->queued, job);
+        TAILQ_INSERT_TAIL(&pool->queued, job, in_pool);
         pool->queued_count++;
         pthread_cond_signal(&pool->wake);
     }
@@ -360,12 +325,7 @@ bool resolver_wait(struct resolver_host *host, struct resolver_wait *wait) {
         return false;
     }
     wait->host = host;
-    wait->previous = NULL;
-    wait->next = host->waits;
-    if (wait->next != NULL) {
-        wait->next->previous = wait;
-    }
-    host->waits = wait;
+    LIST_INSERT_HEAD(&host->waits, wait, in_host);
     return true;
 }
 
@@ -376,7 +336,7 @@ static void drop_queued(struct resolver_host *host) {
     pthread_mutex_lock(&pool->mutex);
     bool queued = !job->running;
     if (queued) {
-        list_remove(&pool->queued, job);
+        TAILQ_REMOVE(&pool->queued, job, in_pool);
         pool->queued_count--;
     }
     pthread_mutex_unlock(&pool->mutex);
@@ -391,18 +351,9 @@ void resolver_wait_cancel(struct resolver_wait *wait) {
     if (host == NULL) {
         return;
     }
-    if (wait->previous != NULL) {
-        wait->previous->next = wait->next;
-    } else {
-        host->waits = wait->next;
-    }
-    if (wait->next != NULL) {
-        wait->next->previous = wait->previous;
-    }
-    wait->next = NULL;
-    wait->previous = NULL;
+    LIST_REMOVE(wait, in_host);
     wait->host = NULL;
-    if (host->waits == NULL && host->job != NULL) {
+    if (LIST_EMPTY(&host->waits) && host->job != NULL) {
         drop_queued(host);
     }
 }
@@ -411,7 +362,8 @@ void resolver_tick(struct resolver *resolver, uint64_t now_ms) {
     struct pool *pool = resolver->pool;
     uint32_t stuck = 0;
     pthread_mutex_lock(&pool->mutex);
-    for (struct resolver_job *job = pool->running.first; job != NULL; job = job->next) {
+    struct resolver_job *job;
+    TAILQ_FOREACH(job, &pool->running, in_pool) {
         if (job->seen_running_ms == 0) {
             job->seen_running_ms = now_ms;
         }
@@ -471,7 +423,7 @@ enum error_code resolver_lookup_start(struct resolver *resolver, struct resolver
                                        .callback = callback,
                                        .context = context,
                                        .port = port};
-    if (lookup->host == NULL || !resolver_wait(lookup->host, &lookup->wait)) {
+    if (!resolver_wait(lookup->host, &lookup->wait)) {
         resolver_lookup_cancel(lookup);
         return error_set(error, ERROR_UNAVAILABLE, "no memory or thread to resolve %s", name);
     }

@@ -8,6 +8,7 @@
 
 #include <openssl/err.h>
 
+#include "base/allocate.h"
 #include "stream_private.h"
 
 enum {
@@ -63,7 +64,7 @@ void stream_end(struct tls_stream *stream, enum error_code code, const char *mes
 static void on_written(uv_write_t *request, int status) {
     struct write_request *write = (struct write_request *)request;
     struct tls_stream *stream = write->stream;
-    if (status != 0 && stream->state != STREAM_CLOSING) {
+    if (status != 0) {
         stream_end(stream, ERROR_UNAVAILABLE, uv_strerror(status));
     }
     if (write->callback != NULL) {
@@ -112,11 +113,7 @@ static bool flush(struct tls_stream *stream, tls_stream_write_callback callback,
         output_clear(&stream->ends.output);
         return true;
     }
-    struct write_request *write = calloc(1, sizeof *write);
-    if (write == NULL) {
-        stream_end(stream, ERROR_NO_MEMORY, "no memory for output");
-        return false;
-    }
+    struct write_request *write = allocate_zeroed(sizeof *write);
     write->stream = stream;
     write->callback = callback;
     write->context = context;
@@ -339,11 +336,8 @@ static void on_connected(uv_connect_t *request, int status) {
 static struct tls_stream *stream_create(uv_loop_t *loop, unsigned family,
                                         struct tls_identity *identity, bool server,
                                         size_t max_buffered_bytes) {
-    struct tls_stream *stream = calloc(1, sizeof *stream);
-    if (stream == NULL) {
-        return NULL;
-    }
-    stream->check.cluster = tls_identity_cluster(identity);
+    struct tls_stream *stream = allocate_zeroed(sizeof *stream);
+    stream->check.cluster = tls_identity_self(identity)->cluster;
     stream->ssl = tls_session_create(identity, server, &stream->check);
     BIO *bio = stream->ssl != NULL ? stream_bio_create(&stream->ends) : NULL;
     if (bio == NULL || uv_tcp_init_ex(loop, &stream->tcp, family) != 0) {
@@ -355,7 +349,6 @@ static struct tls_stream *stream_create(uv_loop_t *loop, unsigned family,
     SSL_set_bio(stream->ssl, bio, bio); /* takes the BIO */
     int rv = uv_timer_init(loop, &stream->timer);
     assert(rv == 0);
-    (void)rv;
     stream->open_handles = 2;
     stream->tcp.data = stream;
     stream->timer.data = stream;
@@ -474,10 +467,8 @@ void tls_stream_close(struct tls_stream *stream) {
         /* A courtesy that doesn't wait: the other side sees an end, not a broken connection. */
         (void)SSL_shutdown(stream->ssl);
         ERR_clear_error();
-        uv_buf_t rest =
-            uv_buf_init(stream->ends.output.data, (unsigned)stream->ends.output.size_bytes);
-        if (rest.len > 0) {
-            (void)uv_try_write((uv_stream_t *)&stream->tcp, &rest, 1);
+        if (stream->ends.output.size_bytes > 0) {
+            (void)send_at_once(stream);
         }
     }
     if (stream->state == STREAM_LINGERING) {
@@ -487,15 +478,13 @@ void tls_stream_close(struct tls_stream *stream) {
 }
 
 void tls_stream_finish(struct tls_stream *stream) {
-    if (stream->state != STREAM_READY) {
-        if (stream->state != STREAM_LINGERING) {
-            tls_stream_close(stream);
-        }
-        return;
+    if (stream->state == STREAM_READY) {
+        (void)SSL_shutdown(stream->ssl);
+        ERR_clear_error();
+        linger(stream, &(struct error){.code = ERROR_OK});
+    } else if (stream->state != STREAM_LINGERING) {
+        tls_stream_close(stream);
     }
-    (void)SSL_shutdown(stream->ssl);
-    ERR_clear_error();
-    linger(stream, &(struct error){.code = ERROR_OK});
 }
 
 void tls_stream_set_reading(struct tls_stream *stream, bool reading) {

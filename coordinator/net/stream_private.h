@@ -4,6 +4,7 @@
 #define NET_STREAM_PRIVATE_H
 
 #include <openssl/bio.h>
+#include <sys/queue.h>
 
 #include "net/stream.h"
 #include "base/buffer.h"
@@ -53,7 +54,7 @@ struct tls_stream {
     void *context;
     struct error error; /* why it ends */
     struct tls_listener *listener;
-    struct tls_stream *previous, *next; /* in the listener's list, oldest first */
+    TAILQ_ENTRY(tls_stream) in_listener;
     bool attached;
     char address[TLS_STREAM_ADDRESS_SIZE];
     char read_buffer[STREAM_READ_BYTES];

@@ -14,6 +14,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/advice.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "net/pem.h"
 #include "tls_private.h"
@@ -45,11 +46,7 @@ static enum error_code name_file(char path[PATH_MAX], const char *directory, con
 /* Empties OpenSSL's queue of errors: want of memory makes many of them, and sentences about
  * certificates that are good. */
 static enum error_code end_errors(enum error_code code, struct error *error) {
-    bool lacks_memory = false;
-    for (unsigned long at = ERR_get_error(); at != 0; at = ERR_get_error()) {
-        lacks_memory = lacks_memory || ERR_GET_REASON(at) == ERR_R_MALLOC_FAILURE;
-    }
-    ERR_clear_error(); /* the words, too */
+    bool lacks_memory = pem_lacked_memory();
     return code != ERROR_OK && lacks_memory
                ? error_set(error, ERROR_NO_MEMORY, "no memory for TLS certificates")
                : code;
@@ -281,10 +278,7 @@ enum error_code tls_identity_load(const char *directory, enum tls_kind kind, con
     struct error unused;
     error = error != NULL ? error : &unused;
     ignore_broken_pipes();
-    struct tls_identity *identity = calloc(1, sizeof *identity);
-    if (identity == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for a TLS identity");
-    }
+    struct tls_identity *identity = allocate_zeroed(sizeof *identity);
     atomic_init(&identity->references, 1);
     identity->crl_end_ms = INT64_MAX;
     enum error_code code = make_context(identity, error);
@@ -331,10 +325,6 @@ void tls_identity_unref(struct tls_identity *identity) {
 
 const struct tls_peer *tls_identity_self(const struct tls_identity *identity) {
     return &identity->self;
-}
-
-const char *tls_identity_cluster(const struct tls_identity *identity) {
-    return identity->self.cluster;
 }
 
 int64_t tls_identity_days_left(const struct tls_identity *identity, uint64_t wall_ms) {

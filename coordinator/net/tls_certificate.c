@@ -14,17 +14,11 @@ static const char uri_scheme[] = "noctua://";
 enum { URI_MAX_BYTES = 1024, SUBJECT_MAX_BYTES = 128 };
 
 const char *tls_role_text(enum tls_role role) {
-    switch (role) {
-    case TLS_ROLE_VIEWER:
-        return "viewer";
-    case TLS_ROLE_OPERATOR:
-        return "operator";
-    case TLS_ROLE_ADMIN:
-        return "admin";
-    case TLS_ROLE_NONE:
-        break;
-    }
-    return "none";
+    static const char *const texts[] = {[TLS_ROLE_NONE] = "none",
+                                        [TLS_ROLE_VIEWER] = "viewer",
+                                        [TLS_ROLE_OPERATOR] = "operator",
+                                        [TLS_ROLE_ADMIN] = "admin"};
+    return texts[role < ARRAY_LENGTH(texts) ? role : TLS_ROLE_NONE];
 }
 
 /* Moves the text before `end` out of *at and steps over it. */
@@ -60,18 +54,12 @@ static bool parse_owners(const char *at, char owners[TLS_OWNERS_SIZE]) {
             return false;
         }
         at += strlen("&owner=");
-        size_t length = strcspn(at, "&");
-        if (length >= sizeof name || used + length + 2 > TLS_OWNERS_SIZE) {
-            return false;
-        }
-        memcpy(name, at, length);
-        name[length] = '\0';
-        if (!text_is_name(name, sizeof name - 1)) {
+        if (!take_part(&at, at + strcspn(at, "&"), name) ||
+            used + strlen(name) + 2 > TLS_OWNERS_SIZE) {
             return false;
         }
         used += (size_t)snprintf(owners + used, TLS_OWNERS_SIZE - used, "%s%s", used > 0 ? "," : "",
                                  name);
-        at += length;
     }
     return true;
 }
@@ -173,12 +161,7 @@ enum error_code tls_certificate_read(X509 *certificate, struct tls_peer *ret_pee
     char uri[URI_MAX_BYTES + 1];
     struct tls_peer peer = {.role = TLS_ROLE_NONE};
     GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
-    enum error_code code;
-    if (names == NULL) {
-        code = error_set(error, ERROR_DENIED, "it has no noctua:// name in its subjectAltName");
-    } else {
-        code = find_uri(names, uri, error);
-    }
+    enum error_code code = find_uri(names, uri, error);
     GENERAL_NAMES_free(names);
     if (code == ERROR_OK && tls_peer_parse_uri(uri, &peer, error) != ERROR_OK) {
         error->code = code = ERROR_DENIED;

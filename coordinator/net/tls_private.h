@@ -26,8 +26,6 @@ enum error_code tls_session_describe_failure(SSL *ssl, const struct tls_check *c
 enum error_code tls_identity_verify(struct tls_identity *identity, X509 *certificate,
                                     struct error *error);
 
-const char *tls_identity_cluster(const struct tls_identity *identity);
-
 /* Reads the profile (see net/tls.h) of a certificate whose signature was or will be checked by
  * others. */
 enum error_code tls_certificate_read(X509 *certificate, struct tls_peer *ret_peer,

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "base/allocate.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "storage.h"
@@ -66,10 +67,7 @@ static void free_file(struct background_file *file) {
 enum error_code background_file_create(const char *directory, const char *name,
                                        struct buffer *content, struct background_file **ret_file,
                                        struct error *error) {
-    struct background_file *file = calloc(1, sizeof *file);
-    if (file == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
+    struct background_file *file = allocate_zeroed(sizeof *file);
     pthread_mutex_init(&file->mutex, NULL);
     pthread_cond_init(&file->wake, NULL);
     enum error_code code = storage_path(directory, name, file->path, error);

@@ -13,12 +13,11 @@
 #include "replica/first_start.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "base/text.h"
-#include "net/peers.h"
+#include "replica_private.h"
 
 #define CHECK_EVERY_MS 100
 #define LOG_EVERY_MS 30000
@@ -32,7 +31,6 @@ struct round {
     const char *has_run; /* the name of a peer that has run, or NULL */
     uv_timer_t timer;
     uv_signal_t signals[ARRAY_LENGTH(signals)];
-    struct peers_peer members[NODE_MAX]; /* in the order of options->peers */
     uint64_t logged_ms;
     uint32_t made;           /* bits of the members that have made their directories */
     uint32_t logged_missing; /* bits of the members that were last logged as missing */
@@ -43,7 +41,7 @@ struct round {
 
 static uint32_t member_index(const struct round *round, uint64_t id) {
     uint32_t position = 0;
-    while (round->members[position].numeric_id != id) { /* the links know no other node */
+    while (round->options->peers[position].id != id) { /* the links know no other node */
         position++;
     }
     return position;
@@ -66,7 +64,7 @@ static enum peers_refusal check_hello(const struct peer_hello *hello, struct err
     const char *self = round->options->node;
     uint32_t position = member_index(round, hello->numeric_id);
     if (hello->boot != 0) {
-        round->has_run = round->members[position].id;
+        round->has_run = round->options->peers[position].name;
         (void)error_set(reason, ERROR_REFUSED, "node %s %s", self,
                         round->is_made ? "is about to start" : "has an empty data directory");
         return PEERS_REFUSAL_OTHER;
@@ -90,7 +88,7 @@ static void on_refused(uint64_t id, enum peers_refusal refusal, const char *reas
     (void)reason;
     if (refusal == PEERS_REFUSAL_STORAGE || refusal == PEERS_REFUSAL_LOG_BEHIND ||
         refusal == PEERS_REFUSAL_INCARNATION || refusal == PEERS_REFUSAL_VERSION) {
-        round->has_run = round->members[member_index(round, id)].id;
+        round->has_run = round->options->peers[member_index(round, id)].name;
     }
 }
 
@@ -109,7 +107,7 @@ static uint32_t missing_members(const struct round *round) {
     uint32_t missing = 0;
     for (uint32_t i = 0; i < round->options->peer_count; i++) {
         struct peers_link link;
-        if (peers_link(round->peers, round->members[i].numeric_id, &link)) {
+        if (peers_link(round->peers, round->options->peers[i].id, &link)) {
             bool has_answered = round->is_made ? (round->made >> i & 1) != 0 : link.up;
             missing |= (uint32_t)!has_answered << i;
         }
@@ -125,11 +123,10 @@ static void log_missing_members(struct round *round, uint32_t missing) {
     round->logged_missing = missing;
     round->logged_ms = now_ms;
     char names[NODE_MAX * NAME_SIZE] = "";
-    size_t length = 0;
     for (uint32_t i = 0; i < NODE_MAX; i++) {
         if ((missing >> i & 1) != 0) {
-            length += (size_t)snprintf(names + length, sizeof names - length, "%s%s",
-                                       length == 0 ? "" : ",", round->members[i].id);
+            (void)TEXT_APPEND(names, "%s%s", names[0] == '\0' ? "" : ",",
+                              round->options->peers[i].name);
         }
     }
     LOG_EVENT(FIRST_START, LOG_TEXT("waits_for", names),
@@ -169,33 +166,18 @@ static void on_signal(uv_signal_t *signal, int number) {
 }
 
 static enum error_code open_links(struct round *round, struct error *error) {
-    const struct replica_options *own = round->options;
+    static const struct peers_callbacks callbacks = {.fill_hello = fill_hello,
+                                                     .check_hello = check_hello,
+                                                     .on_refused = on_refused,
+                                                     .on_message = ignore_message};
     uint64_t digest = 0;
-    for (uint32_t i = 0; i < own->peer_count; i++) {
-        const struct replica_peer *peer = &own->peers[i];
-        round->members[i] = (struct peers_peer){
-            .id = peer->name, .numeric_id = peer->id, .host = peer->host, .port = peer->port};
-        digest ^= round->members[i].numeric_id; /* the ids are hashes of the names */
+    for (uint32_t i = 0; i < round->options->peer_count; i++) {
+        digest ^= round->options->peers[i].id; /* the ids are hashes of the names */
     }
     for (size_t i = 0; i < sizeof digest; i++) {
         round->members_digest[i] = (uint8_t)(digest >> (8 * i));
     }
-    struct peers_options options = {
-        .id = own->node,
-        .numeric_id = replica_node_id(own->cluster, own->node),
-        .cluster = own->cluster,
-        .listen_host = own->listen_host,
-        .listen_port = own->listen_port,
-        .identity = own->identity,
-        .peers = round->members,
-        .peer_count = own->peer_count,
-        .callbacks = {.fill_hello = fill_hello,
-                      .check_hello = check_hello,
-                      .on_refused = on_refused,
-                      .on_message = ignore_message},
-        .context = round,
-    };
-    return peers_create(own->loop, own->clock, own->entropy, &options, &round->peers, error);
+    return links_create_peers(round->options, &callbacks, round, &round->peers, error);
 }
 
 /* Each round opens new links, so that no peer keeps the HELLO of the previous round. */

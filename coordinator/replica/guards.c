@@ -2,6 +2,7 @@
  * says what would happen without it. Most are removed by a mutant that the simulator finds; those
  * that chance hardly meets, or an address decides on, have unit tests (test_guards.c,
  * test_votes.c). */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -161,16 +162,14 @@ static raft_term term_of(const struct raft_trail *trail, raft_index index) {
     return index == trail->snapshot.index ? trail->snapshot.term : 0;
 }
 
-static bool copy_members(const struct raft_configuration *from, struct raft_configuration *to) {
+/* libraft ends the process if it lacks memory (heap.c), so adding a server can't fail here. */
+static void copy_members(const struct raft_configuration *from, struct raft_configuration *to) {
     raft_configuration_init(to);
     for (unsigned i = 0; i < from->n; i++) {
         const struct raft_server *server = &from->servers[i];
-        if (raft_configuration_add(to, server->id, server->address, server->role) != 0) {
-            raft_configuration_close(to);
-            return false;
-        }
+        int code = raft_configuration_add(to, server->id, server->address, server->role);
+        assert(code == 0);
     }
-    return true;
 }
 
 /* The library keeps one change that it doesn't know to be committed. A second one makes it forget
@@ -178,26 +177,21 @@ static bool copy_members(const struct raft_configuration *from, struct raft_conf
  * then the members from before both. But a leader makes a second change only after it has committed
  * the first (dissertation, 4.1); so where our log is the leader's up to the second, the first
  * counts as committed, as it does when a log is loaded. It must not wait for the leader's word: a
- * new leader may need this very node to commit anything. False: no memory. */
-static bool count_first_change(struct replica *replica, const struct raft_message *message) {
+ * new leader may need this very node to commit anything. */
+static void count_first_change(struct replica *replica, const struct raft_message *message) {
     const struct raft_append_entries *args = &message->append_entries;
     struct raft *raft = &replica->raft;
-    struct raft_configuration copy;
     raft_index first = raft->configuration_uncommitted_index;
     bool second = message->type == RAFT_APPEND_ENTRIES && args->n_entries > 0 &&
                   args->entries[0].type == RAFT_CHANGE && first != 0 &&
                   first <= args->prev_log_index;
     if (!second || term_of(&raft->trail, args->prev_log_index) != args->prev_log_term) {
-        return true;
-    }
-    if (!copy_members(&raft->configuration, &copy)) {
-        return false;
+        return;
     }
     raft_configuration_close(&raft->configuration_committed);
-    raft->configuration_committed = copy;
+    copy_members(&raft->configuration, &raft->configuration_committed);
     raft->configuration_committed_index = first;
     raft->configuration_uncommitted_index = 0;
-    return true;
 }
 
 static struct raft_server *find_own(struct raft *raft) {
@@ -246,14 +240,14 @@ void replica_deliver(struct replica *replica, struct raft_message *message) {
     do {
         struct raft_message rest;
         more = split_at_change(message, &rest);
-        if (more < 0 || replica_is_mute(replica) || is_late_vote(replica, message) ||
-            !count_first_change(replica, message)) {
+        if (more < 0 || replica_is_mute(replica) || is_late_vote(replica, message)) {
             wire_release(message); /* the leader sends it again; or we have failed; or too late */
             if (more > 0) {
                 wire_release(&rest);
             }
             return;
         }
+        count_first_change(replica, message);
         keep_commit_index(replica, message);
         if (!hold_snapshot(replica, message)) {
             receive(replica, message);

@@ -9,10 +9,6 @@ static void *must_have(void *memory, size_t size_bytes) {
     return memory;
 }
 
-void *replica_allocate(size_t size_bytes) {
-    return must_have(calloc(1, size_bytes), size_bytes);
-}
-
 static void *heap_malloc(void *data, size_t size_bytes) {
     (void)data;
     return must_have(malloc(size_bytes), size_bytes);

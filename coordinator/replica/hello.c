@@ -126,9 +126,7 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
 /* One that leads an older term than ours and doesn't know: what we had acknowledged to it and was
  * not committed, its successor had us truncate. */
 static bool is_deposed(struct replica *replica, uint64_t id) {
-    raft_id leader = 0;
-    const char *address = NULL;
-    raft_leader(&replica->raft, &leader, &address);
+    uint64_t leader = replica_known_leader(replica);
     return leader != 0 && leader != id;
 }
 

@@ -161,7 +161,7 @@ static void begin_leadership(struct replica *replica) {
 void replica_lead(struct replica *replica) {
     struct leadership *leadership = &replica->leadership;
     replica_observe(replica);
-    if (replica_is_mute(replica) || replica->stop != STOP_NO) {
+    if (replica_is_ending(replica)) {
         return;
     }
     log_role(replica);
@@ -178,13 +178,6 @@ void replica_lead(struct replica *replica) {
             replica->callbacks.on_leadership(replica->callbacks.context, true, leadership->term);
         }
     }
-}
-
-static uint64_t known_leader(struct replica *replica) {
-    raft_id id = 0;
-    const char *address = NULL;
-    raft_leader(&replica->raft, &id, &address);
-    return id;
 }
 
 /* Place among those who are left. */
@@ -244,7 +237,7 @@ void replica_on_link(uint64_t id, bool up, const struct peer_hello *hello, void 
         replica->lost_leader = 0;
     }
     if (!up && !replica_is_mute(replica) && raft_state(&replica->raft) == RAFT_FOLLOWER &&
-        known_leader(replica) == id) {
+        replica_known_leader(replica) == id) {
         replica->lost_leader = id;
         replica->hasten_count = 0;
         start_hasten_timer(replica, HASTEN_FIRST_MS);
@@ -257,10 +250,10 @@ void replica_on_link(uint64_t id, bool up, const struct peer_hello *hello, void 
 void replica_on_hasten(uv_timer_t *timer) {
     struct replica *replica = timer->data;
     struct raft *raft = &replica->raft;
-    if (replica->lost_leader == 0 || replica_is_mute(replica) || replica->stop != STOP_NO) {
+    if (replica->lost_leader == 0 || replica_is_ending(replica)) {
         return;
     }
-    uint64_t leader = known_leader(replica);
+    uint64_t leader = replica_known_leader(replica);
     if (raft_state(raft) == RAFT_LEADER || (leader != 0 && leader != replica->lost_leader)) {
         replica->lost_leader = 0;
         return;

@@ -1,23 +1,16 @@
 /* The normal transport: mutual-TLS links (net/peers.h). */
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "replica_private.h"
 
 struct links {
     struct replica_transport transport;
-    uv_loop_t *loop;
-    const struct clock *clock;
-    const struct entropy *entropy;
-    struct peers *peers; /* NULL: not started */
-    char cluster[NAME_SIZE], node[NAME_SIZE], listen_host[REPLICA_HOST_SIZE];
-    uint16_t listen_port;
-    uint64_t id;
-    struct tls_identity *identity;
-    struct replica_peer config[NODE_MAX];
-    uint32_t peer_count;
-    uv_idle_t idle; /* close without start: calls back from the loop */
+    struct replica_options options; /* only what links_create_peers reads is valid */
+    char cluster[NAME_SIZE], node[NAME_SIZE], listen_host[REPLICA_HOST_SIZE]; /* of `options` */
+    struct peers *peers; /* NULL if the transport hasn't started */
+    uv_idle_t idle;      /* close without start: calls back from the loop */
     void (*closed)(void *context);
     void *closed_context;
 };
@@ -26,33 +19,37 @@ static struct links *of_transport(struct replica_transport *transport) {
     return CONTAINER_OF(transport, struct links, transport);
 }
 
+enum error_code links_create_peers(const struct replica_options *options,
+                                   const struct peers_callbacks *callbacks, void *context,
+                                   struct peers **ret_peers, struct error *error) {
+    struct peers_peer peers[NODE_MAX];
+    for (uint32_t i = 0; i < options->peer_count; i++) {
+        const struct replica_peer *peer = &options->peers[i];
+        peers[i] = (struct peers_peer){
+            .id = peer->name, .numeric_id = peer->id, .host = peer->host, .port = peer->port};
+    }
+    const struct peers_options converted = {
+        .id = options->node,
+        .numeric_id = replica_node_id(options->cluster, options->node),
+        .cluster = options->cluster,
+        .identity = options->identity,
+        .listen_host = options->listen_host,
+        .listen_port = options->listen_port,
+        .peers = peers,
+        .peer_count = options->peer_count,
+        .callbacks = *callbacks,
+        .context = context,
+    };
+    return peers_create(options->loop, options->clock, options->entropy, &converted, ret_peers,
+                        error);
+}
+
 static enum error_code links_start(struct replica_transport *transport,
                                    const struct peers_callbacks *callbacks, void *context,
                                    struct error *error) {
     struct links *links = of_transport(transport);
-    struct peers_peer peers[NODE_MAX];
-    for (uint32_t i = 0; i < links->peer_count; i++) {
-        peers[i] = (struct peers_peer){
-            .id = links->config[i].name,
-            .numeric_id = links->config[i].id,
-            .host = links->config[i].host,
-            .port = links->config[i].port,
-        };
-    }
-    const struct peers_options options = {
-        .id = links->node,
-        .numeric_id = links->id,
-        .cluster = links->cluster,
-        .identity = links->identity,
-        .listen_host = links->listen_host,
-        .listen_port = links->listen_port,
-        .peers = peers,
-        .peer_count = links->peer_count,
-        .callbacks = *callbacks,
-        .context = context,
-    };
     enum error_code code =
-        peers_create(links->loop, links->clock, links->entropy, &options, &links->peers, error);
+        links_create_peers(&links->options, callbacks, context, &links->peers, error);
     if (code == ERROR_OK) {
         peers_start(links->peers);
     }
@@ -103,17 +100,14 @@ static void links_close(struct replica_transport *transport, void (*closed)(void
     }
     links->closed = closed;
     links->closed_context = context;
-    (void)uv_idle_init(links->loop, &links->idle);
+    (void)uv_idle_init(links->options.loop, &links->idle);
     links->idle.data = links;
     uv_close((uv_handle_t *)&links->idle, on_idle_closed);
 }
 
-enum error_code links_create(const struct replica_options *options, uint64_t id,
+enum error_code links_create(const struct replica_options *options,
                              struct replica_transport **ret_transport, struct error *error) {
-    struct links *links = calloc(1, sizeof *links);
-    if (links == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the links");
-    }
+    struct links *links = allocate_zeroed(sizeof *links);
     links->transport = (struct replica_transport){
         .start = links_start,
         .send = links_send,
@@ -123,14 +117,10 @@ enum error_code links_create(const struct replica_options *options, uint64_t id,
         .set_identity = links_set_identity,
         .close = links_close,
     };
-    links->loop = options->loop;
-    links->clock = options->clock;
-    links->entropy = options->entropy;
-    links->id = id;
-    links->identity = options->identity;
-    links->listen_port = options->listen_port;
-    links->peer_count = options->peer_count;
-    memcpy(links->config, options->peers, sizeof links->config);
+    links->options = *options;
+    links->options.cluster = links->cluster;
+    links->options.node = links->node;
+    links->options.listen_host = links->listen_host;
     if (!TEXT_COPY(links->cluster, options->cluster) || !TEXT_COPY(links->node, options->node) ||
         !TEXT_COPY(links->listen_host, options->listen_host)) {
         free(links);

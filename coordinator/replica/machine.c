@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "codec/command_codec.h"
 #include "codec/state_codec.h"
@@ -172,29 +173,19 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
     if (replica->raft.configuration_committed_index > log_index) {
         return RAFT_BUSY;
     }
-    int code = 0;
     buffer_init(&bytes, REPLICA_SNAPSHOT_BYTES_MAX);
     if (codec_encode_state(replica->state, &bytes, &error) != ERROR_OK) {
         LOG_EVENT(SNAPSHOT_FAILED, LOG_U64("log_index", log_index), LOG_TEXT("why", error.message));
         replica->snapshot_retry_index = log_index + replica->snapshot_threshold;
-        code = RAFT_INVALID;
-        goto cleanup;
+        buffer_finish(&bytes);
+        return RAFT_INVALID;
     }
-    struct raft_buffer *array = malloc(sizeof *array);
-    void *copy = malloc(bytes.size_bytes);
-    if (array == NULL || copy == NULL) {
-        free(array);
-        free(copy);
-        code = RAFT_NOMEM;
-        goto cleanup;
-    }
-    memcpy(copy, bytes.data, bytes.size_bytes);
-    *array = (struct raft_buffer){copy, bytes.size_bytes};
-    *bufs = array;
+    struct raft_buffer *snapshot = allocate_zeroed(sizeof *snapshot);
+    snapshot->len = bytes.size_bytes;
+    snapshot->base = buffer_take(&bytes);
+    *bufs = snapshot;
     *count = 1;
-cleanup:
-    buffer_finish(&bytes);
-    return code;
+    return 0;
 }
 
 /* At the start, and in mid-life when the leader sends what our log lacks. */

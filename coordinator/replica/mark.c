@@ -31,10 +31,6 @@ bool mark_lower(struct mark *mark, uint64_t index) {
     return index >= mark->index || (write_index(mark, index) && slots_sync(&mark->slots));
 }
 
-bool mark_failed(const struct mark *mark) {
-    return slots_failed(&mark->slots);
-}
-
 void mark_close(struct mark *mark) {
     slots_close(&mark->slots);
 }

@@ -21,8 +21,6 @@ enum error_code mark_open(struct mark *mark, const char *directory, struct error
 bool mark_raise(struct mark *mark, uint64_t index);
 /* Entries behind `index` are about to go, rightly. False: can't be written. */
 bool mark_lower(struct mark *mark, uint64_t index);
-/* Whether a sync in the background failed. */
-bool mark_failed(const struct mark *mark);
 /* Takes a closed one. */
 void mark_close(struct mark *mark);
 

@@ -39,8 +39,7 @@ static bool can_change(const struct replica *replica) {
 }
 
 static bool leads(const struct replica *replica) {
-    return !replica_is_mute(replica) && replica->stop == STOP_NO &&
-           replica->leadership.phase == LEADERSHIP_ANNOUNCED &&
+    return !replica_is_ending(replica) && replica->leadership.phase == LEADERSHIP_ANNOUNCED &&
            raft_state((struct raft *)&replica->raft) == RAFT_LEADER;
 }
 
@@ -74,9 +73,14 @@ static enum error_code error_of(int code) {
     }
 }
 
-static void begin_change(struct replica *replica, replica_change_cb callback, void *context) {
+/* Records the caller's callback. Returns false if another change is under way. */
+static bool begin_change(struct replica *replica, replica_change_cb callback, void *context) {
+    if (replica->change_callback != NULL || !can_change(replica)) {
+        return false;
+    }
     replica->change_callback = callback;
     replica->change_context = context;
+    return true;
 }
 
 /* Answers a wish that isn't carried out, from the loop. */
@@ -102,10 +106,9 @@ static void started(struct replica *replica, int code) {
 
 bool replica_add(struct replica *replica, uint64_t id, replica_change_cb callback, void *context) {
     const struct peer *peer = replica_find_peer(replica, id);
-    if (replica->change_callback != NULL || !can_change(replica)) {
+    if (!begin_change(replica, callback, context)) {
         return false;
     }
-    begin_change(replica, callback, context);
     if (peer == NULL) {
         finish(replica, ERROR_NOT_FOUND);
     } else if (!refuse(replica, find_server(replica, id) != NULL, false)) {
@@ -118,11 +121,10 @@ bool replica_add(struct replica *replica, uint64_t id, replica_change_cb callbac
 
 bool replica_remove(struct replica *replica, uint64_t id, replica_change_cb callback,
                     void *context) {
-    if (replica->change_callback != NULL || !can_change(replica)) {
+    if (!begin_change(replica, callback, context)) {
         return false;
     }
     const struct raft_server *server = find_server(replica, id);
-    begin_change(replica, callback, context);
     if (!refuse(replica, server != NULL, true)) {
         LOG_EVENT(MEMBERS_CHANGE, LOG_TEXT("change", "remove"), LOG_TEXT("peer", server->address));
         started(replica, raft_remove(&replica->raft, &replica->change, id, on_changed));

@@ -1,9 +1,8 @@
 /* What callers ask of the log: commands and linearizable reads. All of one turn of the loop share
  * an entry; each is answered exactly once, from the loop. */
-#include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "codec/command_codec.h"
 #include "entry.h"
@@ -19,9 +18,18 @@ static void finish_proposal(struct replica *replica, struct proposal *proposal,
     replica_wake(replica);
 }
 
+static void finish_proposals(struct replica *replica, struct proposal_list *proposals,
+                             enum error_code code) {
+    struct proposal *proposal;
+    while ((proposal = TAILQ_FIRST(proposals)) != NULL) {
+        TAILQ_REMOVE(proposals, proposal, link);
+        finish_proposal(replica, proposal, code);
+    }
+}
+
 static void propose(struct replica *replica, const struct command *command, bool internal,
                     replica_proposed_cb callback, void *context) {
-    struct proposal *proposal = replica_allocate(sizeof *proposal);
+    struct proposal *proposal = allocate_zeroed(sizeof *proposal);
     struct error error;
     proposal->callback = callback;
     proposal->context = context;
@@ -30,7 +38,7 @@ static void propose(struct replica *replica, const struct command *command, bool
     proposal->proposed_ms = clock_boottime_ms(replica->clock);
     buffer_init(&proposal->bytes, REPLICA_COMMAND_BYTES_MAX);
     *(internal ? &replica->internal_count : &replica->pending_count) += 1;
-    if (replica_is_mute(replica) || replica->stop != STOP_NO ||
+    if (replica_is_ending(replica) ||
         (!internal && replica->leadership.phase != LEADERSHIP_ANNOUNCED) ||
         replica->transfer_phase != TRANSFER_NONE) {
         finish_proposal(replica, proposal, ERROR_NOT_LEADER);
@@ -81,11 +89,7 @@ struct batch *replica_find_batch(struct replica *replica, uint64_t proposer, uin
 }
 
 static void finish_batch(struct replica *replica, struct batch *batch) {
-    struct proposal *proposal;
-    while ((proposal = TAILQ_FIRST(&batch->proposals)) != NULL) {
-        TAILQ_REMOVE(&batch->proposals, proposal, link);
-        finish_proposal(replica, proposal, batch->applied ? ERROR_OK : ERROR_UNKNOWN);
-    }
+    finish_proposals(replica, &batch->proposals, batch->applied ? ERROR_OK : ERROR_UNKNOWN);
 }
 
 /* The library's answer: applied, or leadership was lost before it knew. Where we have seen the
@@ -117,7 +121,8 @@ static size_t fill_batch(struct replica *replica, struct batch *batch, uint32_t 
     return size_bytes;
 }
 
-/* The entry, in the library's memory; a base of NULL: there was none. */
+/* Fills the batch from the queue, and returns its log entry. The entry's `base` is NULL if memory
+ * is short. */
 static struct raft_buffer encode_entry(struct replica *replica, struct batch *batch) {
     struct entry_writer writer;
     struct proposal *proposal;
@@ -138,7 +143,7 @@ static struct raft_buffer encode_entry(struct replica *replica, struct batch *ba
 }
 
 static void submit_batch(struct replica *replica) {
-    struct batch *batch = replica_allocate(sizeof *batch);
+    struct batch *batch = allocate_zeroed(sizeof *batch);
     batch->replica = replica;
     batch->number = ++replica->batch_count;
     batch->term = replica->leadership.term;
@@ -153,23 +158,18 @@ static void submit_batch(struct replica *replica) {
     }
     /* The library has refused it: it is in nobody's log. */
     free(entry.base);
-    struct proposal *proposal;
     TAILQ_REMOVE(&replica->batches, batch, link);
-    while ((proposal = TAILQ_FIRST(&batch->proposals)) != NULL) {
-        TAILQ_REMOVE(&batch->proposals, proposal, link);
-        finish_proposal(replica, proposal,
-                        code == RAFT_NOTLEADER ? ERROR_NOT_LEADER : ERROR_UNAVAILABLE);
-    }
+    finish_proposals(replica, &batch->proposals,
+                     code == RAFT_NOTLEADER ? ERROR_NOT_LEADER : ERROR_UNAVAILABLE);
     free(batch);
     LOG_EVENT(PROPOSAL_REFUSED, LOG_TEXT("why", raft_strerror(code)));
 }
 
 void replica_barrier(struct replica *replica, replica_barrier_cb callback, void *context) {
-    struct reader *reader = replica_allocate(sizeof *reader);
+    struct reader *reader = allocate_zeroed(sizeof *reader);
     reader->callback = callback;
     reader->context = context;
-    if (replica_is_mute(replica) || replica->stop != STOP_NO ||
-        replica->transfer_phase != TRANSFER_NONE ||
+    if (replica_is_ending(replica) || replica->transfer_phase != TRANSFER_NONE ||
         replica->leadership.phase != LEADERSHIP_ANNOUNCED) {
         reader->code = ERROR_NOT_LEADER;
         TAILQ_INSERT_TAIL(&replica->read, reader, link);
@@ -201,7 +201,7 @@ static void on_barrier_done(struct raft_barrier *request, int status) {
 
 /* All readers of this turn share one barrier entry. */
 static void submit_barrier(struct replica *replica) {
-    struct barrier *barrier = replica_allocate(sizeof *barrier);
+    struct barrier *barrier = allocate_zeroed(sizeof *barrier);
     barrier->replica = replica;
     TAILQ_INIT(&barrier->readers);
     TAILQ_CONCAT(&barrier->readers, &replica->waiting, link);
@@ -217,11 +217,7 @@ static void submit_barrier(struct replica *replica) {
 
 /* Not proposed, and never will be. */
 void replica_cancel_queued(struct replica *replica) {
-    struct proposal *proposal;
-    while ((proposal = TAILQ_FIRST(&replica->queued)) != NULL) {
-        TAILQ_REMOVE(&replica->queued, proposal, link);
-        finish_proposal(replica, proposal, ERROR_NOT_LEADER);
-    }
+    finish_proposals(replica, &replica->queued, ERROR_NOT_LEADER);
     finish_readers(replica, &replica->waiting, ERROR_NOT_LEADER);
 }
 

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "replica_private.h"
 
@@ -83,7 +84,7 @@ static int io_append(struct raft_io *io, struct raft_io_append *request,
                      const struct raft_entry entries[], unsigned count,
                      raft_io_append_cb callback) {
     struct replica *replica = of_io(io);
-    struct append *append = replica_allocate(sizeof *append);
+    struct append *append = allocate_zeroed(sizeof *append);
     append->outer = request;
     append->callback = callback;
     append->replica = replica;
@@ -217,7 +218,7 @@ static void on_snapshot_got(struct raft_io_snapshot_get *request, struct raft_sn
 
 static int io_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *request,
                            raft_io_snapshot_get_cb callback) {
-    struct snapshot_get *get = replica_allocate(sizeof *get);
+    struct snapshot_get *get = allocate_zeroed(sizeof *get);
     get->outer = request;
     get->callback = callback;
     get->replica = of_io(io);
@@ -308,14 +309,6 @@ static bool is_sole_voter(uint64_t id, const struct raft_snapshot *snapshot,
     return alone;
 }
 
-/* The library elects a sole voter without a new term; but a term must have one LEADER, also after a
- * restart. With nobody else to vote, taking the next one is safe. */
-static int begin_term_of_sole_voter(struct replica *replica, raft_term *term, raft_id *voted_for) {
-    *term += 1;
-    *voted_for = 0;
-    return replica->disk.set_term(&replica->io, *term);
-}
-
 static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
                    struct raft_snapshot **snapshot, raft_index *start_index,
                    struct raft_entry **entries, size_t *count) {
@@ -339,7 +332,12 @@ static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     }
     replica->loaded_log_index = *start_index + *count - 1;
     if (*term > 0 && is_sole_voter(replica->id, *snapshot, *entries, *count)) {
-        code = begin_term_of_sole_voter(replica, term, voted_for);
+        /* libraft elects a sole voter without beginning a new term. But a term may have only one
+         * LEADER entry, even across a restart. Beginning the next term here is safe, because no
+         * other node votes. */
+        *term += 1;
+        *voted_for = 0;
+        code = replica->disk.set_term(io, *term);
     }
     if (code != 0) {
         release_loaded(*snapshot, *entries, *count);
@@ -455,7 +453,7 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
         assert(message->type == RAFT_INSTALL_SNAPSHOT);
         return RAFT_CANCELED;
     }
-    struct outgoing *outgoing = replica_allocate(sizeof *outgoing);
+    struct outgoing *outgoing = allocate_zeroed(sizeof *outgoing);
     outgoing->request = request;
     outgoing->callback = callback;
     outgoing->replica = replica;
@@ -531,17 +529,7 @@ static void io_close(struct raft_io *io, raft_io_close_cb callback) {
 
 void replica_io_override(struct replica *replica) {
     struct raft_io *io = &replica->io;
-    replica->disk = (struct disk_calls){
-        .close = io->close,
-        .load = io->load,
-        .start = io->start,
-        .set_term = io->set_term,
-        .set_vote = io->set_vote,
-        .append = io->append,
-        .truncate = io->truncate,
-        .snapshot_put = io->snapshot_put,
-        .snapshot_get = io->snapshot_get,
-    };
+    replica->disk = *io;
     io->close = io_close;
     io->load = io_load;
     io->start = io_start;

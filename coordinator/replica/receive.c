@@ -1,9 +1,6 @@
 /* Messages in. The library asserts on many things that only a peer in error could send, so what it
  * would not survive is dropped here, with a line in the log. */
-#include <assert.h>
-#include <stdlib.h>
-#include <string.h>
-
+#include "base/allocate.h"
 #include "base/log.h"
 #include "codec/lease_codec.h"
 #include "codec/report_codec.h"
@@ -87,10 +84,10 @@ static void receive_raft(struct replica *replica, struct peer *peer, enum peers_
         (type == PEERS_MESSAGE_SNAPSHOT) != (message.type == RAFT_INSTALL_SNAPSHOT)) {
         impossible = "a snapshot in the wrong kind of frame";
     }
+    if (impossible != NULL) {
+        complain(replica, peer, impossible);
+    }
     if (impossible != NULL || !replica_believes(replica, peer, &message)) {
-        if (impossible != NULL) {
-            complain(replica, peer, impossible);
-        }
         wire_release(&message);
         return;
     }
@@ -112,21 +109,15 @@ static void receive_note(struct replica *replica, struct peer *peer, const uint8
 static void receive_report(struct replica *replica, struct peer *peer, const uint8_t *payload,
                            size_t size_bytes) {
     struct error error;
-    raft_id leader = 0;
-    const char *address = NULL;
-    raft_leader(&replica->raft, &leader, &address);
     void (*on_report)(void *, const struct report *) =
-        replica->leadership.phase == LEADERSHIP_ANNOUNCED ? replica->callbacks.on_report
-        : leader == peer->config.id                       ? replica->callbacks.on_leader_report
-                                                          : NULL;
+        replica->leadership.phase == LEADERSHIP_ANNOUNCED  ? replica->callbacks.on_report
+        : replica_known_leader(replica) == peer->config.id ? replica->callbacks.on_leader_report
+                                                           : NULL;
     if (on_report == NULL) {
         return;
     }
     if (replica->received_report == NULL) {
-        replica->received_report = calloc(1, sizeof *replica->received_report);
-        if (replica->received_report == NULL) {
-            return; /* the next one comes in a second */
-        }
+        replica->received_report = allocate_zeroed(sizeof *replica->received_report);
     }
     if (codec_decode_report(payload, size_bytes, replica->received_report, &error) != ERROR_OK) {
         complain(replica, peer, error.message);
@@ -200,14 +191,18 @@ void replica_on_message(uint64_t id, enum peers_message type, const uint8_t *pay
     replica_observe(replica);
 }
 
+void replica_send(struct replica *replica, uint64_t id, enum peers_message type, const void *bytes,
+                  size_t size_bytes) {
+    uv_buf_t part = uv_buf_init((char *)bytes, (unsigned)size_bytes);
+    replica->transport->send(replica->transport, id, type, &part, 1, NULL, NULL);
+}
+
 static void send_report(struct replica *replica, uint64_t id, const struct report *report) {
     struct error error;
     struct buffer bytes;
     buffer_init(&bytes, CODEC_REPORT_SIZE_MAX);
     if (codec_encode_report(report, &bytes, &error) == ERROR_OK) {
-        uv_buf_t part = uv_buf_init(bytes.data, (unsigned)bytes.size_bytes);
-        replica->transport->send(replica->transport, id, PEERS_MESSAGE_REPORT, &part, 1, NULL,
-                                 NULL);
+        replica_send(replica, id, PEERS_MESSAGE_REPORT, bytes.data, bytes.size_bytes);
     } else {
         LOG_EVENT(REPORT_NOT_SENT, LOG_TEXT("why", error.message));
     }
@@ -215,24 +210,18 @@ static void send_report(struct replica *replica, uint64_t id, const struct repor
 }
 
 void replica_send_report(struct replica *replica, const struct report *report) {
-    raft_id leader = 0;
-    const char *address = NULL;
     if (replica_is_mute(replica) || !replica->started) {
         return;
     }
-    raft_leader(&replica->raft, &leader, &address);
+    uint64_t leader = replica_known_leader(replica);
     if (leader == replica->id) {
-        if (replica->own_reports == NULL) {
-            replica->own_reports = calloc(1, sizeof *replica->own_reports);
+        if (replica->own_report == NULL) {
+            replica->own_report = allocate_zeroed(sizeof *replica->own_report);
         }
-        if (replica->own_reports != NULL) {
-            report_copy(replica->own_reports, report);
-            replica->has_own_report = true;
-            replica_wake(replica);
-        }
-        return;
-    }
-    if (leader != 0) {
+        report_copy(replica->own_report, report);
+        replica->has_own_report = true;
+        replica_wake(replica);
+    } else if (leader != 0) {
         send_report(replica, leader, report);
     }
 }
@@ -254,8 +243,7 @@ void replica_send_lease(struct replica *replica, uint64_t id, const struct lease
     }
     buffer_init(&bytes, CODEC_LEASE_SIZE_MAX);
     if (codec_encode_lease(answer, &bytes, &error) == ERROR_OK) {
-        uv_buf_t part = uv_buf_init(bytes.data, (unsigned)bytes.size_bytes);
-        replica->transport->send(replica->transport, id, PEERS_MESSAGE_LEASE, &part, 1, NULL, NULL);
+        replica_send(replica, id, PEERS_MESSAGE_LEASE, bytes.data, bytes.size_bytes);
     } else {
         LOG_EVENT(LEASE_NOT_SENT, LOG_TEXT("why", error.message));
     }
@@ -271,8 +259,7 @@ enum error_code replica_pass(struct replica *replica, uint64_t id, enum replica_
     if (peer->feature_level < passed_kinds[kind].feature_level) {
         return ERROR_UNSUPPORTED;
     }
-    uv_buf_t part = uv_buf_init((char *)bytes, (unsigned)size_bytes);
-    replica->transport->send(replica->transport, id, passed_kinds[kind].type, &part, 1, NULL, NULL);
+    replica_send(replica, id, passed_kinds[kind].type, bytes, size_bytes);
     return ERROR_OK;
 }
 
@@ -282,6 +269,6 @@ void replica_deliver_own_report(struct replica *replica) {
     }
     replica->has_own_report = false;
     if (replica->leadership.phase == LEADERSHIP_ANNOUNCED && replica->callbacks.on_report != NULL) {
-        replica->callbacks.on_report(replica->callbacks.context, replica->own_reports);
+        replica->callbacks.on_report(replica->callbacks.context, replica->own_report);
     }
 }

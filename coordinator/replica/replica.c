@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "io_destroy.h"
@@ -17,8 +18,6 @@
     128                        /* a peer; measured: 32, the library's default, halves throughput */
 #define LIBRARY_HEARTBEAT_MS 1 /* raft_io.c, io_start */
 #define DISK_RETRY_NEVER_MS (24 * 3600 * 1000) /* watch.c ends the process instead */
-
-bool replica_keeps_io_destroy;
 
 uint64_t replica_node_id(const char *cluster, const char *name) {
     uint8_t digest[EVP_MAX_MD_SIZE];
@@ -42,6 +41,13 @@ struct peer *replica_find_peer(struct replica *replica, uint64_t id) {
         }
     }
     return NULL;
+}
+
+uint64_t replica_known_leader(struct replica *replica) {
+    raft_id id = 0;
+    const char *address = NULL;
+    raft_leader(&replica->raft, &id, &address);
+    return id;
 }
 
 enum error_code replica_raft_error(struct error *error, int code, const char *words) {
@@ -156,7 +162,7 @@ static void free_replica(struct replica *replica) {
     links_destroy(replica->own_transport);
     buffer_finish(&replica->part.head);
     buffer_finish(&replica->loaded);
-    free(replica->own_reports);
+    free(replica->own_report);
     free(replica->received_report);
     free(replica->state);
     free(replica);
@@ -229,30 +235,45 @@ void replica_stop(struct replica *replica, void (*closed)(void *context), void *
     replica_wake(replica);
 }
 
-static enum error_code check_options(const struct replica_options *options, struct error *error) {
-    bool found = false;
-    if (!text_is_name(options->cluster, NAME_SIZE - 1) ||
-        !text_is_name(options->node, NAME_SIZE - 1)) {
+enum error_code replica_check_names(const char *cluster, const char *node, struct error *error) {
+    if (!text_is_name(cluster, NAME_SIZE - 1) || !text_is_name(node, NAME_SIZE - 1)) {
         return error_set(error, ERROR_INVALID, "the name of the cluster or the node is not a name");
     }
-    if (options->peer_count == 0 || options->peer_count > NODE_MAX) {
+    return ERROR_OK;
+}
+
+enum error_code replica_check_peers(const char *cluster, const char *node,
+                                    const struct replica_peer *peers, uint32_t peer_count,
+                                    struct error *error) {
+    bool found = false;
+    if (replica_check_names(cluster, node, error) != ERROR_OK) {
+        return ERROR_INVALID;
+    }
+    if (peer_count == 0 || peer_count > NODE_MAX) {
         return error_set(error, ERROR_LIMIT, "a group has 1 to %d nodes", NODE_MAX);
     }
-    for (uint32_t i = 0; i < options->peer_count; i++) {
-        const struct replica_peer *peer = &options->peers[i];
+    for (uint32_t i = 0; i < peer_count; i++) {
+        const struct replica_peer *peer = &peers[i];
         if (!text_is_name(peer->name, NAME_SIZE - 1) ||
-            peer->id != replica_node_id(options->cluster, peer->name)) {
+            peer->id != replica_node_id(cluster, peer->name)) {
             return error_set(error, ERROR_INVALID, "peer %u: wrong name or id", i);
         }
         for (uint32_t j = 0; j < i; j++) {
-            if (options->peers[j].id == peer->id) {
+            if (peers[j].id == peer->id) {
                 return error_set(error, ERROR_INVALID, "two peers are named %s", peer->name);
             }
         }
-        found = found || text_equal(peer->name, options->node);
+        found = found || text_equal(peer->name, node);
     }
-    if (!found) {
-        return error_set(error, ERROR_INVALID, "node %s is not among the peers", options->node);
+    return found ? ERROR_OK
+                 : error_set(error, ERROR_INVALID, "node %s is not among the peers", node);
+}
+
+static enum error_code check_options(const struct replica_options *options, struct error *error) {
+    enum error_code code = replica_check_peers(options->cluster, options->node, options->peers,
+                                               options->peer_count, error);
+    if (code != ERROR_OK) {
+        return code;
     }
     if (options->heartbeat_ms < REPLICA_HEARTBEAT_MIN_MS ||
         options->election_ms > REPLICA_ELECTION_MAX_MS ||
@@ -290,10 +311,13 @@ static void copy_options(struct replica *replica, const struct replica_options *
 }
 
 static struct replica *allocate_replica(void) {
-    struct replica *replica = calloc(1, sizeof *replica);
-    if (replica == NULL) {
+    /* Most of the state is never written, and so never becomes resident. */
+    struct state *state = calloc(1, sizeof *state);
+    if (state == NULL) {
         return NULL;
     }
+    struct replica *replica = allocate_zeroed(sizeof *replica);
+    replica->state = state;
     replica->storage.lock_fd = -1;
     replica->mark.slots.fd = -1;
     replica->peer_marks.fd = -1;
@@ -306,12 +330,6 @@ static struct replica *allocate_replica(void) {
     TAILQ_INIT(&replica->waiting);
     TAILQ_INIT(&replica->read);
     TAILQ_INIT(&replica->barriers);
-    /* Zeroed, and mostly never touched: calloc takes it fresh from the system. */
-    replica->state = calloc(1, sizeof *replica->state);
-    if (replica->state == NULL) {
-        free(replica);
-        return NULL;
-    }
     return replica;
 }
 
@@ -341,9 +359,7 @@ enum error_code replica_create(const struct replica_options *options, struct rep
     if (replica == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the state");
     }
-    if (!replica_keeps_io_destroy) {
-        io_destroy_offload(true);
-    }
+    io_destroy_offload(true);
     replica_heap_set();
     state_init(replica->state);
     copy_options(replica, options);
@@ -356,7 +372,7 @@ enum error_code replica_create(const struct replica_options *options, struct rep
         code = replica_open_peer_marks(replica, error);
     }
     if (code == ERROR_OK && replica->transport == NULL) {
-        code = links_create(options, replica->id, &replica->own_transport, error);
+        code = links_create(options, &replica->own_transport, error);
         replica->transport = replica->own_transport;
     }
     if (code != ERROR_OK) {

@@ -141,21 +141,6 @@ struct peer {
     struct wire_note told; /* over the present link */
 };
 
-struct disk_calls { /* raft_uv's own, behind ours */
-    void (*close)(struct raft_io *, raft_io_close_cb);
-    int (*load)(struct raft_io *, raft_term *, raft_id *, struct raft_snapshot **, raft_index *,
-                struct raft_entry **, size_t *);
-    int (*start)(struct raft_io *, unsigned, raft_io_tick_cb, raft_io_recv_cb);
-    int (*set_term)(struct raft_io *, raft_term);
-    int (*set_vote)(struct raft_io *, raft_id);
-    int (*append)(struct raft_io *, struct raft_io_append *, const struct raft_entry[], unsigned,
-                  raft_io_append_cb);
-    int (*truncate)(struct raft_io *, raft_index);
-    int (*snapshot_put)(struct raft_io *, unsigned, struct raft_io_snapshot_put *,
-                        const struct raft_snapshot *, raft_io_snapshot_put_cb);
-    int (*snapshot_get)(struct raft_io *, struct raft_io_snapshot_get *, raft_io_snapshot_get_cb);
-};
-
 enum leadership_phase {
     LEADERSHIP_NONE,
     LEADERSHIP_BARRIER,  /* the barrier of our term is under way */
@@ -201,7 +186,9 @@ struct replica {
     struct raft_io io;
     struct raft_fsm fsm;
     struct raft_uv_transport no_transport; /* raft_uv wants one */
-    struct disk_calls disk;
+    /* A copy of `io` from before replica_io_override. Only its function pointers are used: they are
+     * raft_uv's own functions, which ours call. */
+    struct raft_io disk;
     bool io_made, raft_made, started;
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
@@ -254,7 +241,7 @@ struct replica {
     enum transfer_phase transfer_phase;
     uint64_t transfer_end_ms;
     bool transfer_done;
-    struct report *own_reports; /* one, or NULL: to be delivered to ourselves */
+    struct report *own_report; /* one, or NULL: to be delivered to ourselves */
     bool has_own_report;
     struct report *received_report;
 
@@ -292,7 +279,6 @@ struct replica {
 };
 
 /* replica.c */
-extern bool replica_keeps_io_destroy;       /* for measurements: true leaves it on the loop */
 void replica_wake(struct replica *replica); /* a turn is due now */
 void replica_fail(struct replica *replica, enum error_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -300,6 +286,18 @@ struct peer *replica_find_peer(struct replica *replica, uint64_t id);
 static inline bool replica_is_mute(const struct replica *replica) {
     return replica->failed || replica->stop == STOP_CLOSING;
 }
+/* Returns whether the replica has failed, or has been asked to stop. It then begins no new work. */
+static inline bool replica_is_ending(const struct replica *replica) {
+    return replica->failed || replica->stop != STOP_NO;
+}
+/* Returns the ID of the leader as libraft knows it, or 0 if no leader is known. */
+uint64_t replica_known_leader(struct replica *replica);
+/* Checks the names of the cluster and of this node. */
+enum error_code replica_check_names(const char *cluster, const char *node, struct error *error);
+/* Like replica_check_names, and also checks the list of peers, which must include this node. */
+enum error_code replica_check_peers(const char *cluster, const char *node,
+                                    const struct replica_peer *peers, uint32_t peer_count,
+                                    struct error *error);
 /* The library's code and words as ours. */
 enum error_code replica_raft_error(struct error *error, int code, const char *words);
 /* The same of a failed raft_init, with what the directory or the machine needs. */
@@ -315,6 +313,9 @@ void replica_io_free_refused(struct replica *replica); /* raft_uv is closed */
 void replica_no_transport_init(struct raft_uv_transport *transport);
 
 /* receive.c */
+/* Sends a message that is not one of Raft's. The message is lost if the link is down or breaks. */
+void replica_send(struct replica *replica, uint64_t id, enum peers_message type, const void *bytes,
+                  size_t size_bytes);
 void replica_on_message(uint64_t id, enum peers_message type, const uint8_t *payload,
                         size_t size_bytes, void *context);
 /* What can't come from a peer that follows the rules, given our own state. NULL: nothing. */
@@ -334,8 +335,6 @@ void replica_deliver_own_report(struct replica *replica);
  * So from here on that ends the process, which starts again from its disk. What we allocate for the
  * library, where it may be large, is malloc's: there the lack is an error. */
 void replica_heap_set(void);
-/* Zeroed, of a small size, for what must be answered: its lack ends the process, as in libuv. */
-void *replica_allocate(size_t size_bytes);
 
 /* machine.c */
 void replica_machine_init(struct replica *replica);
@@ -413,8 +412,12 @@ void replica_send_notes(struct replica *replica);
 void replica_on_watch(uv_timer_t *timer);
 
 /* links.c */
-enum error_code links_create(const struct replica_options *options, uint64_t id,
+enum error_code links_create(const struct replica_options *options,
                              struct replica_transport **ret_transport, struct error *error);
 void links_destroy(struct replica_transport *transport);
+/* Calls peers_create for the node and the peers that `options` names. */
+enum error_code links_create_peers(const struct replica_options *options,
+                                   const struct peers_callbacks *callbacks, void *context,
+                                   struct peers **ret_peers, struct error *error);
 
 #endif

@@ -149,9 +149,7 @@ static void send_note(struct replica *replica, struct peer *peer) {
     }
     peer->told = note;
     wire_encode_note(&note, bytes);
-    uv_buf_t part = uv_buf_init((char *)bytes, sizeof bytes);
-    replica->transport->send(replica->transport, peer->config.id, PEERS_MESSAGE_NOTE, &part, 1,
-                             NULL, NULL);
+    replica_send(replica, peer->config.id, PEERS_MESSAGE_NOTE, bytes, sizeof bytes);
 }
 
 void replica_send_notes(struct replica *replica) {

@@ -90,10 +90,7 @@ void replica_read_status(struct replica *replica, struct replica_status *ret_sta
     status->applied_index = replica->state->applied_index;
     status->pending_count = replica->pending_count;
     if (replica->started && replica->stop != STOP_CLOSING) {
-        raft_id leader = 0;
-        const char *address = NULL;
-        raft_leader(&replica->raft, &leader, &address);
-        status->leader_id = leader;
+        status->leader_id = replica_known_leader(replica);
         status->term = raft_current_term(&replica->raft);
         status->last_log_index = raft_last_index(&replica->raft);
         status->commit_log_index = raft_commit_index(&replica->raft);

@@ -6,16 +6,14 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/buffer.h"
 #include "base/entropy.h"
 #include "base/text.h"
-#include "replica/stage.h"
+#include "replica/first_start.h"
 
 #define META_SIZE_MAX 1024
 #define LOCK_TEXT_MAX 32
@@ -29,6 +27,13 @@ enum error_code storage_path(const char *directory, const char *name, char path[
         return error_set(error, ERROR_LIMIT, "the path of the data directory is too long");
     }
     return ERROR_OK;
+}
+
+/* Like storage_path, but it can't fail, because set_directory has checked the directory's length.
+ */
+static void path_of(const struct storage *storage, const char *name, char path[PATH_MAX]) {
+    enum error_code code = storage_path(storage->directory, name, path, NULL);
+    assert(code == ERROR_OK);
 }
 
 static enum error_code io_error(struct error *error, const char *path, const char *doing) {
@@ -51,10 +56,7 @@ static enum error_code sync_directory(const char *directory, struct error *error
 static enum error_code take_lock(struct storage *storage, struct error *error) {
     char path[PATH_MAX];
     char pid[LOCK_TEXT_MAX] = "";
-    enum error_code code = storage_path(storage->directory, "lock", path, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
+    path_of(storage, "lock", path);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) {
         return io_error(error, path, "can't open");
@@ -74,7 +76,7 @@ static enum error_code take_lock(struct storage *storage, struct error *error) {
     }
     int length = snprintf(pid, sizeof pid, "%ld\n", (long)getpid());
     if (ftruncate(fd, 0) != 0 || pwrite(fd, pid, (size_t)length, 0) != length) {
-        code = io_error(error, path, "can't write");
+        enum error_code code = io_error(error, path, "can't write");
         (void)close(fd);
         return code;
     }
@@ -103,64 +105,35 @@ static enum error_code check_is_empty(const char *directory, bool *ret_is_empty,
     return ERROR_OK;
 }
 
-static void format_meta(const struct storage_meta *meta, struct buffer *text) {
+/* Returns false, with errno set, if the text can't be written. */
+static bool print_meta(int fd, const struct storage_meta *meta) {
     char uuid[2 * STORAGE_UUID_BYTES + 1];
     text_to_hex(meta->uuid, sizeof meta->uuid, uuid);
-    (void)buffer_append_format(text,
-                               "noctua-data %d\ncluster %s\nnode %s\nnode-id %016" PRIx64
-                               "\nstorage %s\norigin %s\nboot %" PRIu64 "\nend\n",
-                               STORAGE_FORMAT, meta->cluster, meta->node, meta->node_id, uuid,
-                               origin_words[meta->origin], meta->boot);
-}
-
-static bool write_all(int fd, const char *bytes, size_t size_bytes) {
-    while (size_bytes > 0) {
-        ssize_t written = write(fd, bytes, size_bytes);
-        if (written < 0 && errno == EINTR) {
-            continue;
-        }
-        if (written <= 0) {
-            return false;
-        }
-        bytes += written;
-        size_bytes -= (size_t)written;
-    }
-    return true;
+    return dprintf(fd,
+                   "noctua-data %d\ncluster %s\nnode %s\nnode-id %016" PRIx64
+                   "\nstorage %s\norigin %s\nboot %" PRIu64 "\nend\n",
+                   STORAGE_FORMAT, meta->cluster, meta->node, meta->node_id, uuid,
+                   origin_words[meta->origin], meta->boot) > 0;
 }
 
 static enum error_code write_meta(const struct storage *storage, struct error *error) {
     char path[PATH_MAX];
     char temporary[PATH_MAX];
-    struct buffer text;
-    enum error_code code = storage_path(storage->directory, "meta", path, error);
-    if (code == ERROR_OK) {
-        code = storage_path(storage->directory, "meta.new", temporary, error);
-    }
-    if (code != ERROR_OK) {
-        return code;
-    }
-    buffer_init(&text, META_SIZE_MAX);
-    format_meta(&storage->meta, &text);
-    assert(!text.failed);
+    path_of(storage, "meta", path);
+    path_of(storage, "meta.new", temporary);
     int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0) {
-        code = io_error(error, temporary, "can't open");
-        goto cleanup;
+        return io_error(error, temporary, "can't open");
     }
-    if (!write_all(fd, text.data, text.size_bytes) || fsync(fd) != 0) {
+    enum error_code code;
+    if (!print_meta(fd, &storage->meta) || fsync(fd) != 0) {
         code = io_error(error, temporary, "can't write");
-        goto cleanup;
-    }
-    if (rename(temporary, path) != 0) {
+    } else if (rename(temporary, path) != 0) {
         code = io_error(error, path, "can't replace");
-        goto cleanup;
+    } else {
+        code = sync_directory(storage->directory, error);
     }
-    code = sync_directory(storage->directory, error);
-cleanup:
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    buffer_finish(&text);
+    (void)close(fd);
     return code;
 }
 
@@ -222,17 +195,14 @@ static enum error_code read_meta(struct storage *storage, struct error *error) {
     char path[PATH_MAX];
     char text[META_SIZE_MAX + 1];
     uint64_t format = 0;
-    enum error_code code = storage_path(storage->directory, "meta", path, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
+    path_of(storage, "meta", path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         return io_error(error, path, "can't open");
     }
     ssize_t length = read(fd, text, sizeof text - 1);
     if (length < 0) {
-        code = io_error(error, path, "can't read");
+        enum error_code code = io_error(error, path, "can't read");
         (void)close(fd);
         return code;
     }
@@ -295,11 +265,9 @@ enum error_code storage_create(struct storage *storage, const char *directory,
     if (code != ERROR_OK) {
         return code;
     }
-    code = storage_path(directory, "raft", path, error);
-    if (code == ERROR_OK && mkdir(path, 0700) != 0) {
+    path_of(storage, "raft", path);
+    if (mkdir(path, 0700) != 0) {
         code = io_error(error, path, "can't make");
-    }
-    if (code != ERROR_OK) {
         storage_close(storage);
     }
     return code;
@@ -376,10 +344,7 @@ enum error_code storage_open(struct storage *storage, const char *directory, con
     if (code != ERROR_OK) {
         return code;
     }
-    code = storage_path(directory, "meta", path, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
+    path_of(storage, "meta", path);
     if (access(path, F_OK) != 0) {
         return errno == ENOENT ? explain_missing_meta(directory, error)
                                : io_error(error, path, "can't open");

@@ -37,10 +37,7 @@ static void finish(struct replica *replica, enum error_code code) {
 
 static void on_transfer_done(struct raft_transfer *request) {
     struct replica *replica = CONTAINER_OF(request, struct replica, transfer);
-    raft_id leader = 0;
-    const char *address = NULL;
-    raft_leader(&replica->raft, &leader, &address);
-    finish(replica, leader == replica->heir ? ERROR_OK : ERROR_TIMEOUT);
+    finish(replica, replica_known_leader(replica) == replica->heir ? ERROR_OK : ERROR_TIMEOUT);
 }
 
 /* Each turn: is the heir level now? */
@@ -48,8 +45,7 @@ void replica_pass_on(struct replica *replica) {
     if (replica->transfer_phase != TRANSFER_LEVEL) {
         return;
     }
-    if (replica_is_mute(replica) || replica->stop != STOP_NO ||
-        raft_state(&replica->raft) != RAFT_LEADER) {
+    if (replica_is_ending(replica) || raft_state(&replica->raft) != RAFT_LEADER) {
         finish(replica, ERROR_NOT_LEADER);
     } else if (match_of(replica, replica->heir) >= raft_last_index(&replica->raft)) {
         replica->transfer_phase = TRANSFER_RAFT;
@@ -67,8 +63,7 @@ void replica_transfer(struct replica *replica, uint64_t id, replica_transfer_cb 
     assert(callback != NULL && replica->transfer_callback == NULL);
     replica->transfer_callback = callback;
     replica->transfer_context = context;
-    if (replica_is_mute(replica) || replica->stop != STOP_NO ||
-        replica->leadership.phase != LEADERSHIP_ANNOUNCED) {
+    if (replica_is_ending(replica) || replica->leadership.phase != LEADERSHIP_ANNOUNCED) {
         finish(replica, ERROR_NOT_LEADER);
         return;
     }

@@ -98,7 +98,7 @@ void replica_on_watch(uv_timer_t *timer) {
         replica_fail(replica, ERROR_INTERNAL, "Raft stopped: %s", raft_errmsg(&replica->raft));
         return;
     }
-    if (mark_failed(&replica->mark)) {
+    if (slots_failed(&replica->mark.slots)) {
         replica_fail(replica, ERROR_IO, "data directory %s: can't sync high-water",
                      replica->storage.directory);
     } else if (slots_failed(&replica->peer_marks)) {

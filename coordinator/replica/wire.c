@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "core/limits.h"
+#include "net/fields.h"
 
 #define FLAG_DISRUPT 1
 #define FLAG_GRANTED 1
@@ -27,21 +28,6 @@
 #define ENTRY_HEAD_BYTES 13
 #define APPEND_HEAD_BYTES (HEAD_BYTES + 4 * 8 + 4)
 #define VERSION_MAX 8 /* the library counts single steps; it knows 1 and 2 today */
-
-static void put_u16(struct buffer *to, uint16_t value) {
-    uint8_t bytes[2] = {(uint8_t)(value >> 8), (uint8_t)value};
-    (void)buffer_append(to, bytes, sizeof bytes);
-}
-
-static void put_u32(struct buffer *to, uint32_t value) {
-    put_u16(to, (uint16_t)(value >> 16));
-    put_u16(to, (uint16_t)value);
-}
-
-static void put_u64(struct buffer *to, uint64_t value) {
-    put_u32(to, (uint32_t)(value >> 32));
-    put_u32(to, (uint32_t)value);
-}
 
 static void put_head(struct buffer *to, const struct raft_message *message, uint8_t version,
                      uint8_t flags) {
@@ -74,17 +60,16 @@ static bool encode_append(const struct raft_message *message, uint32_t first,
     }
     struct buffer *head = &part->head;
     put_head(head, message, args->version, 0);
-    put_u64(head, args->term);
-    put_u64(head, args->prev_log_index + first);
-    put_u64(head, first == 0 ? args->prev_log_term : args->entries[first - 1].term);
-    put_u64(head, args->leader_commit);
-    put_u32(head, count);
+    field_put_number(head, args->term, 8);
+    field_put_number(head, args->prev_log_index + first, 8);
+    field_put_number(head, first == 0 ? args->prev_log_term : args->entries[first - 1].term, 8);
+    field_put_number(head, args->leader_commit, 8);
+    field_put_number(head, count, 4);
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_entry *entry = &args->entries[first + i];
-        uint8_t type = (uint8_t)entry->type;
-        put_u64(head, entry->term);
-        put_u32(head, (uint32_t)entry->buf.len);
-        (void)buffer_append(head, &type, 1);
+        field_put_number(head, entry->term, 8);
+        field_put_number(head, entry->buf.len, 4);
+        field_put_number(head, entry->type, 1);
         put_data(part, &entry->buf);
     }
     part->entry_count = count;
@@ -100,12 +85,12 @@ static bool encode_snapshot(const struct raft_message *message, struct wire_part
     }
     struct buffer *head = &part->head;
     put_head(head, message, args->version, 0);
-    put_u64(head, args->term);
-    put_u64(head, args->last_index);
-    put_u64(head, args->last_term);
-    put_u64(head, args->conf_index);
-    put_u32(head, (uint32_t)configuration.len);
-    put_u32(head, (uint32_t)args->data.len);
+    field_put_number(head, args->term, 8);
+    field_put_number(head, args->last_index, 8);
+    field_put_number(head, args->last_term, 8);
+    field_put_number(head, args->conf_index, 8);
+    field_put_number(head, configuration.len, 4);
+    field_put_number(head, args->data.len, 4);
     (void)buffer_append(head, configuration.base, configuration.len);
     raft_free(configuration.base);
     put_data(part, &args->data);
@@ -116,19 +101,19 @@ static void encode_vote(const struct raft_message *message, struct buffer *head)
     const struct raft_request_vote *args = &message->request_vote;
     put_head(head, message, args->version,
              (args->disrupt_leader ? FLAG_DISRUPT : 0) | (args->pre_vote ? FLAG_PRE_VOTE : 0));
-    put_u64(head, args->term);
-    put_u64(head, args->candidate_id);
-    put_u64(head, args->last_log_index);
-    put_u64(head, args->last_log_term);
+    field_put_number(head, args->term, 8);
+    field_put_number(head, args->candidate_id, 8);
+    field_put_number(head, args->last_log_index, 8);
+    field_put_number(head, args->last_log_term, 8);
 }
 
 static void encode_vote_result(const struct raft_message *message, struct buffer *head) {
     const struct raft_request_vote_result *args = &message->request_vote_result;
     put_head(head, message, args->version,
              (args->vote_granted ? FLAG_GRANTED : 0) | (args->pre_vote ? FLAG_PRE_VOTE : 0));
-    put_u64(head, args->term);
-    put_u16(head, args->features);
-    put_u16(head, args->capacity);
+    field_put_number(head, args->term, 8);
+    field_put_number(head, args->features, 2);
+    field_put_number(head, args->capacity, 2);
 }
 
 /* To a sender of an older term libraft answers without setting last_log_index (0.22.1). That one
@@ -137,11 +122,11 @@ static void encode_append_result(const struct raft_message *message, struct buff
     const struct raft_append_entries_result *args = &message->append_entries_result;
     raft_index last = args->last_log_index <= WIRE_INDEX_MAX ? args->last_log_index : 0;
     put_head(head, message, args->version, 0);
-    put_u64(head, args->term);
-    put_u64(head, args->rejected);
-    put_u64(head, last);
-    put_u16(head, args->features);
-    put_u16(head, args->capacity);
+    field_put_number(head, args->term, 8);
+    field_put_number(head, args->rejected, 8);
+    field_put_number(head, last, 8);
+    field_put_number(head, args->features, 2);
+    field_put_number(head, args->capacity, 2);
 }
 
 bool wire_encode(const struct raft_message *message, uint32_t first, struct wire_part *ret_part) {
@@ -168,9 +153,9 @@ bool wire_encode(const struct raft_message *message, uint32_t first, struct wire
         break;
     case RAFT_TIMEOUT_NOW:
         put_head(head, message, message->timeout_now.version, 0);
-        put_u64(head, message->timeout_now.term);
-        put_u64(head, message->timeout_now.last_log_index);
-        put_u64(head, message->timeout_now.last_log_term);
+        field_put_number(head, message->timeout_now.term, 8);
+        field_put_number(head, message->timeout_now.last_log_index, 8);
+        field_put_number(head, message->timeout_now.last_log_term, 8);
         break;
     default:
         known = false;
@@ -183,44 +168,17 @@ bool wire_encode(const struct raft_message *message, uint32_t first, struct wire
     return true;
 }
 
-/* What is left to read. A read beyond the end gives 0 and is remembered. */
-struct reader {
-    const uint8_t *at;
-    size_t left_bytes;
-    bool failed;
-};
-
-static const uint8_t *take(struct reader *reader, size_t size_bytes) {
-    if (reader->failed || reader->left_bytes < size_bytes) {
-        reader->failed = true;
-        return NULL;
-    }
-    const uint8_t *at = reader->at;
-    reader->at += size_bytes;
-    reader->left_bytes -= size_bytes;
-    return at;
-}
-
-static uint64_t take_number(struct reader *reader, size_t size_bytes) {
-    const uint8_t *at = take(reader, size_bytes);
-    uint64_t value = 0;
-    for (size_t i = 0; at != NULL && i < size_bytes; i++) {
-        value = value << 8 | at[i];
-    }
-    return value;
-}
-
 /* A term or log index. */
-static uint64_t take_count(struct reader *reader) {
-    uint64_t value = take_number(reader, 8);
+static uint64_t take_count(struct field_reader *reader) {
+    uint64_t value = field_take_number(reader, 8);
     if (value > WIRE_INDEX_MAX) {
         reader->failed = true;
     }
     return value;
 }
 
-static uint64_t take_little_endian(struct reader *reader, size_t size_bytes) {
-    const uint8_t *at = take(reader, size_bytes);
+static uint64_t take_little_endian(struct field_reader *reader, size_t size_bytes) {
+    const uint8_t *at = field_take(reader, size_bytes);
     uint64_t value = 0;
     for (size_t i = size_bytes; at != NULL && i > 0; i--) {
         value = value << 8 | at[i - 1];
@@ -231,9 +189,9 @@ static uint64_t take_little_endian(struct reader *reader, size_t size_bytes) {
 /* The library's format: 1 u8; count u64; count times: id u64, address with its NUL, role u8; zeros
  * up to a multiple of 8. Its numbers are little-endian. */
 bool wire_configuration_is_valid(const uint8_t *bytes, size_t size_bytes) {
-    struct reader reader = {bytes, size_bytes, false};
+    struct field_reader reader = {bytes, size_bytes, false};
     uint64_t ids[NODE_MAX];
-    if (size_bytes % 8 != 0 || take_number(&reader, 1) != 1) {
+    if (size_bytes % 8 != 0 || field_take_number(&reader, 1) != 1) {
         return false;
     }
     uint64_t count = take_little_endian(&reader, 8);
@@ -247,8 +205,8 @@ bool wire_configuration_is_valid(const uint8_t *bytes, size_t size_bytes) {
             (size_t)(end - reader.at) > WIRE_ADDRESS_MAX) {
             return false;
         }
-        (void)take(&reader, (size_t)(end - reader.at) + 1);
-        if (take_number(&reader, 1) > RAFT_SPARE) {
+        (void)field_take(&reader, (size_t)(end - reader.at) + 1);
+        if (field_take_number(&reader, 1) > RAFT_SPARE) {
             return false;
         }
         for (uint64_t j = 0; j < i; j++) {
@@ -261,7 +219,7 @@ bool wire_configuration_is_valid(const uint8_t *bytes, size_t size_bytes) {
         return false;
     }
     while (reader.left_bytes > 0) {
-        if (take_number(&reader, 1) != 0) {
+        if (field_take_number(&reader, 1) != 0) {
             return false;
         }
     }
@@ -273,14 +231,14 @@ static enum error_code broken(struct error *error, const char *what) {
 }
 
 /* Fills entries' heads and returns the size of their data, or reader->failed. */
-static size_t decode_entry_heads(struct reader *reader, struct raft_append_entries *args) {
+static size_t decode_entry_heads(struct field_reader *reader, struct raft_append_entries *args) {
     size_t data_bytes = 0;
     uint64_t least_term = args->prev_log_term;
     for (unsigned i = 0; i < args->n_entries; i++) {
         struct raft_entry *entry = &args->entries[i];
         entry->term = take_count(reader);
-        entry->buf.len = (size_t)take_number(reader, 4);
-        entry->type = (enum raft_entry_type)take_number(reader, 1);
+        entry->buf.len = (size_t)field_take_number(reader, 4);
+        entry->type = (enum raft_entry_type)field_take_number(reader, 1);
         /* Terms never go back in a log, nor beyond the sender's. */
         if (reader->failed || entry->term == 0 || entry->term < least_term ||
             entry->term > args->term || entry->type < RAFT_COMMAND || entry->type > RAFT_CHANGE ||
@@ -295,7 +253,7 @@ static size_t decode_entry_heads(struct reader *reader, struct raft_append_entri
     return data_bytes;
 }
 
-static enum error_code decode_entries(struct reader *reader, struct raft_append_entries *args,
+static enum error_code decode_entries(struct field_reader *reader, struct raft_append_entries *args,
                                       struct error *error) {
     enum error_code code = ERROR_OK;
     uint8_t *batch = NULL;
@@ -313,7 +271,7 @@ static enum error_code decode_entries(struct reader *reader, struct raft_append_
         code = error_set(error, ERROR_NO_MEMORY, "Raft message: %zu bytes", data_bytes);
         goto cleanup;
     }
-    memcpy(batch, take(reader, data_bytes), data_bytes);
+    memcpy(batch, field_take(reader, data_bytes), data_bytes);
     uint8_t *at = batch;
     for (unsigned i = 0; i < args->n_entries; i++) {
         struct raft_entry *entry = &args->entries[i];
@@ -334,13 +292,13 @@ cleanup:
     return code; /* NOLINT(clang-analyzer-unix.Malloc): there is an entry, which owns the batch */
 }
 
-static enum error_code decode_append(struct reader *reader, struct raft_append_entries *args,
+static enum error_code decode_append(struct field_reader *reader, struct raft_append_entries *args,
                                      struct error *error) {
     args->term = take_count(reader);
     args->prev_log_index = take_count(reader);
     args->prev_log_term = take_count(reader);
     args->leader_commit = take_count(reader);
-    uint64_t count = take_number(reader, 4);
+    uint64_t count = field_take_number(reader, 4);
     if (reader->failed || args->term == 0 || args->prev_log_term > args->term ||
         (args->prev_log_index == 0) != (args->prev_log_term == 0)) {
         return broken(error, "what goes before the entries is wrong");
@@ -353,14 +311,14 @@ static enum error_code decode_append(struct reader *reader, struct raft_append_e
     return count == 0 ? ERROR_OK : decode_entries(reader, args, error);
 }
 
-static enum error_code decode_snapshot(struct reader *reader, struct raft_install_snapshot *args,
-                                       struct error *error) {
+static enum error_code decode_snapshot(struct field_reader *reader,
+                                       struct raft_install_snapshot *args, struct error *error) {
     args->term = take_count(reader);
     args->last_index = take_count(reader);
     args->last_term = take_count(reader);
     args->conf_index = take_count(reader);
-    size_t conf_bytes = (size_t)take_number(reader, 4);
-    args->data.len = (size_t)take_number(reader, 4);
+    size_t conf_bytes = (size_t)field_take_number(reader, 4);
+    args->data.len = (size_t)field_take_number(reader, 4);
     if (reader->failed || args->last_index == 0 || args->last_term == 0 ||
         args->last_term > args->term || args->conf_index == 0 ||
         args->conf_index > args->last_index) {
@@ -370,7 +328,7 @@ static enum error_code decode_snapshot(struct reader *reader, struct raft_instal
         args->data.len != reader->left_bytes - conf_bytes) {
         return broken(error, "the snapshot's size is wrong");
     }
-    uint8_t *conf = (uint8_t *)take(reader, conf_bytes);
+    uint8_t *conf = (uint8_t *)field_take(reader, conf_bytes);
     if (!wire_configuration_is_valid(conf, conf_bytes)) {
         return broken(error, "the snapshot's configuration is wrong");
     }
@@ -381,13 +339,14 @@ static enum error_code decode_snapshot(struct reader *reader, struct raft_instal
         return error_set(error, ERROR_NO_MEMORY, "Raft message: a snapshot of %zu bytes",
                          args->data.len);
     }
-    memcpy(args->data.base, take(reader, args->data.len), args->data.len);
+    memcpy(args->data.base, field_take(reader, args->data.len), args->data.len);
     return ERROR_OK;
 }
 
-static bool decode_vote(struct reader *reader, uint8_t flags, struct raft_request_vote *args) {
+static bool decode_vote(struct field_reader *reader, uint8_t flags,
+                        struct raft_request_vote *args) {
     args->term = take_count(reader);
-    args->candidate_id = take_number(reader, 8);
+    args->candidate_id = field_take_number(reader, 8);
     args->last_log_index = take_count(reader);
     args->last_log_term = take_count(reader);
     args->disrupt_leader = (flags & FLAG_DISRUPT) != 0;
@@ -396,46 +355,53 @@ static bool decode_vote(struct reader *reader, uint8_t flags, struct raft_reques
            (args->last_log_index == 0) == (args->last_log_term == 0);
 }
 
-static bool decode_vote_result(struct reader *reader, uint8_t flags,
+static bool decode_vote_result(struct field_reader *reader, uint8_t flags,
                                struct raft_request_vote_result *args) {
     args->term = take_count(reader);
-    args->features = (unsigned short)take_number(reader, 2);
-    args->capacity = (unsigned short)take_number(reader, 2);
+    args->features = (unsigned short)field_take_number(reader, 2);
+    args->capacity = (unsigned short)field_take_number(reader, 2);
     args->vote_granted = (flags & FLAG_GRANTED) != 0;
     args->pre_vote = (flags & FLAG_PRE_VOTE) != 0;
     return flags <= (FLAG_GRANTED | FLAG_PRE_VOTE);
 }
 
-static void decode_append_result(struct reader *reader, struct raft_append_entries_result *args) {
+static void decode_append_result(struct field_reader *reader,
+                                 struct raft_append_entries_result *args) {
     args->term = take_count(reader);
     args->rejected = take_count(reader);
     args->last_log_index = take_count(reader);
-    args->features = (unsigned short)take_number(reader, 2);
-    args->capacity = (unsigned short)take_number(reader, 2);
+    args->features = (unsigned short)field_take_number(reader, 2);
+    args->capacity = (unsigned short)field_take_number(reader, 2);
 }
 
-static enum error_code decode_body(struct reader *reader, uint8_t flags,
+static enum error_code decode_body(struct field_reader *reader, uint8_t version, uint8_t flags,
                                    struct raft_message *message, struct error *error) {
     bool valid = flags == 0;
     switch (message->type) {
     case RAFT_REQUEST_VOTE:
+        message->request_vote.version = version;
         valid = decode_vote(reader, flags, &message->request_vote);
         break;
     case RAFT_REQUEST_VOTE_RESULT:
+        message->request_vote_result.version = version;
         valid = decode_vote_result(reader, flags, &message->request_vote_result);
         break;
     case RAFT_APPEND_ENTRIES_RESULT:
+        message->append_entries_result.version = version;
         decode_append_result(reader, &message->append_entries_result);
         break;
     case RAFT_TIMEOUT_NOW:
+        message->timeout_now.version = version;
         message->timeout_now.term = take_count(reader);
         message->timeout_now.last_log_index = take_count(reader);
         message->timeout_now.last_log_term = take_count(reader);
         break;
     case RAFT_APPEND_ENTRIES:
+        message->append_entries.version = version;
         return valid ? decode_append(reader, &message->append_entries, error)
                      : broken(error, "unknown flags");
     case RAFT_INSTALL_SNAPSHOT:
+        message->install_snapshot.version = version;
         return valid ? decode_snapshot(reader, &message->install_snapshot, error)
                      : broken(error, "unknown flags");
     default:
@@ -445,45 +411,22 @@ static enum error_code decode_body(struct reader *reader, uint8_t flags,
     return valid && !reader->failed ? ERROR_OK : broken(error, "a field is out of range");
 }
 
-static void set_version(struct raft_message *message, uint8_t version) {
-    switch (message->type) {
-    case RAFT_REQUEST_VOTE:
-        message->request_vote.version = version;
-        break;
-    case RAFT_REQUEST_VOTE_RESULT:
-        message->request_vote_result.version = version;
-        break;
-    case RAFT_APPEND_ENTRIES:
-        message->append_entries.version = version;
-        break;
-    case RAFT_APPEND_ENTRIES_RESULT:
-        message->append_entries_result.version = version;
-        break;
-    case RAFT_INSTALL_SNAPSHOT:
-        message->install_snapshot.version = version;
-        break;
-    case RAFT_TIMEOUT_NOW:
-        message->timeout_now.version = version;
-        break;
-    }
-}
-
 enum error_code wire_decode(const uint8_t *bytes, size_t size_bytes,
                             struct raft_message *ret_message, struct error *error) {
-    struct reader reader = {bytes, size_bytes, false};
+    struct field_reader reader = {bytes, size_bytes, false};
     struct raft_message message;
     memset(&message, 0, sizeof message);
-    uint8_t format = (uint8_t)take_number(&reader, 1);
-    message.type = (enum raft_message_type)take_number(&reader, 1);
-    uint8_t version = (uint8_t)take_number(&reader, 1);
-    uint8_t flags = (uint8_t)take_number(&reader, 1);
+    uint8_t format = (uint8_t)field_take_number(&reader, 1);
+    message.type = (enum raft_message_type)field_take_number(&reader, 1);
+    uint8_t version = (uint8_t)field_take_number(&reader, 1);
+    uint8_t flags = (uint8_t)field_take_number(&reader, 1);
     if (reader.failed) {
         return broken(error, "too short");
     }
     if (format != WIRE_FORMAT || version > VERSION_MAX) {
         return error_set(error, ERROR_UNSUPPORTED, "Raft message: unknown format %u", format);
     }
-    enum error_code code = decode_body(&reader, flags, &message, error);
+    enum error_code code = decode_body(&reader, version, flags, &message, error);
     if (code != ERROR_OK) {
         return code;
     }
@@ -491,7 +434,6 @@ enum error_code wire_decode(const uint8_t *bytes, size_t size_bytes,
         wire_release(&message);
         return broken(error, "its size is wrong");
     }
-    set_version(&message, version);
     *ret_message = message;
     return ERROR_OK;
 }
@@ -506,8 +448,8 @@ void wire_encode_note(const struct wire_note *note, uint8_t bytes[WIRE_NOTE_BYTE
 
 enum error_code wire_decode_note(const uint8_t *bytes, size_t size_bytes,
                                  struct wire_note *ret_note, struct error *error) {
-    struct reader reader = {bytes, size_bytes, false};
-    uint64_t format = take_number(&reader, 1);
+    struct field_reader reader = {bytes, size_bytes, false};
+    uint64_t format = field_take_number(&reader, 1);
     struct wire_note note;
     note.term = take_count(&reader);
     note.held = take_count(&reader);

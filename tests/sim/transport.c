@@ -418,12 +418,11 @@ static void transport_close(struct replica_transport *replica, void (*closed)(vo
                 transport, false);
 }
 
-enum error_code links_create(const struct replica_options *options, uint64_t id,
+enum error_code links_create(const struct replica_options *options,
                              struct replica_transport **ret_transport, struct error *error) {
     struct sim_node *node = sim_current();
     struct sim_transport *transport = calloc(1, sizeof *transport);
     (void)options;
-    (void)id;
     (void)error;
     assert(node != NULL && transport != NULL);
     transport->replica = (struct replica_transport){

@@ -31,18 +31,20 @@ if get_option('b_sanitize') == 'none'
     'peers': {
       'sources': files('../../fuzz/streams.c'),
       'link_with': [],
-      'link_args': '-Wl,--wrap=peers_allocate',
+      'link_args': '-Wl,--wrap=allocate_zeroed',
       'dependencies': [base_dep, net_dep, uv_dep],
     },
     'tls': {
       'sources': [],
       'link_with': [],
+      'link_args': '-Wl,--wrap=allocate_zeroed',
       'dependencies': [base_dep, net_dep, pki_dep, openssl_dep],
     },
     'replica': {'sources': [], 'link_with': [], 'dependencies': [base_dep, replica_dep, raft_dep]},
     'machine': {
       'sources': [],
       'link_with': [made_replica, core_group],
+      'link_args': '-Wl,--wrap=allocate_zeroed',
       'dependencies': replica_test_deps,
     },
     'guards': {
@@ -53,7 +55,7 @@ if get_option('b_sanitize') == 'none'
     'proposals': {
       'sources': [],
       'link_with': made_replica,
-      'link_args': '-Wl,--wrap=raft_apply,--wrap=replica_allocate',
+      'link_args': '-Wl,--wrap=raft_apply,--wrap=allocate_zeroed',
       'dependencies': replica_test_deps,
     },
     'http': {

@@ -52,23 +52,6 @@ static bool changes_come_first(void) {
     return received == LAST + 4;
 }
 
-/* Of two changes the first counts, with its members, or all is as it was. */
-static bool first_change_counts(void) {
-    struct raft *raft = &replica->raft;
-    raft->configuration_uncommitted_index = LAST;
-    raft->configuration_committed_index = 1;
-    hear();
-    bool counts = raft->configuration_committed_index == LAST;
-    assert_int_equal(raft->configuration_uncommitted_index, counts ? 0 : LAST);
-    assert_int_equal(raft->configuration_committed_index, counts ? LAST : 1);
-    assert_int_equal(raft->configuration_committed.n, counts ? members.n : 0);
-    assert_int_equal(received, counts ? LAST + 1 : LAST);
-    raft_configuration_close(&raft->configuration_committed);
-    raft_configuration_init(&raft->configuration_committed);
-    raft->configuration_uncommitted_index = 0;
-    return counts;
-}
-
 /* The one that comes while our own is written, and its newer one. */
 static bool snapshot_waits(void) {
     replica->raft.legacy.snapshot_taking = true;
@@ -128,9 +111,20 @@ TEST(test_changes_come_first) {
     assert_true(check_scenario("changes of the members behind others", changes_come_first) > 5);
 }
 
+/* Of two changes the first counts as committed, with its members. No allocation fails here, because
+ * libraft ends the process if it lacks memory for the members. */
 TEST(test_first_change_counts) {
+    struct raft *raft = &replica->raft;
     say_entries(1, 1);
-    assert_true(check_scenario("a second change of the members", first_change_counts) > 5);
+    raft->configuration_uncommitted_index = LAST;
+    raft->configuration_committed_index = 1;
+    hear();
+    assert_int_equal(raft->configuration_uncommitted_index, 0);
+    assert_int_equal(raft->configuration_committed_index, LAST);
+    assert_int_equal(raft->configuration_committed.n, members.n);
+    assert_int_equal(received, LAST + 1);
+    raft_configuration_close(&raft->configuration_committed);
+    raft_configuration_init(&raft->configuration_committed);
 }
 
 TEST(test_snapshot_waits) {

@@ -21,6 +21,11 @@ static struct state *states[COMMAND_COUNT + 1]; /* after so many of the entry's 
 static struct raft_buffer entry;
 static uint32_t applied_count;
 
+void *__wrap_allocate_zeroed(size_t size_bytes);
+void *__wrap_allocate_zeroed(size_t size_bytes) {
+    return spared_allocate(size_bytes);
+}
+
 static void on_applied(void *context, uint64_t index, const struct command *command,
                        enum core_error result, uint64_t proposed_ms) {
     (void)context;

@@ -16,8 +16,8 @@ static struct buffer hellos[2]; /* as n1 and n3 say it */
 static bool is_up, is_closed;
 static uint32_t message_count, sent_count, sent_ok_count;
 
-void *__wrap_peers_allocate(size_t size_bytes);
-void *__wrap_peers_allocate(size_t size_bytes) {
+void *__wrap_allocate_zeroed(size_t size_bytes);
+void *__wrap_allocate_zeroed(size_t size_bytes) {
     return spared_allocate(size_bytes);
 }
 

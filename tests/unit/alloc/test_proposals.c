@@ -19,9 +19,8 @@ static struct answer {
 } answers[COUNT];
 static uint32_t applied_count;
 
-/* In the place of replica_allocate. */
-void *__wrap_replica_allocate(size_t size_bytes);
-void *__wrap_replica_allocate(size_t size_bytes) {
+void *__wrap_allocate_zeroed(size_t size_bytes);
+void *__wrap_allocate_zeroed(size_t size_bytes) {
     return spared_allocate(size_bytes);
 }
 

@@ -15,6 +15,11 @@
 static char directory[64];
 static char path[96];
 
+void *__wrap_allocate_zeroed(size_t size_bytes);
+void *__wrap_allocate_zeroed(size_t size_bytes) {
+    return spared_allocate(size_bytes);
+}
+
 /* Without memory OpenSSL doesn't always say so: then a file seems to be wrong, never right. */
 static bool identity(void) {
     struct tls_identity *made = NULL;

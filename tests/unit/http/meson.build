@@ -24,7 +24,6 @@ foreach name : ['http', 'http_tls']
     executable(
       'test-http-' + name,
       'test_' + name + '.c',
-      include_directories: http_private_include,
       link_with: stub_servers,
       dependencies: http_test_deps,
     ),

@@ -76,11 +76,10 @@ static void run(const char *name, bool offload, uint32_t outstanding, uint32_t s
     struct group group;
     const struct group_options options = {
         .count = 3, .tls = true, .heartbeat_ms = 100, .election_ms = 1000};
-    replica_keeps_io_destroy = !offload;
-    io_destroy_offload(offload);
     group_init(&group, &options);
     group_bootstrap(&group);
     group_start(&group);
+    io_destroy_offload(offload); /* replica_create has turned it on */
     group_write(&group, 1000, outstanding);
     struct bench bench = {&group,
                           group.nodes[group_wait_leader(&group)].replica,

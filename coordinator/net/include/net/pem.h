@@ -35,6 +35,10 @@ enum error_code pem_open(const char *path, BIO **ret_bio, struct error *error);
  * errors. */
 enum error_code pem_check_end(const char *path, struct error *error);
 
+/* Empties OpenSSL's queue of errors, and returns whether one of them was a lack of memory. A failed
+ * allocation also causes other errors, which would blame a good file. */
+bool pem_lacked_memory(void);
+
 /* Whether a library that only takes the path finds what pem_open does. As pem_open, and
  * ERROR_INVALID: not as the file is saved. */
 enum error_code pem_check_plain(const char *path, struct error *error);

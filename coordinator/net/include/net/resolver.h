@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 #include "base/clock.h"
@@ -40,19 +41,20 @@ struct resolver_options {
 struct resolver_wait {
     void (*on_done)(struct resolver_wait *wait); /* the host has the result; may wait again */
     struct resolver_host *host;                  /* NULL: not waiting */
-    struct resolver_wait *next, *previous;
+    LIST_ENTRY(resolver_wait) in_host;
 };
+LIST_HEAD(resolver_wait_list, resolver_wait);
 
 struct resolver_host {
     struct resolver *resolver;
-    struct resolver_host *next;
+    LIST_ENTRY(resolver_host) in_bucket;
     uint32_t reference_count;
     char name[RESOLVER_NAME_SIZE];
     int status;            /* of the last lookup: 0 or an EAI_ code */
     uint64_t completed_ms; /* CLOCK_BOOTTIME; 0: never */
     struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX]; /* with port 0 */
     size_t address_count;
-    struct resolver_wait *waits;
+    struct resolver_wait_list waits;
     struct resolver_job *job; /* NULL: no lookup under way */
 };
 
@@ -63,7 +65,7 @@ struct resolver *resolver_create(uv_loop_t *loop, const struct clock *clock,
  * this from on_done. A stuck thread ends later, by itself. */
 void resolver_destroy(struct resolver *resolver, void (*on_closed)(void *context), void *context);
 
-/* A reference to the host of that name. NULL: out of memory. */
+/* Returns a new reference to the host of that name. */
 struct resolver_host *resolver_acquire(struct resolver *resolver, const char *name);
 void resolver_host_release(struct resolver_host *host);
 

@@ -5,6 +5,15 @@
 
 #include "replica/replica.h"
 
+enum replica_stage {
+    REPLICA_STAGE_EMPTY,        /* the directory is empty or missing */
+    REPLICA_STAGE_BOOTSTRAPPED, /* made for a new group, and no node has run on it */
+    REPLICA_STAGE_OTHER         /* anything else, also a directory that can't be read */
+};
+
+/* Returns how far the making of a data directory has come, without changing the directory. */
+enum replica_stage replica_stage_of(const char *directory);
+
 /* Runs options->loop until this round is over, which may take for ever. `is_made` says whether this
  * node has made its data directory, and so chooses the second round. on_wait is called each time
  * the log says which peers are missing.
