@@ -1,3 +1,5 @@
+/* Decides which URLs may use plain http: only those of this machine, and of AWS's link-local
+ * services. */
 #include "http/client.h"
 
 #include <arpa/inet.h>

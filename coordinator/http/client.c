@@ -1,3 +1,4 @@
+/* Sends HTTP requests with libcurl, and calls back exactly once for each (see http/client.h). */
 #include "http/client.h"
 
 #include <assert.h>
@@ -14,7 +15,8 @@
 #include "http/multi.h"
 #include "tls.h"
 
-#define LOST_AFTER_MS 250 /* beyond a call's own time-out */
+/* A call that libcurl has not ended this long after its timeout counts as lost. */
+#define LOST_AFTER_MS 250
 #define HEADER_VALUE_SIZE HTTP_CLIENT_ETAG_SIZE
 
 struct http_client {
@@ -41,7 +43,7 @@ struct call {
     char curl_text[CURL_ERROR_SIZE];
     struct buffer body;
     bool started;    /* in the multi handle */
-    uint64_t end_ms; /* of the loop's clock: by then libcurl has ended it */
+    uint64_t end_ms; /* by the loop's clock; libcurl should have ended the call before this time */
     bool sent, too_late, too_large;
     bool connect_only, connected;
     uint64_t deadline_boottime_ms;
@@ -66,11 +68,11 @@ static void call_finish(struct call *call) {
     call->on_response(call->context, &call->response);
     curl_easy_cleanup(call->easy);
     for (struct curl_slist *header = call->headers; header != NULL; header = header->next) {
-        explicit_bzero(header->data, strlen(header->data)); /* a session token */
+        explicit_bzero(header->data, strlen(header->data)); /* a header may hold a session token */
     }
     curl_slist_free_all(call->headers);
     http_tls_finish(&call->tls);
-    buffer_forget(&call->body); /* fresh credentials */
+    buffer_forget(&call->body); /* the body may hold credentials */
     free(call);
 }
 
@@ -84,7 +86,7 @@ static size_t on_body(char *bytes, size_t unit_size, size_t unit_count, void *co
     return size_bytes;
 }
 
-/* The header's value, if the line is of this header, copied to `value`. */
+/* If `line` is the header `name`, copies its value and returns true. */
 static bool read_header(const char *line, size_t size_bytes, const char *name,
                         char value[HEADER_VALUE_SIZE]) {
     size_t length = strlen(name);
@@ -126,7 +128,8 @@ static size_t on_header(char *bytes, size_t unit_size, size_t unit_count, void *
     return size_bytes;
 }
 
-/* The connection stands (TLS too); the request is about to leave. */
+/* libcurl calls this when the connection, including TLS, is established and the request is about
+ * to be sent. */
 static int on_before_request(void *context, char *remote_ip, char *local_ip, int remote_port,
                              int local_port) {
     (void)remote_ip;
@@ -147,7 +150,8 @@ static int on_before_request(void *context, char *remote_ip, char *local_ip, int
     return CURL_PREREQFUNC_OK;
 }
 
-/* A header line of over 100 KB: CURLE_TOO_LARGE (100), and before libcurl 8.6 no memory. */
+/* For a header line of over 100 KB, libcurl returns CURLE_TOO_LARGE (100). Before version 8.6 it
+ * returns CURLE_OUT_OF_MEMORY. */
 static bool is_long_header(CURLcode code, bool sent) {
     return (int)code == 100 || (code == CURLE_OUT_OF_MEMORY && sent);
 }
@@ -194,7 +198,8 @@ static void call_conclude(struct call *call, CURLcode result) {
         curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->response.status);
     }
     if (call->response.status != 429 && call->response.status != 503) {
-        call->response.retry_after_ms = 0; /* a redirect's, say */
+        /* Ignore Retry-After with other statuses, such as a redirect. */
+        call->response.retry_after_ms = 0;
     }
     call_finish(call);
 }
@@ -205,7 +210,8 @@ static void on_transfer_done(void *transfer, CURLcode result) {
     call_conclude(call, result);
 }
 
-/* Where libcurl lacks memory it may forget a socket or a timer, and then a call would never end. */
+/* Ends calls that are past their timeout. If libcurl lacks memory, it may forget a socket or a
+ * timer, and the call would otherwise never end. */
 static void on_lost_timer(uv_timer_t *timer) {
     struct http_client *http = timer->data;
     struct call *call = LIST_FIRST(&http->calls);
@@ -254,11 +260,11 @@ static bool set_options(struct call *call, const struct http_request *request) {
     curl_easy_setopt(easy, CURLOPT_PRIVATE, call);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, call->curl_text);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    /* Without it, a call that ends while its name is being resolved joins the resolver's thread:
-     * with dead name servers that stops the loop for their whole time-out. */
+    /* Without QUICK_EXIT, ending a call during its name lookup waits for the resolver's thread.
+     * If the name servers are dead, that blocks the loop until the lookup times out. */
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
-    curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L); /* a proxy's Date is not asked */
+    curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L); /* ignore a proxy's Date */
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, request->effect ? 1L : 0L);
@@ -274,7 +280,7 @@ static bool set_options(struct call *call, const struct http_request *request) {
     ok = ok && curl_easy_setopt(easy, CURLOPT_USERAGENT, "noctua/" NOCTUA_VERSION) == CURLE_OK;
     if (call->http->ca_file[0] != '\0') {
         ok = ok && curl_easy_setopt(easy, CURLOPT_CAINFO, call->http->ca_file) == CURLE_OK &&
-             curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK; /* the system's */
+             curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK; /* not the system's CAs */
     }
     if (request->direct) {
         ok = ok && curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK;
@@ -327,7 +333,8 @@ static struct call *add_call(struct http_client *http, http_response_cb on_respo
     return call;
 }
 
-/* One that never started ends at the loop's next turn; in a close, with the others. */
+/* If the call could not be started, schedules its callback for the next iteration of the loop.
+ * If the client is closing, end_all ends the call instead. */
 static void end_if_unstarted(struct call *call) {
     if (!call->started && !call->http->closing) {
         uv_timer_start(&call->http->defer_timer, on_defer, 0, 0);

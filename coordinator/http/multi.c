@@ -1,3 +1,4 @@
+/* Connects a libcurl multi handle to a libuv loop (see http/multi.h). */
 #include "http/multi.h"
 
 #include <assert.h>
@@ -21,7 +22,7 @@ static void act(struct http_multi *multi, curl_socket_t socket, int events) {
             continue;
         }
         CURL *easy = message->easy_handle;
-        CURLcode result = message->data.result; /* the message goes with the handle's removal */
+        CURLcode result = message->data.result; /* removing the handle frees the message */
         char *transfer = NULL;
         (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &transfer);
         assert(transfer != NULL);
@@ -100,8 +101,9 @@ static void stop_waiting(struct http_multi *multi) {
     (void)uv_idle_stop(&multi->soon);
 }
 
-/* CURLMOPT_TIMERFUNCTION. libcurl must not be entered from its own callback, so zero means "before
- * the loop sleeps". A timer of 0 ms could starve the sockets, and one of 1 ms costs a wake-up. */
+/* CURLMOPT_TIMERFUNCTION. libcurl must not be called from its own callback, so a timeout of 0
+ * starts an idle handle, which runs before the loop next sleeps. A timer of 0 ms could starve
+ * the sockets, and a timer of 1 ms would cost a wake-up. */
 static int on_timer_wanted(CURLM *curl, long timeout_ms, void *context) {
     (void)curl;
     struct http_multi *multi = context;

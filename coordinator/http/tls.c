@@ -1,3 +1,4 @@
+/* Applies the TLS and proxy settings of one request (see tls.h). */
 #include "tls.h"
 
 #include <stdio.h>
@@ -24,7 +25,7 @@ static bool set_blob(CURL *easy, CURLoption option, const char *pem, char **kept
     return *kept != NULL && curl_easy_setopt(easy, option, &blob) == CURLE_OK;
 }
 
-/* By its label (PKCS#8) or by a header (older ones). */
+/* An encrypted key has a special label (PKCS#8), or a special header (older formats). */
 static bool has_passphrase(const char *key) {
     return strstr(key, "BEGIN ENCRYPTED") != NULL || strstr(key, ",ENCRYPTED") != NULL;
 }
@@ -38,10 +39,10 @@ static enum error_code set_certificates(CURL *easy, const struct http_tls *tls,
     bool ok = set_blob(easy, CURLOPT_CAINFO_BLOB, tls->ca, &kept->texts[0]) &&
               set_blob(easy, CURLOPT_SSLCERT_BLOB, tls->certificate, &kept->texts[1]) &&
               set_blob(easy, CURLOPT_SSLKEY_BLOB, tls->key, &kept->texts[2]);
-    if (tls->ca != NULL) { /* else the system's authorities would do as well */
+    if (tls->ca != NULL) { /* otherwise the system's CAs would be trusted too */
         ok = ok && curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK;
     }
-    /* OpenSSL would ask for a passphrase on the terminal: this one is given, and wrong. */
+    /* Give an empty passphrase, so that OpenSSL never asks for one on the terminal. */
     ok = ok && curl_easy_setopt(easy, CURLOPT_KEYPASSWD, "") == CURLE_OK;
     if (tls->insecure) {
         curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
@@ -67,8 +68,8 @@ static bool has_host(const struct http_request *request) {
     return false;
 }
 
-/* libcurl greets and checks the URL's host. So the URL gets the certificate's name, and the
- * connection goes to where it went. */
+/* libcurl uses the URL's host for SNI and for checking the certificate. So this function puts
+ * server_name into the URL, and makes libcurl connect to the original host anyway. */
 static bool rename_server(CURL *easy, CURLU *url, const char *host, const char *port,
                           const struct http_request *request, struct curl_slist **headers,
                           struct http_tls_kept *kept) {
@@ -89,7 +90,8 @@ static bool rename_server(CURL *easy, CURLU *url, const char *host, const char *
     return ok;
 }
 
-/* The environment's proxy isn't for this machine: client-go and curl's users expect so. */
+/* A proxy from the environment isn't used for loopback addresses, as users of Kubernetes'
+ * client-go and of curl expect. */
 static bool set_proxy(CURL *easy, const char *proxy, const char *host) {
     if (proxy != NULL) {
         return curl_easy_setopt(easy, CURLOPT_PROXY, proxy) == CURLE_OK &&

@@ -1,4 +1,4 @@
-/* What one request says of its server's TLS (struct http_tls), as options of libcurl. */
+/* Converts the TLS settings of one request (struct http_tls) to options of libcurl. */
 #ifndef HTTP_TLS_H
 #define HTTP_TLS_H
 
@@ -6,14 +6,15 @@
 
 #include "http/client.h"
 
-/* libcurl looks here until the call is over. */
+/* Memory that libcurl uses until the call has ended. */
 struct http_tls_kept {
     char *texts[3]; /* CA, certificate, key */
     struct curl_slist *connect_to;
 };
 
-/* Adds a Host header to `headers` where the certificate has another name than the URL. INVALID;
- * DENIED: the key has a passphrase. Whatever comes back, http_tls_finish ends it. */
+/* Sets the options. If the certificate has another name than the URL, also adds a Host header to
+ * `headers`. Returns ERROR_INVALID for a bad URL or name, and ERROR_DENIED if the key has a
+ * passphrase. Call http_tls_finish even after a failure. */
 enum error_code http_tls_apply(CURL *easy, const struct http_request *request,
                                struct curl_slist **headers, struct http_tls_kept *kept,
                                struct error *error);

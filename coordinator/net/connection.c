@@ -1,12 +1,12 @@
-/* One connection between two nodes, from the TLS handshake on:
+/* One connection between two nodes, from the end of the TLS handshake on:
  *
  *     dialler                     acceptor
  *     HELLO            ->         checks it
  *     checks it        <-         HELLO_OK           (or REFUSED, and the end)
  *     READY, link up   ->         link up            (or REFUSED, and the end)
  *
- * In TLS 1.3 the dialler's handshake is done before the acceptor has looked at its certificate, so
- * only HELLO_OK tells it that it was let in. */
+ * In TLS 1.3 the dialler's handshake ends before the acceptor has checked the dialler's
+ * certificate. So the dialler knows that it was accepted only when HELLO_OK arrives. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +20,7 @@
 enum { HELLO_MAX_BYTES = 512 };
 
 enum connection_state {
-    CONNECTION_TLS,        /* the dialler's TCP and TLS */
+    CONNECTION_TLS,        /* dialler: the TCP and TLS handshakes are under way */
     CONNECTION_WAIT_OK,    /* dialler: HELLO sent */
     CONNECTION_WAIT_HELLO, /* acceptor */
     CONNECTION_WAIT_READY, /* acceptor: HELLO_OK sent */
@@ -44,11 +44,11 @@ struct waiting_report {
 struct connection {
     struct peers *peers;
     LIST_ENTRY(connection) in_peers;
-    struct link *link; /* NULL: accepted, HELLO not checked yet */
+    struct link *link; /* NULL for an accepted connection until its HELLO has been checked */
     enum connection_state state;
     struct tls_stream *stream;
     bool stream_closed, timer_closed;
-    bool refused;     /* by either side */
+    bool refused;     /* one side has refused the other */
     uv_timer_t timer; /* HELLO's deadline, then the heartbeat */
     uint64_t ticked_ms, received_ms;
     uint64_t ping_sent_ns;
@@ -131,7 +131,8 @@ void connection_end_all(struct peers *peers) {
     LIST_FOREACH(at, &peers->connections, in_peers) {
         connection_end(at, ERROR_CANCELLED, "closing");
         if (!at->stream_closed) {
-            tls_stream_close(at->stream); /* also one that lingers over its last words */
+            /* also a stream that is still sending its REFUSED frame */
+            tls_stream_close(at->stream);
         }
     }
 }
@@ -151,7 +152,7 @@ static void on_sent(enum error_code code, void *context) {
     flush_report(connection);
 }
 
-/* ERROR_OK: `sent` will be called. Else nothing was sent. */
+/* If this returns ERROR_OK, `sent` will be called. Otherwise nothing was sent. */
 static enum error_code write_frame(struct connection *connection, enum frame_type type,
                                    const uv_buf_t *buffers, size_t buffer_count, size_t size_bytes,
                                    peers_sent_callback sent, void *context) {
@@ -180,7 +181,8 @@ static enum error_code write_frame(struct connection *connection, enum frame_typ
 static void write_control(struct connection *connection, enum frame_type type, const void *payload,
                           size_t size_bytes) {
     uv_buf_t buffer = uv_buf_init((char *)payload, (unsigned)size_bytes);
-    /* Refused only while too much output waits, which the other side counts as life, too. */
+    /* The write fails only if too much output is waiting. A lost PING or PONG does no harm then,
+     * because the other side takes any received byte as a sign of life. */
     (void)write_frame(connection, type, &buffer, size_bytes > 0, size_bytes, NULL, NULL);
 }
 
@@ -287,7 +289,8 @@ static void refuse(struct connection *connection, enum peers_refusal code,
     end(connection, why, true);
 }
 
-/* The checks that need no knowledge of the log or the disk. */
+/* Checks the names in a HELLO against the certificate and the configuration. The owner's
+ * callback check_hello makes the checks that need the Raft log or the disk. */
 static enum peers_refusal check_names(struct connection *connection, const struct peer_hello *hello,
                                       struct link **ret_link, struct error *why) {
     struct peers *peers = connection->peers;
@@ -323,7 +326,7 @@ static enum peers_refusal check_names(struct connection *connection, const struc
     return PEERS_REFUSAL_NONE;
 }
 
-/* False: refused, and ending. */
+/* Returns false if the HELLO was refused. The connection is then closing. */
 static bool check_hello(struct connection *connection, const uint8_t *payload, size_t size_bytes) {
     struct peers *peers = connection->peers;
     struct error why = {.code = ERROR_OK};
@@ -348,7 +351,7 @@ static bool check_hello(struct connection *connection, const uint8_t *payload, s
         }
     }
     if (connection->state == CONNECTION_ENDED) {
-        return false; /* the owner closed us in its callback */
+        return false; /* the callback check_hello has closed this connection */
     }
     if (refusal != PEERS_REFUSAL_NONE) {
         refuse(connection, refusal, &why);
@@ -367,7 +370,8 @@ static void on_heartbeat(uv_timer_t *timer) {
     struct connection *connection = timer->data;
     uint64_t now_ms = peers_now_ms(connection->peers);
     if (now_ms - connection->ticked_ms > 2 * (uint64_t)PEERS_PING_INTERVAL_MS) {
-        /* It is this process that stood still; what came meanwhile isn't read yet. */
+        /* This timer is late, so this process was stalled. The peer's bytes may be waiting
+         * unread, so don't count that time as silence of the peer. */
         connection->received_ms = now_ms;
     }
     connection->ticked_ms = now_ms;
@@ -387,7 +391,7 @@ static void become_up(struct connection *connection) {
                    PEERS_PING_INTERVAL_MS);
     link_on_up(connection->link, connection, connection->stream, &connection->hello);
     if (connection->state == CONNECTION_UP) {
-        send_ping(connection); /* how far the peer is, is known from the start */
+        send_ping(connection); /* measure the round trip at once */
     }
 }
 
@@ -551,7 +555,7 @@ enum error_code connection_dial(struct link *link, const struct sockaddr *addres
                                               connection, &connection->stream, error);
     if (code != ERROR_OK) {
         connection->stream_closed = true;
-        connection->link = NULL; /* the caller tells the link */
+        connection->link = NULL; /* the caller reports this failure to the link */
         connection_end(connection, code, error->message);
         return code;
     }

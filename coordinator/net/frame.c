@@ -1,3 +1,4 @@
+/* Splits a stream of bytes into frames, and writes the header of a frame (see net/frame.h). */
 #include "net/frame.h"
 
 #include <assert.h>
@@ -5,7 +6,7 @@
 
 #include "base/text.h"
 
-/* Memory that a parser keeps between frames; after a longer frame it is given back. */
+/* A parser keeps at most this much memory between frames. It frees a larger buffer. */
 enum { KEEP_BYTES = 64 * 1024 };
 
 /* Indexed by the number of the type. */
@@ -88,7 +89,7 @@ static enum error_code check_header(const struct frame_parser *parser, struct er
     return ERROR_OK;
 }
 
-/* Hands over one whole frame and makes room for the next. */
+/* Passes a complete frame to the callback, and resets the parser for the next frame. */
 static bool complete(struct frame_parser *parser, const uint8_t *payload, size_t size_bytes,
                      frame_callback callback, void *context) {
     parser->header_bytes = 0;
@@ -100,7 +101,8 @@ static bool complete(struct frame_parser *parser, const uint8_t *payload, size_t
     return go_on;
 }
 
-/* Takes as much of the input as the next step needs. ERROR_CANCELLED: the callback said stop. */
+/* Consumes input up to the end of the current frame. Returns ERROR_CANCELLED if the callback
+ * asked to stop. */
 static enum error_code step(struct frame_parser *parser, const uint8_t **at, size_t *left,
                             frame_callback callback, void *context, struct error *error) {
     if (parser->header_bytes < FRAME_HEADER_BYTES) {
@@ -155,7 +157,8 @@ enum error_code frame_parser_feed(struct frame_parser *parser, const void *bytes
     }
     parser->feeding = false;
     if (code == ERROR_CANCELLED) {
-        parser->failed = true; /* what was dropped can't be found again */
+        /* the rest of the input is dropped, so the next frame can't be found */
+        parser->failed = true;
         return ERROR_OK;
     }
     parser->failed = code != ERROR_OK;

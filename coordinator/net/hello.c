@@ -1,3 +1,5 @@
+/* Encodes and decodes the messages with which two nodes accept or refuse each other (see
+ * hello.h). */
 #include "hello.h"
 
 #include <string.h>
@@ -75,7 +77,7 @@ enum error_code hello_decode(const uint8_t *bytes, size_t size_bytes, struct pee
 void refusal_encode(const struct refusal *refusal, struct buffer *to) {
     struct refusal whole = *refusal;
     size_t length = strlen(whole.reason);
-    /* A sentence that was cut to fit may end within a character. */
+    /* A reason that was cut to fit may end in the middle of a UTF-8 character. Drop that part. */
     while (length > 0 && !text_is_utf8(whole.reason, length)) {
         whole.reason[--length] = '\0';
     }

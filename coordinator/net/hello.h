@@ -1,5 +1,7 @@
-/* Bytes of HELLO, HELLO_OK and REFUSED. Pure. Numbers are big-endian, texts have a length byte;
- * whatever is behind the last field is an error, so that there is one encoding of each value. */
+/* The payloads of the frames HELLO, HELLO_OK and REFUSED. These functions do no I/O.
+ *
+ * Numbers are big-endian, and each text begins with a length byte. Bytes after the last field
+ * are an error, so that each value has exactly one encoding. */
 #ifndef NET_HELLO_H
 #define NET_HELLO_H
 
@@ -9,7 +11,7 @@
 enum { HELLO_FORMAT = 1 };
 
 void hello_encode(const struct peer_hello *hello, struct buffer *to);
-/* ERROR_PROTOCOL, also for names that aren't names. */
+/* Returns ERROR_PROTOCOL if the message is malformed, or its cluster or node isn't a valid name. */
 enum error_code hello_decode(const uint8_t *bytes, size_t size_bytes, struct peer_hello *ret_hello,
                              struct error *error);
 
@@ -19,7 +21,7 @@ struct refusal {
 };
 
 void refusal_encode(const struct refusal *refusal, struct buffer *to);
-/* A code that isn't known becomes PEERS_REFUSAL_OTHER: a newer node may have reasons of its own. */
+/* An unknown code becomes PEERS_REFUSAL_OTHER, because a newer version may have more codes. */
 enum error_code refusal_decode(const uint8_t *bytes, size_t size_bytes, struct refusal *ret_refusal,
                                struct error *error);
 

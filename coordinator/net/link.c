@@ -1,4 +1,4 @@
-/* One peer: when to dial it, and whether its link is up. */
+/* The link to one peer: decides when to dial the peer, and records whether the link is up. */
 #include <assert.h>
 #include <string.h>
 
@@ -58,7 +58,7 @@ void link_on_attempt_failed(struct link *link, const struct error *error, bool r
         return;
     }
     TEXT_COPY(link->seen.last_error, error->message);
-    /* Refusals have lines of their own. */
+    /* connection.c logs refusals, so they aren't logged again here. */
     if (!refused &&
         log_limit_allows(&link->dial_log, peers_now_ms(link->peers), error->message, &held_back)) {
         LOG_EVENT(PEER_DIAL_FAILED, LOG_TEXT("peer", link->id), LOG_TEXT("host", link->host),
@@ -83,7 +83,8 @@ static void dial(struct link *link) {
 static void on_resolved(const struct resolver_answer *answer, void *context) {
     struct link *link = context;
     if (answer->error.code == ERROR_OK) {
-        /* The list may come in any order: an attempt on each, in turn. */
+        /* The order of the addresses may change with each lookup. Successive attempts take them
+         * in turn. */
         memcpy(link->addresses, answer->addresses, answer->count * sizeof link->addresses[0]);
         link->address_count = answer->count;
     }
@@ -91,7 +92,7 @@ static void on_resolved(const struct resolver_answer *answer, void *context) {
         return;
     }
     if (link->address_count > 0) {
-        /* Also after a failed lookup: the addresses that worked before are better than none. */
+        /* If the lookup failed, dial an address from an earlier lookup. */
         dial(link);
     } else {
         uv_timer_stop(&link->timer);
@@ -103,7 +104,7 @@ static void begin_attempt(struct link *link) {
     struct error error;
     assert(link->up == NULL && link->dialing == NULL);
     if (link->phase == DIAL_RESOLVING) {
-        dial(link); /* the resolver is silent; the last addresses known */
+        dial(link); /* the lookup hasn't ended, so use the addresses of an earlier one */
         return;
     }
     if (resolver_parse_numeric(link->host, link->port, &link->addresses[0])) {
@@ -133,10 +134,10 @@ void link_on_up(struct link *link, struct connection *connection, const struct t
         link->dialing = NULL;
     }
     if (link->up != NULL) {
-        /* The peer has dialled anew, so for it the old connection is over. */
+        /* The peer has dialled again, so it must have given up the old connection. */
         connection_end(link->up, ERROR_UNAVAILABLE, "replaced by a new connection of the peer");
         if (peers->closing || connection_ended(connection)) {
-            return; /* by the owner, when it heard that the old one is down */
+            return; /* the owner's callback for the old connection has closed the new one */
         }
     }
     assert(link->up == NULL && link->dialing == NULL);

@@ -1,3 +1,6 @@
+/* Accepts TLS connections, and limits how many of them may be open before their other side has
+ * authenticated (see net/stream.h). A stream is "attached" once the listener's owner has taken
+ * it over. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,9 +17,9 @@ struct tls_listener {
     struct tls_listener_options options;
     uint16_t port;
     TAILQ_HEAD(, tls_stream) streams; /* streams that have not begun to end, oldest first */
-    unsigned connection_count;        /* all in the list */
-    unsigned unauthenticated_count;   /* of them, not attached */
-    unsigned ending_count;            /* unattached ones whose end was begun */
+    unsigned connection_count;        /* the length of `streams` */
+    unsigned unauthenticated_count;   /* how many of `streams` aren't attached */
+    unsigned ending_count;            /* streams that are closing and were never attached */
     bool closing;
     bool handle_closed;
     void (*closed)(void *context);
@@ -86,8 +89,8 @@ void listener_on_closed(struct tls_stream *stream) {
     finish_when_empty(listener);
 }
 
-/* The oldest goes: it had the most time to prove itself, and a flood must not keep out a peer that
- * needs two round trips. */
+/* Closes the oldest connection that hasn't authenticated, because it has had the most time to do
+ * so. Refusing the newest instead would let a flood of idle connections keep out a real peer. */
 static void drop_oldest_unauthenticated(struct tls_listener *listener) {
     struct tls_stream *stream = TAILQ_FIRST(&listener->streams);
     while (stream != NULL && stream->attached) {
@@ -131,7 +134,7 @@ enum error_code tls_listener_create(uv_loop_t *loop, struct tls_identity *identi
     TAILQ_INIT(&listener->streams);
     listener->tcp.data = listener;
     listener->options = *options;
-    listener->options.host = NULL; /* the caller's */
+    listener->options.host = NULL; /* the text belongs to the caller, and isn't copied */
     listener->identity = tls_identity_ref(identity);
     if (options->max_unauthenticated == 0) {
         listener->options.max_unauthenticated = UNAUTHENTICATED_DEFAULT;

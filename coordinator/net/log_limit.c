@@ -1,3 +1,4 @@
+/* Limits how often a line is logged (see log_limit.h). */
 #include "log_limit.h"
 
 #include <stddef.h>
@@ -6,7 +7,7 @@
 
 bool log_limit_allows(struct log_limit *limit, uint64_t now_ms, const char *text,
                       uint64_t *ret_held_back) {
-    size_t place = 0; /* of this text, or else of the oldest */
+    size_t place = 0; /* the index of this text in `seen`, or else of the oldest text */
     for (size_t i = 0; i < LOG_LIMIT_TEXTS; i++) {
         if (limit->seen[i].logged_ms != 0 && text_equal(limit->seen[i].text, text)) {
             place = i;

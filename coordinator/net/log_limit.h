@@ -1,5 +1,6 @@
-/* How often lines about the same thing are logged. Who sends us rubbish must not be able to fill
- * the disk with it, and yet each new reason has to be seen. Pure. */
+/* Limits how often lines about the same subject are logged. A stranger who keeps sending bad
+ * data must not be able to fill the disk, but each new reason for a failure should appear in the
+ * log. This code does no I/O. */
 #ifndef NET_LOG_LIMIT_H
 #define NET_LOG_LIMIT_H
 
@@ -9,10 +10,12 @@
 #include "base/error.h"
 
 enum {
-    LOG_LIMIT_TEXTS = 4,         /* so many reasons are told apart */
-    LOG_LIMIT_REPEAT_MS = 60000, /* the same one again */
+    LOG_LIMIT_TEXTS = 4,         /* how many recent texts are remembered */
+    LOG_LIMIT_REPEAT_MS = 60000, /* the least time between two lines with the same text */
     LOG_LIMIT_WINDOW_MS = 10000,
-    LOG_LIMIT_WINDOW_LINES = 8 /* of different ones: a text from outside may differ each time */
+    /* The most lines in one window. This limit is needed because a text from outside may differ
+     * each time. */
+    LOG_LIMIT_WINDOW_LINES = 8
 };
 
 struct log_limit {
@@ -21,12 +24,12 @@ struct log_limit {
         char text[ERROR_MESSAGE_MAX];
     } seen[LOG_LIMIT_TEXTS];
     uint64_t window_ms;
-    uint64_t held_back; /* lines since the last one that was written */
+    uint64_t held_back; /* lines suppressed since the last line that was written */
     unsigned window_lines;
 };
 
-/* Should a line with this text be written now? Then *ret_held_back: how many were not, before. A
- * zeroed limit has seen nothing. now_ms must not be 0. */
+/* Returns whether a line with this text may be written now. If so, *ret_held_back is the number
+ * of lines that were suppressed since the last one. A limit starts zeroed. now_ms must not be 0. */
 bool log_limit_allows(struct log_limit *limit, uint64_t now_ms, const char *text,
                       uint64_t *ret_held_back);
 

@@ -1,3 +1,5 @@
+/* The set of a node's links: creates and closes them, and sends messages over them (see
+ * net/peers.h and peers_private.h). */
 #include "net/peers.h"
 
 #include <assert.h>
@@ -201,7 +203,7 @@ enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
         return code;
     }
     struct peers *peers = allocate_zeroed(sizeof *peers);
-    /* A thread for each link: a name that hangs delays no other link. */
+    /* With a thread for each link, a name lookup that hangs delays no other link. */
     peers->resolver =
         resolver_create(loop, clock, &(struct resolver_options){.thread_count = PEERS_MAX});
     if (peers->resolver == NULL) {
@@ -212,7 +214,7 @@ enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
     peers->loop = loop;
     peers->clock = clock;
     peers->entropy = entropy;
-    TEXT_COPY(peers->id, options->id); /* as in the certificate, so they fit */
+    TEXT_COPY(peers->id, options->id); /* both names equal those in the certificate, so they fit */
     TEXT_COPY(peers->cluster, options->cluster);
     peers->numeric_id = options->numeric_id;
     peers->identity = tls_identity_ref(options->identity);

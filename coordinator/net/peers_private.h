@@ -1,5 +1,6 @@
-/* The inside of peers: peers.c (the set, sending, closing), link.c (one peer: when to dial, up and
- * down), connection.c (one connection: HELLO, heartbeat, messages). */
+/* What the three files behind net/peers.h share. peers.c has the set of links, sending and
+ * closing. link.c decides when to dial one peer. connection.c runs one connection: its HELLO,
+ * heartbeat and messages. */
 #ifndef NET_PEERS_PRIVATE_H
 #define NET_PEERS_PRIVATE_H
 
@@ -11,10 +12,11 @@
 #include "net/resolver.h"
 
 enum {
-    /* Reports behind more output than this wait, so that the newest goes. */
+    /* While a link has more unsent output than this, a report waits, and a newer report replaces
+     * it. */
     REPORT_ROOM_BYTES = 256 * 1024,
     PEER_CONNECTIONS_MAX = 128, /* at the peer port, at once */
-    /* A link that broke sooner hasn't earned a fresh, short backoff. */
+    /* The backoff is reset only if a link had been up for this long before it broke. */
     LINK_PROVEN_MS = 1000
 };
 
@@ -45,7 +47,7 @@ struct link {
     struct resolver_lookup lookup;
     size_t address_count, next_address;
     struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX];
-    struct peers_link seen; /* what peers_link shows, but what is computed there */
+    struct peers_link seen; /* what peers_link returns, except `dials` and `buffered_bytes` */
     struct log_limit dial_log, refused_log, refusal_log;
 };
 
@@ -86,7 +88,8 @@ void link_init(struct link *link, struct peers *peers, const struct peers_peer *
 void link_start(struct link *link);
 void link_on_up(struct link *link, struct connection *connection, const struct tls_stream *stream,
                 const struct peer_hello *hello);
-/* Both: the connection is ending. `refused`: the peer, or we, said no: don't try again soon. */
+/* A connection calls one of these two functions when it ends. `refused` is true if one side
+ * refused the other, and the next attempt then waits for the longest backoff. */
 void link_on_down(struct link *link, const struct error *error);
 void link_on_attempt_failed(struct link *link, const struct error *error, bool refused);
 
@@ -94,14 +97,14 @@ void link_on_attempt_failed(struct link *link, const struct error *error, bool r
 enum error_code connection_dial(struct link *link, const struct sockaddr *address,
                                 struct error *error);
 void connection_accept(struct peers *peers, struct tls_stream *stream);
-/* Ends it now; the link hears of it before this returns. Again: no effect. */
+/* Ends the connection, and tells its link before returning. A second call does nothing. */
 void connection_end(struct connection *connection, enum error_code code, const char *message);
 bool connection_ended(const struct connection *connection);
 void connection_send(struct connection *connection, enum peers_message type,
                      const uv_buf_t *buffers, size_t buffer_count, size_t size_bytes,
                      peers_sent_callback sent, void *context);
 size_t connection_buffered_bytes(const struct connection *connection);
-/* Ends the connections whose other side the identity doesn't believe. */
+/* Ends each connection whose peer's certificate isn't valid under `identity`. */
 void connection_verify_all(struct peers *peers, struct tls_identity *identity);
 void connection_end_all(struct peers *peers);
 

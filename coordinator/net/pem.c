@@ -1,3 +1,5 @@
+/* Reads certificates and keys from PEM files, and explains what is wrong with a file (see
+ * net/pem.h). */
 #include "net/pem.h"
 
 #include <stdio.h>
@@ -33,7 +35,8 @@ void pem_never_ask(void) {
 
 /* --- what the file holds --- */
 
-/* What certificates and keys come in besides PEM. `made` is where the reading ends. */
+/* Each of these functions returns whether the bytes are an object of that type in DER, the
+ * binary encoding. */
 #define FORM(type)                                                                                 \
     static bool is_##type(const unsigned char *bytes, long size_bytes) {                           \
         void *made = d2i_##type(NULL, &bytes, size_bytes);                                         \
@@ -65,7 +68,8 @@ static const struct {
     {is_PKCS7, "PKCS#7", "pkcs7 -inform der -print_certs"},
 };
 
-/* A file without a PEM block. */
+/* For a file without a PEM block: returns an error that names the file's format, or ERROR_OK if
+ * the file is plain text. */
 static enum error_code name_form(const char *path, char *bytes, size_t size_bytes,
                                  struct error *error) {
     enum error_code code = ERROR_OK;
@@ -84,7 +88,8 @@ static enum error_code name_form(const char *path, char *bytes, size_t size_byte
     return code;
 }
 
-/* Blanks and what can't be seen: a byte order mark, the indentation of a web page. */
+/* Returns the length of the blank or invisible character at `at`, or 0 if there is none.
+ * Examples are a byte order mark, and the indentation of text that was copied from a web page. */
 static size_t blank_length(const char *at, const char *end) {
     size_t left = (size_t)(end - at);
     return left > 0 && *at == '\r' ? 1 : text_blank_length(at, left);
@@ -95,9 +100,9 @@ static bool begins(const char *line, const char *end, const char *with) {
     return (size_t)(end - line) >= length && memcmp(line, with, length) == 0;
 }
 
-/* Leaves the lines from each BEGIN to its END, without the blanks around them, and without empty
- * lines but the one that ends the headers ("DEK-Info: ..."). Returns their size; 0, and the text is
- * as it was: there is no block. */
+/* Reduces the text, in place, to the lines from each BEGIN to its END, without leading and
+ * trailing blanks. Empty lines are dropped, except the one after a block's headers ("DEK-Info:
+ * ..."). Returns the new size. If there is no block, returns 0 and leaves the text unchanged. */
 static size_t keep_blocks(char *text, size_t size_bytes) {
     char *to = text;
     bool inside = false, in_header = false;
@@ -121,7 +126,7 @@ static size_t keep_blocks(char *text, size_t size_bytes) {
             in_header = is_header;
             memmove(to, at, (size_t)(end - at));
             to += end - at;
-            *to++ = '\n'; /* at the file's very end in place of its NUL */
+            *to++ = '\n'; /* after the file's last line, this overwrites the NUL */
         }
         inside = inside && !is_last;
     }
@@ -136,8 +141,8 @@ enum error_code pem_open(const char *path, BIO **ret_bio, struct error *error) {
         return code;
     }
     size_t kept_bytes = keep_blocks(bytes, size_bytes);
-    ERR_clear_error();                  /* what others left there would be taken for the file's */
-    BIO *bio = BIO_new(BIO_s_secmem()); /* wiped when it goes: it may hold a key */
+    ERR_clear_error();                  /* earlier errors would be blamed on this file */
+    BIO *bio = BIO_new(BIO_s_secmem()); /* wiped when freed, because it may hold a key */
     bool whole = bio != NULL &&
                  (kept_bytes == 0 || BIO_write(bio, bytes, (int)kept_bytes) == (int)kept_bytes);
     if (!whole) {
@@ -159,7 +164,7 @@ bool pem_lacked_memory(void) {
     for (unsigned long at = ERR_get_error(); at != 0; at = ERR_get_error()) {
         lacked = lacked || ERR_GET_REASON(at) == ERR_R_MALLOC_FAILURE;
     }
-    ERR_clear_error(); /* the words, too */
+    ERR_clear_error(); /* also frees the errors' texts */
     return lacked;
 }
 
@@ -173,7 +178,7 @@ enum error_code pem_check_end(const char *path, struct error *error) {
                : error_set(error, ERROR_INVALID, "%s is damaged", path);
 }
 
-/* How many blocks OpenSSL finds, and what the first one calls itself. */
+/* Returns how many PEM blocks OpenSSL finds, and copies the label of the first block. */
 static unsigned count_blocks(BIO *bio, char ret_first[LABEL_SIZE]) {
     unsigned count = 0;
     char *name = NULL;
@@ -228,7 +233,8 @@ static int answer(char *to, int size, int writing, void *context) {
     return (int)length;
 }
 
-/* The file has no certificate, or no key. */
+/* For a file that lacks `what` (a certificate or a key): returns an error that says what the
+ * file holds instead. */
 static enum error_code tell_content(const char *path, const char *what, struct error *error) {
     BIO *bio = NULL;
     char label[LABEL_SIZE] = "";
@@ -248,7 +254,7 @@ static enum error_code tell_content(const char *path, const char *what, struct e
                                   "%s: no %s in it: no line begins with -----BEGIN", path, what);
 }
 
-/* Why nothing could be read; empties OpenSSL's queue of errors. */
+/* Returns an error that says why `what` couldn't be read. Empties OpenSSL's queue of errors. */
 static enum error_code fail(const char *path, const char *what, const struct question *question,
                             struct error *error) {
     bool no_memory = pem_lacked_memory();
@@ -314,7 +320,7 @@ enum error_code pem_read_certificates(const char *path, STACK_OF(X509) * *ret_ce
     return ERROR_OK;
 }
 
-/* Has it signed another one of them, from `first` on? */
+/* Returns whether `certificate` is the issuer of another certificate at index `first` or later. */
 static bool is_issuer(STACK_OF(X509) * certificates, int first, X509 *certificate) {
     for (int i = first; i < sk_X509_num(certificates); i++) {
         X509 *other = sk_X509_value(certificates, i);
@@ -326,7 +332,9 @@ static bool is_issuer(STACK_OF(X509) * certificates, int first, X509 *certificat
     return false;
 }
 
-/* Each place takes the first that is no issuer of what is left: the holder's, then its issuer. */
+/* Sorts the chain so that the holder's certificate comes first, and each issuer follows the
+ * certificate that it signed. Each position gets the first remaining certificate that has issued
+ * none of the remaining ones. */
 static void order_chain(STACK_OF(X509) * chain) {
     for (int place = 0; place < sk_X509_num(chain); place++) {
         int next = place;
@@ -335,7 +343,8 @@ static void order_chain(STACK_OF(X509) * chain) {
         }
         if (next > place && next < sk_X509_num(chain)) {
             X509 *moved = sk_X509_delete(chain, next);
-            (void)sk_X509_insert(chain, moved, place); /* there is room: it was in it */
+            /* can't fail, because the deletion made room */
+            (void)sk_X509_insert(chain, moved, place);
         }
     }
 }

@@ -1,3 +1,5 @@
+/* Runs name lookups on a pool of threads, and gives their results to the loop (see
+ * net/resolver.h). */
 #include "net/resolver.h"
 
 #include <assert.h>
@@ -12,14 +14,14 @@
 
 enum { THREAD_STACK_BYTES = 1024 * 1024, HOST_BUCKETS = 1024 };
 
-/* Belongs to the pool from queueing to completion. The host behind it is touched by the loop only.
- */
+/* One lookup. The pool owns it from when it is queued until the loop takes its result. Only the
+ * loop's thread may use `host`. */
 struct resolver_job {
     TAILQ_ENTRY(resolver_job) in_pool;
     struct resolver_host *host;
     char name[RESOLVER_NAME_SIZE];
     bool running;
-    uint64_t seen_running_ms; /* when a tick first saw it so; 0: not yet */
+    uint64_t seen_running_ms; /* when resolver_tick first saw it running; 0 before that */
     int status;
     struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX];
     size_t address_count;
@@ -27,15 +29,16 @@ struct resolver_job {
 TAILQ_HEAD(job_list, resolver_job);
 LIST_HEAD(host_list, resolver_host);
 
-/* What threads and loop share. A stuck thread may outlive the resolver: whoever leaves last frees
- * the pool. */
+/* What the threads and the loop share. A thread that is stuck in a lookup may outlive the
+ * resolver. So the pool is freed by the last thread, or by resolver_destroy if there is no
+ * thread. */
 struct pool {
     pthread_mutex_t mutex;
     pthread_cond_t wake;
     struct job_list queued, running, done;
     uint32_t queued_count, thread_count, idle_count, wanted_count;
     bool closing;
-    uv_async_t *async; /* of the resolver: not touched once closing */
+    uv_async_t *async; /* the resolver's handle; must not be used once `closing` is set */
     resolver_function resolve;
     void *resolve_context;
 };
@@ -47,7 +50,7 @@ struct resolver {
     struct host_list buckets[HOST_BUCKETS];
     void (*on_closed)(void *context);
     void *context;
-    uint32_t thread_count; /* without substitutes */
+    uint32_t thread_count; /* not counting the threads that replace stuck ones */
 };
 
 static void free_jobs(struct job_list *list) {
@@ -89,7 +92,7 @@ static void pool_free(struct pool *pool) {
     free(pool);
 }
 
-/* With the mutex held on entry and exit. */
+/* The caller holds the mutex. This function releases the mutex during the lookup. */
 static void run_job(struct pool *pool, struct resolver_job *job) {
     TAILQ_REMOVE(&pool->queued, job, in_pool);
     pool->queued_count--;
@@ -132,7 +135,8 @@ static void *run_thread(void *argument) {
     return NULL;
 }
 
-/* With the mutex held. The thread takes no signals: they belong to the main thread. */
+/* The caller holds the mutex. The new thread blocks all signals, so that the main thread
+ * receives them. */
 static bool start_thread(struct pool *pool) {
     pthread_attr_t attributes;
     pthread_t thread;
@@ -152,7 +156,8 @@ static bool start_thread(struct pool *pool) {
     return rc == 0;
 }
 
-/* A job comes off the loop's hands: result kept, waiters told. They may release the host. */
+/* Stores the result of a finished job in its host, and calls the host's waiters. A waiter may
+ * release the host, so this function holds a reference meanwhile. */
 static void complete(struct resolver *resolver, struct resolver_job *job) {
     struct resolver_host *host = job->host;
     host->job = NULL;
@@ -225,7 +230,8 @@ static void on_async_closed(uv_handle_t *handle) {
     on_closed(context);
 }
 
-/* Hosts that only a lookup under way kept alive. Its thread doesn't touch them. */
+/* Frees the hosts that were kept only because their lookup is still running. That is safe,
+ * because a lookup's thread never uses its host. */
 static void free_hosts(struct resolver *resolver) {
     for (size_t i = 0; i < HOST_BUCKETS; i++) {
         for (struct resolver_host *host = LIST_FIRST(&resolver->buckets[i]), *next; host != NULL;
@@ -283,7 +289,7 @@ void resolver_host_release(struct resolver_host *host) {
     assert(host->reference_count > 0);
     host->reference_count--;
     if (host->reference_count > 0 || host->job != NULL) {
-        return; /* a lookup under way comes back to it, and frees it then */
+        return; /* if a lookup is under way, complete() frees the host later */
     }
     assert(LIST_EMPTY(&host->waits));
     LIST_REMOVE(host, in_bucket);
@@ -329,7 +335,8 @@ bool resolver_wait(struct resolver_host *host, struct resolver_wait *wait) {
     return true;
 }
 
-/* Nobody waits for a lookup that no thread has begun: the queue is for those who do. */
+/* Removes the host's lookup from the queue if no thread has begun it. Nobody waits for it any
+ * more, and it would delay other lookups. */
 static void drop_queued(struct resolver_host *host) {
     struct pool *pool = host->resolver->pool;
     struct resolver_job *job = host->job;

@@ -1,3 +1,5 @@
+/* One TLS connection on a libuv loop: the handshake, reading, writing and closing (see
+ * net/stream.h). */
 #include "net/stream.h"
 
 #include <assert.h>
@@ -44,8 +46,8 @@ static void on_handle_closed(uv_handle_t *handle) {
     free(stream);
 }
 
-/* The only way to the end. Handles close in this loop iteration, so that the owner hears of a FIN
- * or RST at once. */
+/* Every stream ends through this function. The handles close in this iteration of the loop, so
+ * that the owner learns of a FIN or RST at once. */
 void stream_end(struct tls_stream *stream, enum error_code code, const char *message) {
     if (stream->state == STREAM_CLOSING) {
         return;
@@ -77,8 +79,10 @@ static void on_written(uv_write_t *request, int status) {
     free(write);
 }
 
-/* What the kernel takes now, which is nearly always all, and spares a request and a turn of the
- * loop. Nothing behind others; an error shows when the rest is queued. */
+/* Writes as much output as the kernel takes without waiting, and returns the number of bytes.
+ * That is nearly always everything, which saves a write request and an iteration of the loop.
+ * Writes nothing while earlier writes are queued. An error is reported later, when the rest is
+ * queued. */
 static size_t send_at_once(struct tls_stream *stream) {
     const struct buffer *output = &stream->ends.output;
     uv_buf_t buffer = uv_buf_init(output->data, (unsigned)output->size_bytes);
@@ -86,7 +90,7 @@ static size_t send_at_once(struct tls_stream *stream) {
     return sent > 0 ? (size_t)sent : 0;
 }
 
-/* Keeps the memory for the next record, but not that of something large. */
+/* Empties the buffer. Keeps its memory for the next record, unless the output was large. */
 static void output_clear(struct buffer *output) {
     if (output->size_bytes > RECORD_BYTES) {
         free(buffer_take(output));
@@ -94,7 +98,8 @@ static void output_clear(struct buffer *output) {
     output->size_bytes = 0;
 }
 
-/* Sends what OpenSSL has left in the output. False: the stream is (now) ending; no callback. */
+/* Sends the output that OpenSSL has produced. Returns false if the stream is closing, and
+ * `callback` is then never called. */
 static bool flush(struct tls_stream *stream, tls_stream_write_callback callback, void *context) {
     if (stream->state == STREAM_CLOSING) {
         return false;
@@ -139,7 +144,7 @@ static void on_deadline(uv_timer_t *timer) {
         stream_end(stream, ERROR_TIMEOUT, "no TLS handshake within 3 s");
         break;
     case STREAM_LINGERING:
-        stream_end(stream, ERROR_OK, ""); /* the error stays what it was */
+        stream_end(stream, ERROR_OK, ""); /* keeps the error that began the lingering */
         break;
     case STREAM_READY:
         pump(stream);
@@ -156,8 +161,9 @@ static void on_shutdown(uv_shutdown_t *request, int status) {
     }
 }
 
-/* Sends what there is and our end, then waits for the other side's: closing with unread input would
- * send a RST, which can overtake our last words. */
+/* Sends the remaining output and a FIN, and then waits for the other side to close. Closing a
+ * socket with unread input would send a RST, and the other side might then never read our last
+ * bytes. */
 static void linger(struct tls_stream *stream, const struct error *error) {
     stream->error = *error;
     bool was_paused = stream->paused;
@@ -195,7 +201,8 @@ static void on_handshake_done(struct tls_stream *stream) {
     }
 }
 
-/* One call of OpenSSL. False: nothing more to do now. */
+/* Lets OpenSSL continue the handshake, or decrypt one record. Returns false if nothing more can
+ * be done now. */
 static bool pump_once(struct tls_stream *stream) {
     char plain[RECORD_BYTES];
     size_t got = 0;
@@ -224,7 +231,8 @@ static bool pump_once(struct tls_stream *stream) {
     return false;
 }
 
-/* Decrypts the input that there is. What a pause leaves over is held. */
+/* Decrypts the available input. If the owner pauses reading meanwhile, the rest is kept in
+ * stream->held. */
 static void pump(struct tls_stream *stream) {
     if (stream->pumping) {
         return;
@@ -273,7 +281,8 @@ static void on_read(uv_stream_t *handle, ssize_t size_bytes, const uv_buf_t *buf
     } else if (size_bytes > 0 && stream->state != STREAM_LINGERING) {
         assert(stream->ends.input_bytes == 0 && !stream->paused);
         if (stream->held.size_bytes > 0) {
-            /* Just resumed: what is held comes first. */
+            /* Reading has just resumed, and the input from before the pause must be decrypted
+             * first. */
             if (!buffer_append(&stream->held, buffer->base, (size_t)size_bytes)) {
                 stream_end(stream, ERROR_NO_MEMORY, "no memory for input");
                 return;
@@ -332,7 +341,8 @@ static void on_connected(uv_connect_t *request, int status) {
     }
 }
 
-/* With all handles open; from here on the end is asynchronous. NULL: no memory. */
+/* Returns NULL if memory or file descriptors are short. Otherwise the stream's handles are open,
+ * so only stream_end can free it. */
 static struct tls_stream *stream_create(uv_loop_t *loop, unsigned family,
                                         struct tls_identity *identity, bool server,
                                         size_t max_buffered_bytes) {
@@ -410,7 +420,8 @@ struct tls_stream *stream_accept(uv_stream_t *server, struct tls_identity *ident
     return stream;
 }
 
-/* Encrypts; small pieces go into one record, since each costs 22 bytes and a pass of the cipher. */
+/* Encrypts the buffers. Small buffers are joined into one TLS record, because each record costs
+ * 22 bytes and a pass of the cipher. */
 static bool encrypt(struct tls_stream *stream, const uv_buf_t *buffers, size_t buffer_count,
                     size_t size_bytes) {
     char joined[RECORD_BYTES];
@@ -464,7 +475,8 @@ size_t tls_stream_buffered_bytes(const struct tls_stream *stream) {
 
 void tls_stream_close(struct tls_stream *stream) {
     if (stream->state == STREAM_READY && tls_stream_buffered_bytes(stream) == 0) {
-        /* A courtesy that doesn't wait: the other side sees an end, not a broken connection. */
+        /* Try to send TLS's close_notify, without waiting. The other side then sees an orderly
+         * end rather than a broken connection. */
         (void)SSL_shutdown(stream->ssl);
         ERR_clear_error();
         if (stream->ends.output.size_bytes > 0) {
@@ -504,7 +516,8 @@ void tls_stream_set_reading(struct tls_stream *stream, bool reading) {
     if (rv != 0) {
         stream_end(stream, ERROR_UNAVAILABLE, uv_strerror(rv));
     } else {
-        uv_timer_start(&stream->timer, on_deadline, 0, 0); /* what is held comes from the loop */
+        /* delivers the held input from the loop */
+        uv_timer_start(&stream->timer, on_deadline, 0, 0);
     }
 }
 

@@ -1,5 +1,4 @@
-/* The inside of a stream, shared by stream.c (one connection) and listener.c (many that come in).
- */
+/* What stream.c (one connection) and listener.c (which accepts connections) share. */
 #ifndef NET_STREAM_PRIVATE_H
 #define NET_STREAM_PRIVATE_H
 
@@ -38,7 +37,8 @@ struct tls_stream {
     enum stream_state state;
     unsigned open_handles;
     uv_tcp_t tcp;
-    uv_timer_t timer; /* deadline of the state; when READY: goes on after a pause */
+    /* the deadline of the current state; in READY, resumes the input after a pause */
+    uv_timer_t timer;
     uv_connect_t connect;
     uv_shutdown_t shutdown;
     struct tls_identity *identity;
@@ -48,7 +48,7 @@ struct tls_stream {
     struct buffer held; /* input that came before a pause and wasn't decrypted yet */
     bool paused;
     bool pumping;
-    bool abandoned; /* never given to the owner: closes without a word */
+    bool abandoned; /* the owner never got this stream, so on_closed isn't called */
     size_t max_buffered_bytes;
     struct tls_stream_callbacks callbacks;
     void *context;
@@ -60,13 +60,13 @@ struct tls_stream {
     char read_buffer[STREAM_READ_BYTES];
 };
 
-/* For the listener: takes the next connection of `server`. NULL: there was none, or no memory. It
- * may be ending already. */
+/* Accepts the next connection of `server`. Returns NULL if there was none, or memory is short.
+ * The returned stream may already be closing. */
 struct tls_stream *stream_accept(uv_stream_t *server, struct tls_identity *identity,
                                  size_t max_buffered_bytes, struct tls_listener *listener);
 void stream_end(struct tls_stream *stream, enum error_code code, const char *message);
 
-/* From the stream to its listener (stream->listener is not NULL). */
+/* A stream calls these functions while stream->listener isn't NULL. */
 void listener_on_accepted(struct tls_stream *stream);
 void listener_on_ready(struct tls_stream *stream);
 void listener_on_ending(struct tls_stream *stream);

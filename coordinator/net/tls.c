@@ -1,3 +1,5 @@
+/* Loads a TLS identity from its directory, and creates the OpenSSL sessions that use it (see
+ * net/tls.h). */
 #include "net/tls.h"
 
 #include <assert.h>
@@ -29,9 +31,9 @@ enum {
 struct tls_identity {
     atomic_uint references;
     SSL_CTX *context;
-    X509_STORE *store; /* the context's */
+    X509_STORE *store; /* owned by `context` */
     struct tls_peer self;
-    int64_t crl_end_ms; /* INT64_MAX: no list */
+    int64_t crl_end_ms; /* when the revocation list expires; INT64_MAX if there is none */
 };
 
 /* "<directory>/<name>.<ending>" */
@@ -43,8 +45,8 @@ static enum error_code name_file(char path[PATH_MAX], const char *directory, con
                : ERROR_OK;
 }
 
-/* Empties OpenSSL's queue of errors: want of memory makes many of them, and sentences about
- * certificates that are good. */
+/* Empties OpenSSL's queue of errors, and returns `code`. If a failure was caused by a lack of
+ * memory, replaces the error, whose message would blame a good certificate. */
 static enum error_code end_errors(enum error_code code, struct error *error) {
     bool lacks_memory = pem_lacked_memory();
     return code != ERROR_OK && lacks_memory
@@ -82,7 +84,8 @@ static enum error_code load_ca(struct tls_identity *identity, const char *direct
     return code;
 }
 
-/* Is the list signed by one of our CAs? Else anybody who can write the file could hide entries. */
+/* Returns whether one of our CAs has signed the revocation list. Without this check, anybody who
+ * can write the file could remove entries from it. */
 static bool crl_is_ours(struct tls_identity *identity, X509_CRL *crl) {
     bool ours = false;
     STACK_OF(X509) *all = X509_STORE_get1_all_certs(identity->store);
@@ -147,7 +150,9 @@ static enum error_code load_key(struct tls_identity *identity, const char *direc
     if (code == ERROR_OK) {
         code = pem_read_key(path, NULL, &key, error);
     }
-    if (code == ERROR_DENIED) { /* it has a passphrase: nothing that a role is about */
+    if (code == ERROR_DENIED) {
+        /* The key has a passphrase. To a caller, ERROR_DENIED would mean that the user's role is
+         * too low. */
         code = error->code = ERROR_INVALID;
     }
     if (code != ERROR_OK) {
@@ -233,7 +238,7 @@ static int on_verify(int preverified, X509_STORE_CTX *store_context) {
                                  &check->error);
         return 0;
     }
-    /* Depth 0 comes last, when all else has been found good. */
+    /* OpenSSL checks the peer's own certificate (depth 0) last, after the rest of the chain. */
     if (X509_STORE_CTX_get_error_depth(store_context) > 0) {
         return 1;
     }
@@ -264,7 +269,8 @@ static enum error_code make_context(struct tls_identity *identity, struct error 
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, on_verify);
     SSL_CTX_set_verify_depth(context, CHAIN_DEPTH_MAX);
     SSL_CTX_set_max_cert_list(context, PEER_CHAIN_MAX_BYTES);
-    /* Each connection proves itself anew: a ticket would outlive a revocation. */
+    /* Sessions are never resumed, because a session ticket would stay valid after its
+     * certificate was revoked. */
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 0);
     SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION);
@@ -302,7 +308,7 @@ enum error_code tls_identity_load(const char *directory, enum tls_kind kind, con
         code = error_set(error, ERROR_INVALID, "%s/%s.pem is of cluster '%s', not '%s'", directory,
                          name, identity->self.cluster, cluster);
     }
-    code = end_errors(code, error); /* the end of each PEM file is one to OpenSSL */
+    code = end_errors(code, error); /* OpenSSL queues an error at the end of each PEM file */
     if (code != ERROR_OK) {
         tls_identity_unref(identity);
         return code;

@@ -1,3 +1,5 @@
+/* Reads who a certificate's holder is, from the noctua:// URI that net/tls.h describes. Also
+ * explains why a certificate was refused. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -21,7 +23,8 @@ const char *tls_role_text(enum tls_role role) {
     return texts[role < ARRAY_LENGTH(texts) ? role : TLS_ROLE_NONE];
 }
 
-/* Moves the text before `end` out of *at and steps over it. */
+/* Copies the text from *at up to `end`, and advances *at to `end`. Returns whether the text is a
+ * valid name. */
 static bool take_part(const char **at, const char *end, char to[TLS_NAME_SIZE]) {
     size_t length = (size_t)(end - *at);
     if (length >= TLS_NAME_SIZE) {
@@ -45,7 +48,7 @@ bool tls_owners_include(const char *owners, const char *owner) {
     return false;
 }
 
-/* "&owner=platform&owner=web" as "platform,web". */
+/* Converts "&owner=platform&owner=web" to "platform,web". */
 static bool parse_owners(const char *at, char owners[TLS_OWNERS_SIZE]) {
     size_t used = 0;
     while (*at != '\0') {
@@ -64,7 +67,7 @@ static bool parse_owners(const char *at, char owners[TLS_OWNERS_SIZE]) {
     return true;
 }
 
-/* "?role=operator&owner=platform"; only an operator has owners. */
+/* Parses a query such as "?role=operator&owner=platform". Only an operator may have owners. */
 static bool parse_role(const char *query, struct tls_peer *peer) {
     if (!text_starts_with(query, "?role=")) {
         return false;
@@ -127,7 +130,8 @@ int64_t tls_time_ms(const ASN1_TIME *time) {
     return (int64_t)timegm(&parts) * 1000;
 }
 
-/* Finds the one name that is ours. Two would let the holder choose who to be. */
+/* Finds the certificate's noctua:// URI. There must be exactly one, because two would let the
+ * holder choose an identity. `names` may be NULL. */
 static enum error_code find_uri(const GENERAL_NAMES *names, char ret_uri[URI_MAX_BYTES + 1],
                                 struct error *error) {
     unsigned found = 0;
@@ -169,7 +173,8 @@ enum error_code tls_certificate_read(X509 *certificate, struct tls_peer *ret_pee
     if (code != ERROR_OK) {
         return code;
     }
-    /* UINT32_MAX without the extension: then nothing says what the key may be used for. */
+    /* `usage` is UINT32_MAX if the certificate has no extendedKeyUsage. Such a certificate is
+     * refused. */
     uint32_t usage = X509_get_extended_key_usage(certificate);
     uint32_t needed = peer.kind == TLS_KIND_NODE ? XKU_SSL_SERVER | XKU_SSL_CLIENT : XKU_SSL_CLIENT;
     if (usage == UINT32_MAX || (usage & needed) != needed) {

@@ -1,5 +1,5 @@
-/* What the parts of TLS share inside this module: reading a certificate, and a session whose other
- * side is checked against our profile while the handshake still runs, so that it gets an alert. */
+/* What the TLS files of this module share. The other side's certificate is checked against the
+ * rules of net/tls.h during the handshake, so that a refused side gets a TLS alert. */
 #ifndef NET_TLS_PRIVATE_H
 #define NET_TLS_PRIVATE_H
 
@@ -8,11 +8,11 @@
 #include "base/error.h"
 #include "net/tls.h"
 
-/* Outcome of the check of one other side. Must outlive the handshake. */
+/* The result of checking the other side's certificate. It must outlive the handshake. */
 struct tls_check {
     const char *cluster;
     struct tls_peer peer; /* valid when the handshake succeeded */
-    struct error error;   /* code ERROR_OK: the certificate is not what failed */
+    struct error error;   /* why the certificate was refused; ERROR_OK if it wasn't */
 };
 
 /* A session for one connection; takes its own reference of what it needs of the identity. */
@@ -22,12 +22,12 @@ SSL *tls_session_create(struct tls_identity *identity, bool server, struct tls_c
 enum error_code tls_session_describe_failure(SSL *ssl, const struct tls_check *check,
                                              struct error *error);
 
-/* Is it a certificate that the identity believes now, of its cluster? */
+/* Checks that the certificate is valid now under the identity's CAs and revocation list, and has
+ * a valid noctua:// URI. */
 enum error_code tls_identity_verify(struct tls_identity *identity, X509 *certificate,
                                     struct error *error);
 
-/* Reads the profile (see net/tls.h) of a certificate whose signature was or will be checked by
- * others. */
+/* Reads the holder's identity (see net/tls.h) from a certificate. Doesn't check the signature. */
 enum error_code tls_certificate_read(X509 *certificate, struct tls_peer *ret_peer,
                                      struct error *error);
 

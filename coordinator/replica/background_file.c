@@ -1,3 +1,5 @@
+/* A thread that replaces one small file whenever new content is waiting (see
+ * replica/background_file.h). */
 #include "replica/background_file.h"
 
 #include <pthread.h>
@@ -11,14 +13,14 @@
 struct background_file {
     char path[PATH_MAX];
     pthread_t thread;
-    pthread_mutex_t mutex; /* of the rest; never held during a call to the disk */
+    pthread_mutex_t mutex; /* guards the members below; never held during disk I/O */
     pthread_cond_t wake;
-    char *waiting; /* NULL: nothing does */
+    char *waiting; /* the content to write next, or NULL */
     size_t waiting_bytes;
     bool stop;
 };
 
-/* NULL: the thread is to end. */
+/* Waits for content to write. Returns NULL when the thread should end. */
 static char *take_waiting(struct background_file *file, size_t *ret_size_bytes) {
     pthread_mutex_lock(&file->mutex);
     while (file->waiting == NULL && !file->stop) {

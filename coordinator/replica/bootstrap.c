@@ -1,5 +1,6 @@
-/* Making the data directory of a node: of a new group, or of one that joins. Meta is written last:
- * what was cut short is no data directory, and is told apart from an empty one. */
+/* Makes the data directory of a node, for a new group or for joining one. The file `meta` is
+ * written last. So a directory whose making was interrupted is recognized: it has files, but no
+ * `meta`. */
 #include "replica_private.h"
 
 /* The library wants a loop and a state machine even to write the first entry. */
@@ -42,7 +43,8 @@ static enum error_code write_log(struct writer *writer, const char *path, uint64
     return result;
 }
 
-/* `configuration` NULL: only tries whether the file system will do. */
+/* If `configuration` is NULL, no log entry is written, and libraft only checks that it can use
+ * the file system. */
 static enum error_code make_directory(const char *directory, const char *cluster, const char *node,
                                       const struct raft_configuration *configuration,
                                       struct error *error) {

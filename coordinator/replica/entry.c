@@ -1,3 +1,4 @@
+/* Writes and reads the bytes of a log entry (see entry.h). */
 #include "entry.h"
 
 #include <assert.h>

@@ -1,11 +1,13 @@
-/* One entry of the log: the commands that were proposed together. Pure.
+/* One entry of the Raft log holds the commands that were proposed together. These functions do
+ * no I/O.
  *
  *   format u8 (1), zeros (3), count u32, proposer u64, batch u64;
  *   count times: size u32, then so many bytes of codec/command_codec.h; zeros up to a multiple of 8
  *
- * All little-endian; libraft wants a multiple of 8. `proposer` names a process (random at its
- * start) and `batch` counts its batches: by them it knows its own entries again when they are
- * applied, whatever became of its leadership meanwhile. They are not part of the state. */
+ * All numbers are little-endian. libraft needs the size to be a multiple of 8. `proposer` is a
+ * random number that a process draws at its start, and `batch` counts that process's entries. A
+ * process recognizes its own entries by these two when they are applied, even if it has lost the
+ * leadership meanwhile. Neither is part of the state. */
 #ifndef REPLICA_ENTRY_H
 #define REPLICA_ENTRY_H
 

@@ -1,6 +1,8 @@
-/* Messages of the library's own peers that it doesn't take as they are (libraft 0.22.1): each guard
- * says what would happen without it. Most are removed by a mutant that the simulator finds; those
- * that chance hardly meets, or an address decides on, have unit tests (test_guards.c,
+/* Corrects, holds back or drops valid Raft messages that libraft 0.22.1 would handle wrongly.
+ * The comment of each guard says what would happen without it.
+ *
+ * For most guards, a mutant removes the guard and the simulator must notice. Guards whose case
+ * is too rare for that, or depends on a memory address, have unit tests (test_guards.c,
  * test_votes.c). */
 #include <assert.h>
 #include <stdlib.h>
@@ -16,14 +18,20 @@ void replica_drop_held(struct replica *replica) {
     }
 }
 
-/* A snapshot that arrives while we write one of our own crashes the library (it follows a pointer
- * that it has just cleared), and one that arrives while another is installed leaks. The first waits
- * until our own is written, a newer one taking its place; the second is dropped, since the leader
- * sends it again.
+/* Returns true if the message is a snapshot that libraft must not get now. There are three
+ * cases:
  *
- * One of an older term is dropped, too: the library answers it, in its own term, with success up to
- * whatever lies on the stack (recv_install_snapshot.c, last_log_index). If the sender leads again
- * by then, it counts this node for everything that it has, and commits what no majority has. */
+ * While this node writes its own snapshot, libraft would crash on a pointer that it has just
+ * cleared. So the message is held until the write ends, and a newer snapshot replaces a held
+ * one.
+ *
+ * While another snapshot is being installed, libraft would leak memory. So the message is
+ * dropped, and the leader sends it again.
+ *
+ * A snapshot of an older term is dropped too. libraft would answer it in the current term, with
+ * success up to an uninitialized index (recv_install_snapshot.c, last_log_index). If the sender
+ * leads again by then, it would count this node as having its whole log, and commit entries that
+ * no majority has. */
 static bool hold_snapshot(struct replica *replica, struct raft_message *message) {
     if (message->type != RAFT_INSTALL_SNAPSHOT) {
         return false;
@@ -49,7 +57,7 @@ void replica_deliver_held(struct replica *replica) {
     }
     struct raft_message message = replica->held;
     replica->has_held = false;
-    /* Meanwhile we may have come to lead that term. */
+    /* This node may have become the leader of the message's term while the message was held. */
     if (replica_find_impossible(replica, &message, message.server_id) != NULL) {
         wire_release(&message);
     } else if (!hold_snapshot(replica, &message)) {
@@ -57,11 +65,11 @@ void replica_deliver_held(struct replica *replica) {
     }
 }
 
-/* The library sets its commit index to min(leader's, last entry of this message) whenever the
- * leader's is higher than its own, also when that is lower than its own: then it goes back, and an
- * assertion ends the process. It happens with heartbeats to a follower that the leader is sending a
- * snapshot, because they are anchored at the snapshot's end. Such a message says nothing new about
- * what is committed here. */
+/* Keeps the commit index from falling. If the leader's commit index is higher than its own,
+ * libraft sets its own to min(leader's, last entry of this message). That may be lower than
+ * before, and an assertion then ends the process. This happens with heartbeats to a follower
+ * that is being sent a snapshot, because they refer to the snapshot's last index. Such a message
+ * says nothing new about what is committed here. */
 static void keep_commit_index(struct replica *replica, struct raft_message *message) {
     struct raft_append_entries *args = &message->append_entries;
     raft_index commit_index = raft_commit_index(&replica->raft);
@@ -77,13 +85,17 @@ static void drop_entries(struct raft_message *message) {
     message->append_entries.n_entries = 0;
 }
 
-/* The library takes an entry from before its log for a new one, and appends it at the end, when a
- * leader that still has the whole log sends it from the first entry on (libraft 0.22.1,
- * replication.c, checkConflictingEntries): as to a node that has joined, written a snapshot, and
- * lost its link. And it refuses what comes right behind the last entry from before its log, whose
- * term it doesn't know any more, also when it has acknowledged that one: the leader asserts that
- * nobody does (progress.c, progressMaybeDecrement), and ends. What is in our snapshot was
- * committed, so all of it is as the leader has it. */
+/* Removes from a message the entries that this node's snapshot already covers. That is safe,
+ * because those entries are committed, and so equal the leader's. It avoids two faults of
+ * libraft 0.22.1:
+ *
+ * libraft takes an entry from before the start of its log for a new one, and appends it at the
+ * end (replication.c, checkConflictingEntries). A leader with the whole log may send such
+ * entries to a node that has joined, written a snapshot, and then lost its link.
+ *
+ * libraft also refuses the entries that directly follow the last entry removed from its log,
+ * because it has forgotten that entry's term. If it had acknowledged that entry, the leader
+ * fails an assertion (progress.c, progressMaybeDecrement). */
 static void skip_compacted(struct replica *replica, struct raft_message *message) {
     const struct raft_trail *trail = &replica->raft.trail;
     struct raft_append_entries *args = &message->append_entries;
@@ -102,12 +114,14 @@ static void skip_compacted(struct replica *replica, struct raft_message *message
     args->prev_log_term = trail->snapshot.term;
 }
 
-/* A member change that comes with other entries before it is noted at the place of the first of
- * them (libraft 0.22.1, replication.c, replicationAppend). Then it never counts as committed: no
- * further change is accepted here, our snapshots hold the old members, and a change that is taken
- * back stays. So it must be the first entry of a message. The entries from the first change behind
- * the first place on go into `rest`, a message of its own with its own memory. 1: there is a rest,
- * 0: there is none, -1: no memory. */
+/* Splits a message so that a change of the members is always the first entry of a message.
+ * libraft 0.22.1 records a change under the index of the message's first entry (replication.c,
+ * replicationAppend). With a wrong index, the change never counts as committed: this node
+ * accepts no further change, its snapshots hold the old members, and a truncated change stays in
+ * force.
+ *
+ * The entries from the first misplaced change on are copied into `rest`. Returns 1 if the
+ * message was split, 0 if no split is needed, and -1 if memory is short. */
 static int split_at_change(struct raft_message *message, struct raft_message *rest) {
     struct raft_append_entries *args = &message->append_entries;
     unsigned at = 1;
@@ -149,7 +163,7 @@ static int split_at_change(struct raft_message *message, struct raft_message *re
     return 1;
 }
 
-/* 0: the entry is not in our log. */
+/* Returns the term of the entry at `index`, or 0 if that entry isn't in this node's log. */
 static raft_term term_of(const struct raft_trail *trail, raft_index index) {
     unsigned count = trail->front <= trail->back ? trail->back - trail->front
                                                  : trail->size - trail->front + trail->back;
@@ -172,12 +186,14 @@ static void copy_members(const struct raft_configuration *from, struct raft_conf
     }
 }
 
-/* The library keeps one change that it doesn't know to be committed. A second one makes it forget
- * the first: what it goes back to if the second is taken back, and what its snapshots hold, are
- * then the members from before both. But a leader makes a second change only after it has committed
- * the first (dissertation, 4.1); so where our log is the leader's up to the second, the first
- * counts as committed, as it does when a log is loaded. It must not wait for the leader's word: a
- * new leader may need this very node to commit anything. */
+/* libraft remembers only one uncommitted change of the members, and a second change makes it
+ * forget the first. Its snapshots would then hold the members from before both changes, and
+ * truncating the second change would restore those members too.
+ *
+ * But a leader makes a second change only after it has committed the first (dissertation, 4.1).
+ * So if our log matches the leader's up to the second change, this function marks the first as
+ * committed, as loading a log does. It can't wait for the leader's commit index, because a new
+ * leader may need this node to commit anything. */
 static void count_first_change(struct replica *replica, const struct raft_message *message) {
     const struct raft_append_entries *args = &message->append_entries;
     struct raft *raft = &replica->raft;
@@ -203,21 +219,23 @@ static struct raft_server *find_own(struct raft *raft) {
     return NULL;
 }
 
-/* The library tells an answer to a pre-vote from one to a vote by what it remembers of its own
- * candidacy, and reads that also where it is no candidate (libraft 0.22.1,
- * recv_request_vote_result.c): there lies what a leader or a follower remembers, a pointer's bytes
- * among it. So whether an answer that comes too late makes it take over the next term, and a leader
- * that is well step down, depends on an address. Nobody needs that answer any more. */
+/* Returns true for the result of a vote that arrives when this node is no longer a candidate.
+ * Such a result isn't needed, and is dropped. libraft 0.22.1 would read its candidate's state to
+ * tell a pre-vote from a vote (recv_request_vote_result.c), but that memory now holds a leader's
+ * or follower's state, including a pointer. Depending on that address, a healthy leader might
+ * take the next term and step down. */
 static bool is_late_vote(const struct replica *replica, const struct raft_message *message) {
     return message->type == RAFT_REQUEST_VOTE_RESULT && replica->raft.state != RAFT_CANDIDATE;
 }
 
-/* The library casts no vote where its own configuration gives it none (libraft 0.22.1, election.c,
- * electionVote), nor does it forget there a leader of whom it hears nothing any more (tick.c). But
- * who asks counts it as a voter by an entry that may not have come here yet, and never will without
- * a leader: of four, one of which is dead, nobody could be elected any more. A server votes for
- * whoever's log is as new as its own, whatever its own configuration says (dissertation, 4.2.2);
- * one whose configuration is older is refused for its log. */
+/* Gives the message to libraft. For a request for a vote, this node counts as a voter during the
+ * call, whatever its own configuration says (dissertation, 4.2.2).
+ *
+ * libraft 0.22.1 doesn't vote if its own configuration gives it no vote (election.c,
+ * electionVote), and such a node never forgets a silent leader (tick.c). But the candidate may
+ * count this node as a voter because of an entry that hasn't arrived here, and can't arrive
+ * without a leader. A group of four with one dead node could then elect nobody. A candidate with
+ * an older configuration is still refused, because its log is older. */
 static void receive(struct replica *replica, struct raft_message *message) {
     struct raft *raft = &replica->raft;
     struct raft_server *own = find_own(raft);
@@ -241,7 +259,8 @@ void replica_deliver(struct replica *replica, struct raft_message *message) {
         struct raft_message rest;
         more = split_at_change(message, &rest);
         if (more < 0 || replica_is_mute(replica) || is_late_vote(replica, message)) {
-            wire_release(message); /* the leader sends it again; or we have failed; or too late */
+            /* the leader repeats lost entries; the other cases need no answer */
+            wire_release(message);
             if (more > 0) {
                 wire_release(&rest);
             }

@@ -1,3 +1,5 @@
+/* The allocator that libraft uses. It ends the process if memory is short (see replica_heap_set
+ * in replica_private.h). */
 #include <stdlib.h>
 
 #include "replica_private.h"

@@ -1,11 +1,14 @@
-/* Whom we let in, and what it means not to be let in.
+/* Decides from a peer's HELLO whether to accept its link, and stops this node if a peer refuses
+ * it for a lasting reason.
  *
- * A node's committed storage UUID is for ever: an empty disk under an old name would let it vote
- * for what it has forgotten. So would a directory that was put back from an older copy
- * (rollback.c). And a node whose log is shorter than what it acknowledged to this very leader has
- * lost something, whatever its disk says. Between two incarnations of a group the higher one is
- * right; only it says so, so that a node that is refused for its incarnation knows it is the older.
- */
+ * A node that has lost data must not vote, because it has forgotten what it promised. So a peer
+ * is refused if its storage UUID differs from the one committed for its name, if its directory
+ * was restored from an older copy (rollback.c), or if its log is shorter than what it
+ * acknowledged to this leader.
+ *
+ * A group that is made again gets a higher incarnation number. Only the node with the higher
+ * number refuses for that reason, so a node that gets this refusal knows that it belongs to the
+ * older group. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -59,7 +62,8 @@ void replica_note_storage(struct replica *replica, const struct command *command
     }
 }
 
-/* All zero: nobody has told it. */
+/* Returns the storage UUID that the state or the log has for the node, or zeros if neither has
+ * one. */
 static const uint8_t *known_storage(struct replica *replica, uint64_t id) {
     static const uint8_t unknown[STORAGE_UUID_BYTES];
     uint32_t place = state_find_node(replica->state, id);
@@ -123,8 +127,9 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
     return PEERS_REFUSAL_NONE;
 }
 
-/* One that leads an older term than ours and doesn't know: what we had acknowledged to it and was
- * not committed, its successor had us truncate. */
+/* Returns whether this node knows of a leader other than node `id`. Node `id` may then still
+ * believe that it leads an older term. Its refusal for a short log is harmless in that case,
+ * because the new leader may have truncated uncommitted entries that this node had acknowledged. */
 static bool is_deposed(struct replica *replica, uint64_t id) {
     uint64_t leader = replica_known_leader(replica);
     return leader != 0 && leader != id;
@@ -136,7 +141,8 @@ void replica_on_refused(uint64_t id, enum peers_refusal refusal, const char *rea
     const struct peer *peer = replica_find_peer(replica, id);
     const char *name = peer != NULL ? peer->config.name : "?";
     bool log_behind = refusal == PEERS_REFUSAL_LOG_BEHIND && !is_deposed(replica, id);
-    /* That the group is beyond this version is a committed fact, whoever says it. */
+    /* A refusal for the version is final whichever peer sends it, because the group's feature
+     * level is committed. */
     bool for_good = refusal == PEERS_REFUSAL_STORAGE || refusal == PEERS_REFUSAL_INCARNATION ||
                     refusal == PEERS_REFUSAL_VERSION;
     if (for_good || log_behind) {

@@ -1,3 +1,4 @@
+/* Replaces syscall(3), so that io_destroy(2) runs on its own thread (see io_destroy.h). */
 #include "io_destroy.h"
 
 #include <dlfcn.h>
@@ -10,7 +11,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define QUEUE_MAX 64 /* contexts that wait; over it the caller waits as it used to */
+/* If this many AIO contexts are waiting, the caller makes the system call itself. */
+#define QUEUE_MAX 64
 
 typedef long (*syscall_function)(long number, ...);
 
@@ -53,7 +55,8 @@ static void *destroy_thread(void *argument) {
     return NULL;
 }
 
-/* False: the caller must do it itself. */
+/* Queues the AIO context for the thread. Returns false if the caller must destroy the context
+ * itself. */
 static bool take_over(long context) {
     bool taken = false;
     pthread_mutex_lock(&queue.mutex);
@@ -80,8 +83,8 @@ void io_destroy_offload(bool on) {
     pthread_mutex_unlock(&queue.mutex);
 }
 
-/* As declared in unistd.h. A system call takes up to six numbers; those that the caller didn't pass
- * are whatever was there, as in libc's own. */
+/* Replaces libc's syscall(3). A system call has up to six arguments. Like libc, this function
+ * reads all six, even if the caller passed fewer. */
 /* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc calls it __sysno */
 long syscall(long number, ...) {
     long arguments[6];

@@ -1,19 +1,20 @@
-/* raft_uv closes a segment of the log each 8 MiB and at each snapshot, and then calls io_destroy(2)
- * on the loop: the kernel waits for all processors (an RCU grace period), and for tens of
- * milliseconds nothing else happens. With this linked in, that one call is made by a thread of its
- * own. Nobody waits for it: the library destroys a context only when nothing is under way in it,
- * and what the process leaves behind at its end the kernel cleans up.
+/* Moves the system call io_destroy(2) off the event loop. raft_uv makes that call whenever it
+ * closes a segment of the log: after each 8 MiB, and at each snapshot. The kernel then waits for
+ * an RCU grace period, which would block the loop for tens of milliseconds.
  *
- * It works by defining syscall(3), through which the library makes the call; every other number
- * goes through unchanged. */
+ * Nobody needs to wait for the call. libraft destroys an AIO context only when it has no request
+ * under way, and the kernel frees any contexts that are left when the process ends.
+ *
+ * libraft makes the call through syscall(3), so io_destroy.c defines that function. All other
+ * system calls pass through unchanged. */
 #ifndef REPLICA_IO_DESTROY_H
 #define REPLICA_IO_DESTROY_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* On by default once called for the first time (which also links this in). Off: for measurements.
- */
+/* Turns the offloading on or off; only benchmarks turn it off. Calling this function also makes
+ * the linker include io_destroy.c. */
 void io_destroy_offload(bool on);
 
 #endif

@@ -1,13 +1,16 @@
-/* When this node leads, and when it no longer does.
+/* Notices when this node begins and ceases to lead, and speeds up the election after a leader's
+ * death.
  *
- * A new leader first applies a barrier of its own term, so that it knows all that was committed
- * before (Raft dissertation, 6.4, 8). Then it commits NODES where the group is new, and LEADER:
- * only commands behind it count. Once LEADER is applied, leadership is announced.
+ * A new leader first applies a barrier entry of its own term, so that it knows everything that
+ * was committed before (Raft dissertation, 6.4 and 8). If the group is new, it then commits the
+ * command NODES. Next it commits the command LEADER; only commands after that one count. Once
+ * LEADER is applied, the leadership is announced to the replica's owner.
  *
- * When the link to the leader breaks, its death is likely, and waiting out an election timeout is a
- * loss: each follower soon lets its election timer run out. Followers go one after another, by
- * rank, because a follower that still believes in the leader refuses its vote, and so that votes
- * are not split. All under pre-vote: if the leader lives, nothing happens. */
+ * If the link to the leader breaks, the leader is probably dead. So each follower starts an
+ * election without waiting for the election timeout. The followers do so one after another, in
+ * the order of the configuration. That avoids split votes, and a follower that still believes in
+ * the leader would refuse its vote. These elections begin with a pre-vote, so they do no harm if
+ * the leader is alive. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -20,7 +23,7 @@
 #define HASTEN_RANK_MIN_MS 6 /* between one follower and the next */
 #define HASTEN_RANK_MAX_MS 500
 #define HASTEN_RANK_UNKNOWN_MS 50 /* no round trip was measured yet */
-#define HASTEN_MAX 8              /* attempts a broken link */
+#define HASTEN_MAX 8              /* the most early elections after one broken link */
 #define SNAPSHOT_RETRY_MS 1000
 
 static void end_leadership(struct replica *replica) {
@@ -64,10 +67,11 @@ static void fill_nodes(struct replica *replica, struct command *command) {
     struct command_nodes *nodes = &command->nodes;
     command->kind = COMMAND_NODES;
     memcpy(nodes->cluster, replica->cluster, sizeof nodes->cluster);
-    /* Above that of every group made before, so that fences of a lost one don't refuse this one.
-     * Feature level 1 gave random ones below 2^31. */
+    /* The wall time makes the incarnation higher than that of any earlier group, so that fences
+     * which a lost group has left don't refuse this group. Feature level 1 chose random
+     * incarnations below 2^31. */
     nodes->incarnation = command->wall_ms + 1;
-    /* The members; who is only among the peers may join later. */
+    /* List only Raft's members. A configured peer that isn't a member may join later. */
     const struct raft_configuration *members = &replica->raft.configuration;
     for (unsigned i = 0; i < members->n && nodes->count < NODE_MAX; i++) {
         struct configured_node *node = &nodes->nodes[nodes->count++];
@@ -80,8 +84,9 @@ static void fill_nodes(struct replica *replica, struct command *command) {
     }
 }
 
-/* A term begins only when nothing of an earlier one is under way (replica_lead), so this is about
- * the present one, or about nothing. */
+/* Retries if the command LEADER has ended without being accepted. A term as leader begins only
+ * when no proposal of an earlier term is under way (begin_leadership), so this result can't
+ * belong to an earlier term. */
 static void on_leader_proposed(void *context, enum error_code code, enum core_error result,
                                uint64_t index) {
     struct replica *replica = context;
@@ -128,7 +133,8 @@ static void on_own_barrier(struct raft_barrier *request, int status) {
             replica->leadership.phase = LEADERSHIP_PROPOSE;
             replica->leadership.retry_ms = 0;
         } else {
-            replica->leadership.phase = LEADERSHIP_NONE; /* and again, if we still lead */
+            /* replica_lead tries again if we still lead */
+            replica->leadership.phase = LEADERSHIP_NONE;
         }
     }
     replica_wake(replica);
@@ -136,11 +142,11 @@ static void on_own_barrier(struct raft_barrier *request, int status) {
 
 static void begin_leadership(struct replica *replica) {
     if (replica->own_barrier_active || replica->internal_count > 0) {
-        return; /* of an earlier term: ends in this turn or the next */
+        return; /* requests of an earlier term end in this turn or the next */
     }
     int code = raft_barrier(&replica->raft, &replica->own_barrier, on_own_barrier);
     if (code != 0) {
-        return; /* no room on a majority of disks, or no memory: in the next turn again */
+        return; /* a majority lacks disk space, or memory is short; the next turn tries again */
     }
     replica->own_barrier_active = true;
     replica->leadership = (struct leadership){
@@ -157,7 +163,8 @@ static void begin_leadership(struct replica *replica) {
     replica->lost_leader = 0;
 }
 
-/* One step towards leadership; only from the turn, never from inside the library. */
+/* Takes the next step towards announcing the leadership. Only take_turn may call this function,
+ * never a callback of libraft. */
 void replica_lead(struct replica *replica) {
     struct leadership *leadership = &replica->leadership;
     replica_observe(replica);
@@ -180,7 +187,7 @@ void replica_lead(struct replica *replica) {
     }
 }
 
-/* Place among those who are left. */
+/* Returns this node's position in the list of peers, not counting the lost leader. */
 static uint32_t own_rank(const struct replica *replica) {
     uint32_t rank = 0;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -193,9 +200,10 @@ static uint32_t own_rank(const struct replica *replica) {
     return rank;
 }
 
-/* Between one rank and the next. One that asks must have its refusal, or at least have asked,
- * before the next one stands itself: two that stand, and hear of each other only then, grant each
- * other's pre-vote and split the votes. The longest round trip is twice the time that takes. */
+/* Returns the delay between the early elections of two consecutive followers. The request of the
+ * first must reach the second before the second becomes a candidate. Otherwise they grant each
+ * other's pre-votes, and split the votes. The delay is the longest round trip, which is twice
+ * the time that a request takes. */
 static uint64_t rank_ms(const struct replica *replica) {
     uint64_t longest_ms = HASTEN_RANK_MIN_MS;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -244,9 +252,10 @@ void replica_on_link(uint64_t id, bool up, const struct peer_hello *hello, void 
     }
 }
 
-/* Lets the election timer run out now. A follower that is writing stays one, while another still
- * believes in the leader pre-vote fails, and votes may be split after all: so it is tried a few
- * times, a heartbeat apart, which is about a round trip and so leaves time for the answers. */
+/* Makes libraft's election timer expire now. One attempt may fail: a follower that is writing to
+ * disk doesn't become a candidate, another node may still believe in the leader, or the votes
+ * may be split. So this is repeated up to HASTEN_MAX times. The attempts are a heartbeat apart,
+ * which is about a round trip and leaves time for the answers. */
 void replica_on_hasten(uv_timer_t *timer) {
     struct replica *replica = timer->data;
     struct raft *raft = &replica->raft;
@@ -272,9 +281,10 @@ void replica_on_hasten(uv_timer_t *timer) {
     }
 }
 
-/* A snapshot that was lost with its link, the library would send again only after half a minute.
- * Letting that time run out for a moment concerns all followers; one that got its snapshot after
- * all answers as if nothing had been. */
+/* Makes libraft send a snapshot again that was lost with its link. libraft would otherwise wait
+ * for half a minute. This function shortens that timeout for one tick, which affects all
+ * followers. That is harmless, because a follower that did get its snapshot just answers as
+ * usual. */
 void replica_resend_snapshots(struct replica *replica) {
     uint64_t now_ms = clock_boottime_ms(replica->clock);
     bool due = false;

@@ -10,7 +10,8 @@ struct links {
     struct replica_options options; /* only what links_create_peers reads is valid */
     char cluster[NAME_SIZE], node[NAME_SIZE], listen_host[REPLICA_HOST_SIZE]; /* of `options` */
     struct peers *peers; /* NULL if the transport hasn't started */
-    uv_idle_t idle;      /* close without start: calls back from the loop */
+    /* lets links_close call back from the loop if the transport never started */
+    uv_idle_t idle;
     void (*closed)(void *context);
     void *closed_context;
 };

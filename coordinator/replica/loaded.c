@@ -1,6 +1,7 @@
-/* The state that the data directory holds. At a start libraft restores the snapshot, and applies no
- * entry behind it until a leader says which are committed. Without a quorum that never happens, so
- * the entries are kept here, to be applied to a state that is only shown. */
+/* Builds the state that follows from the whole log on this node's disk. At a start, libraft
+ * restores the snapshot, but applies no later entry until a leader says which entries are
+ * committed. Without a quorum that never happens. So those entries are kept here, and applied to
+ * a copy of the state that is only shown to people. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,7 +31,8 @@ void replica_drop_outdated_loaded(struct replica *replica) {
     }
 }
 
-/* A state has no pointers, but most of its memory is never touched: memcpy would touch all. */
+/* Copies the state by encoding and decoding it. memcpy would be correct too, but would make all
+ * of the copy's memory resident, although most of it is unused. */
 static struct state *copy_state(const struct state *state) {
     struct state *copy = calloc(1, sizeof *copy);
     struct buffer bytes;

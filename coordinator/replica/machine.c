@@ -1,5 +1,7 @@
-/* libraft's state machine. Nothing here returns an error to the library, which would assert, or
- * (restore in mid-life) go on as if nothing had happened: a replica that can't apply falls mute. */
+/* The state machine that libraft calls to apply entries, and to take and restore snapshots.
+ *
+ * Applying and restoring never return an error to libraft. It would fail an assertion, or ignore
+ * a failed restore. Instead the replica fails, and from then on sends and applies nothing. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -37,8 +39,9 @@ static void fail_entry(struct replica *replica, const struct error *error) {
     }
 }
 
-/* Beyond that level core can't follow: applied here it would only be refused, and from then on this
- * node's state would be another one than everybody's. */
+/* Refuses a command that raises the feature level beyond this version's. If this node applied
+ * the command, it would reject it while newer nodes accept it, and its state would differ from
+ * theirs from then on. */
 static enum error_code check_level(const struct replica *replica, const struct command *command,
                                    struct error *error) {
     uint32_t level = command->kind == COMMAND_FEATURE ? command->feature.level : 0;
@@ -49,7 +52,8 @@ static enum error_code check_level(const struct replica *replica, const struct c
                            replica->feature_level);
 }
 
-/* Gives one command to core, and its answer to whoever proposed it. */
+/* Applies one command to the state. If this process proposed the command, stores the result in
+ * *proposal, and advances *proposal to the next one. */
 static void apply_command(struct replica *replica, const struct command *command,
                           struct batch *batch, struct proposal **proposal) {
     uint64_t index = replica->state->applied_index + 1;
@@ -132,7 +136,7 @@ static void note_command(void *context, const struct command *command) {
     replica_note_storage(context, command);
 }
 
-/* What can't be read is told when it is applied. */
+/* A decoding error is ignored here. It is reported when the entry is applied. */
 void replica_note_entry(struct replica *replica, const struct raft_buffer *entry) {
     struct error error;
     (void)replica_each_command(entry, note_command, replica, &error);
@@ -145,7 +149,7 @@ static int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *entry, 
     if (replica_is_mute(replica)) {
         return 0;
     }
-    /* Leadership may be over without anybody having looked yet. */
+    /* The leadership may have ended since the last check. */
     replica_observe(replica);
     if (apply_entry(replica, entry, &error) != ERROR_OK) {
         fail_entry(replica, &error);
@@ -158,18 +162,19 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
     struct error error;
     struct buffer bytes;
     uint64_t log_index = raft_commit_index(&replica->raft);
-    /* The library asks again after each step: not for nothing. */
+    /* After a failed snapshot, wait until snapshot_retry_index. libraft would otherwise ask
+     * again after each step. */
     if (replica_is_mute(replica) || log_index < replica->snapshot_retry_index) {
         return RAFT_BUSY;
     }
-    /* A change of the members that was just applied counts as committed only a step later (libraft
-     * 0.22.1, legacy.c): a snapshot taken in between would hold the members from before it. */
+    /* libraft 0.22.1 marks an applied change of the members as committed only one step later
+     * (legacy.c). A snapshot taken in between would hold the members from before the change. */
     raft_index change_index = replica->raft.configuration_uncommitted_index;
     if (change_index != 0 && change_index <= log_index) {
         return RAFT_BUSY;
     }
-    /* And one that counts as committed ahead of the commit index (guards.c): it would hold the
-     * members from after it. */
+    /* count_first_change (guards.c) may mark a change as committed before the commit index
+     * reaches it. A snapshot taken then would hold the members from after the change. */
     if (replica->raft.configuration_committed_index > log_index) {
         return RAFT_BUSY;
     }
@@ -188,7 +193,8 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
     return 0;
 }
 
-/* At the start, and in mid-life when the leader sends what our log lacks. */
+/* Called at the start, and whenever the leader sends a snapshot because this node's log is too
+ * far behind. */
 static int machine_restore(struct raft_fsm *fsm, struct raft_buffer *snapshot) {
     struct replica *replica = of_machine(fsm);
     struct error error;

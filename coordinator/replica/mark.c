@@ -1,3 +1,4 @@
+/* The file that holds the high-water mark of the log (see mark.h). */
 #include "mark.h"
 
 #define MARK_MAGIC UINT64_C(0x6e6f637475614857)

@@ -1,11 +1,14 @@
-/* Who belongs to the group: Raft's configuration says it, one change at a time (dissertation, 4.1).
+/* Adds and removes nodes, one at a time (Raft dissertation, 4.1). Raft's configuration decides
+ * who is a member, and the command NODES copies the members into the state.
  *
- * A node that joins is a *spare* first: it gets the log and has no vote, so a slow or dead one
- * endangers nothing. Then NODES, which core counts by, names it; and only then whoever leads gives
- * it its vote, once it is level (4.2.1; the library does the rounds of catching up). In this order,
- * since core takes LEADER only from a node that it knows: one with a vote may be elected at any
- * time. A node that leaves loses its vote first. The leader compares configuration and NODES in
- * each turn, so a change of leader in between loses nothing. */
+ * A node joins in three steps. First it becomes a spare, which receives the log but has no vote,
+ * so that a slow or dead newcomer does no harm. Then NODES names it. Finally the leader gives it
+ * a vote, once it has caught up (4.2.1; libraft runs the rounds of catching up). The order
+ * matters: a voter may be elected at any time, and the state accepts the command LEADER only
+ * from a node that NODES has named. A node that leaves loses its vote first.
+ *
+ * The leader compares the configuration with the state's nodes in each turn of the loop, so a
+ * new leader continues an unfinished change. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -83,7 +86,8 @@ static bool begin_change(struct replica *replica, replica_change_cb callback, vo
     return true;
 }
 
-/* Answers a wish that isn't carried out, from the loop. */
+/* If this node doesn't lead, or the node's membership (`exists`) isn't what the change needs,
+ * schedules the callback with an error and returns true. */
 static bool refuse(struct replica *replica, bool exists, bool wanted_exists) {
     enum error_code code = ERROR_OK;
     if (!leads(replica)) {
@@ -132,7 +136,8 @@ bool replica_remove(struct replica *replica, uint64_t id, replica_change_cb call
     return true;
 }
 
-/* One that joins and is there gets its vote as soon as it has the log. */
+/* Asks libraft to make a joining node a voter, if its link is up and NODES has named it. libraft
+ * waits until the node has caught up. */
 static void promote(struct replica *replica) {
     uint64_t now_ms = clock_boottime_ms(replica->clock);
     if (!can_change(replica) || now_ms < replica->promote_ms) {
@@ -160,7 +165,7 @@ static int compare_names(const void *a, const void *b) {
                   ((const struct configured_node *)b)->name);
 }
 
-/* The committed members aren't those that NODES says. */
+/* Returns whether the members of Raft's configuration differ from the nodes in the state. */
 static bool nodes_differ(const struct replica *replica) {
     const struct state *state = replica->state;
     const struct raft_configuration *configuration = &replica->raft.configuration;
@@ -226,7 +231,8 @@ void replica_keep_members(struct replica *replica) {
     }
 }
 
-/* The library keeps the request until it is closed; the caller needn't wait for that. */
+/* Gives a waiting caller the result ERROR_UNKNOWN. libraft would keep the request until it is
+ * closed. */
 void replica_abandon_change(struct replica *replica) {
     if (replica->change_callback != NULL && !replica->change_done) {
         replica->change_code = ERROR_UNKNOWN;

@@ -1,5 +1,5 @@
-/* What callers ask of the log: commands and linearizable reads. All of one turn of the loop share
- * an entry; each is answered exactly once, from the loop. */
+/* Proposals of commands, and barriers for linearizable reads. The proposals of one turn of the
+ * loop share a log entry, and so do the barriers. Each gets exactly one callback, from the loop. */
 #include <stdlib.h>
 
 #include "base/allocate.h"
@@ -92,8 +92,9 @@ static void finish_batch(struct replica *replica, struct batch *batch) {
     finish_proposals(replica, &batch->proposals, batch->applied ? ERROR_OK : ERROR_UNKNOWN);
 }
 
-/* The library's answer: applied, or leadership was lost before it knew. Where we have seen the
- * entry applied after all, that is the better answer. */
+/* libraft calls this when the entry is applied, or when the leadership was lost before its
+ * outcome was known. `status` is ignored, because batch->applied is more exact: this node may
+ * have applied the entry anyway. */
 static void on_batch_done(struct raft_apply *request, int status, void *result) {
     struct batch *batch = CONTAINER_OF(request, struct batch, request);
     struct replica *replica = batch->replica;
@@ -104,7 +105,8 @@ static void on_batch_done(struct raft_apply *request, int status, void *result) 
     free(batch);
 }
 
-/* Moves what fits into one entry from the queue to the batch; its commands' bytes. */
+/* Moves as many proposals from the queue to the batch as fit into one entry. Returns the total
+ * size of their commands. */
 static size_t fill_batch(struct replica *replica, struct batch *batch, uint32_t *ret_count) {
     struct proposal *proposal;
     size_t size_bytes = 0;
@@ -156,7 +158,7 @@ static void submit_batch(struct replica *replica) {
     if (code == 0) {
         return;
     }
-    /* The library has refused it: it is in nobody's log. */
+    /* libraft has refused the entry, so no log contains it. */
     free(entry.base);
     TAILQ_REMOVE(&replica->batches, batch, link);
     finish_proposals(replica, &batch->proposals,
@@ -215,13 +217,14 @@ static void submit_barrier(struct replica *replica) {
     }
 }
 
-/* Not proposed, and never will be. */
+/* Ends the proposals and barriers that libraft hasn't been given yet, with ERROR_NOT_LEADER. */
 void replica_cancel_queued(struct replica *replica) {
     finish_proposals(replica, &replica->queued, ERROR_NOT_LEADER);
     finish_readers(replica, &replica->waiting, ERROR_NOT_LEADER);
 }
 
-/* The library keeps the requests until it is closed; their callers needn't wait for that. */
+/* Ends all requests under way after the replica has failed. libraft would keep them until it is
+ * closed. */
 void replica_abandon(struct replica *replica) {
     struct batch *batch;
     struct barrier *barrier;
@@ -254,7 +257,8 @@ void replica_flush(struct replica *replica) {
     }
 }
 
-/* Calls back whatever is done. Callbacks may ask for more: that waits for the next turn. */
+/* Calls the callbacks of all finished requests. A request that a callback makes waits for the
+ * next turn. */
 void replica_complete(struct replica *replica) {
     struct proposal_list done = TAILQ_HEAD_INITIALIZER(done);
     struct reader_list read = TAILQ_HEAD_INITIALIZER(read);

@@ -1,10 +1,11 @@
-/* libraft's raft_io: raft_uv for the disk, with guards around it, and our own messages.
+/* The disk and network interface (struct raft_io) that libraft uses. It wraps raft_uv for the
+ * disk, and sends messages through our own transport.
  *
- * The library asserts that a disk request fails only while it is being closed, and raft_uv answers
- * a failed write by trying again for ever. So a failure never gets through: it makes the replica
- * mute (nothing is sent, acknowledged or applied any more, replica_fail) and the request is
- * withheld until the library is closed, which gives it back as cancelled. Being mute, the node may
- * pretend to the library that a term or vote was stored: nobody outside will ever hear of it. */
+ * libraft asserts that a disk request fails only during closing, and raft_uv retries a failed
+ * write for ever. So libraft is never told of a failure. Instead replica_fail makes the replica
+ * mute: it sends, acknowledges and applies nothing any more. The failed request is withheld
+ * until libraft closes, and then completes as cancelled. A mute node may pretend to libraft that
+ * a term or vote was stored, because no other node will ever hear of it. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -47,7 +48,8 @@ static void finish_append(struct append *append, int status) {
     struct raft_io_append *outer = append->outer;
     raft_io_append_cb callback = append->callback;
     if (append->refused) {
-        /* raft_uv may have kept it: it stays until that is closed. */
+        /* raft_uv may still point to a request that it refused, so free it only after raft_uv
+         * has closed. */
         append->finished = true;
         TAILQ_INSERT_TAIL(&append->replica->refused, append, link);
     } else {
@@ -106,8 +108,9 @@ static int io_append(struct raft_io *io, struct raft_io_append *request,
     return 0;
 }
 
-/* Entries from `index` on go, because the leader's log has others there: the mark must not hold it
- * against us. */
+/* Removes the entries from `index` on, because they conflict with the leader's log. The
+ * high-water mark is lowered first. Otherwise the next start would take the shorter log for a
+ * loss of data. */
 static int io_truncate(struct raft_io *io, raft_index index) {
     struct replica *replica = of_io(io);
     if (index >= replica->next_index || replica_is_mute(replica)) {
@@ -192,13 +195,13 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
     return 0;
 }
 
-/* When this fails the library frees what it never filled in; so it never hears of it. The request
- * is lost with the process, which ends.
+/* If the snapshot can't be read, libraft isn't called back, because it would free memory that it
+ * never initialized. The replica fails instead, and the process ends.
  *
- * The library composed its message when it decided to send a snapshot, and what is read now may be
- * a newer one. Then it corrects the index in the message, and leaves the term as it was: a follower
- * that believed it would have a last entry of a term that it never had, against which votes and
- * logs are compared. From inside its callback it sends the message; io_send puts the term right. */
+ * The snapshot that was read may be newer than the one that libraft decided to send. libraft
+ * then corrects the index in its message, but not the term. The follower would get a wrong term
+ * for its last entry, and compare votes and logs against that term. So this function stores the
+ * right term, and io_send, which libraft calls from the callback, corrects the message. */
 static void on_snapshot_got(struct raft_io_snapshot_get *request, struct raft_snapshot *snapshot,
                             int status) {
     struct snapshot_get *get = CONTAINER_OF(request, struct snapshot_get, request);
@@ -249,7 +252,8 @@ static void release_loaded(struct raft_snapshot *snapshot, struct raft_entry *en
     }
 }
 
-/* What was loaded, held against what this node has vouched for. */
+/* Checks that the loaded log is complete: it must reach the high-water mark, the last index that
+ * this node may have acknowledged. */
 static enum error_code check_loaded(struct replica *replica, const struct raft_snapshot *snapshot,
                                     raft_index start_index, const struct raft_entry *entries,
                                     size_t count, struct error *error) {
@@ -292,7 +296,8 @@ static bool votes_alone(const struct raft_configuration *configuration, uint64_t
     return votes;
 }
 
-/* By the newest configuration: nodes that are among the peers may have no vote yet. */
+/* Returns whether node `id` is the only voter in the newest configuration of the loaded log. The
+ * list of peers can't tell that, because a peer may have no vote yet. */
 static bool is_sole_voter(uint64_t id, const struct raft_snapshot *snapshot,
                           const struct raft_entry *entries, size_t count) {
     while (count > 0 && entries[count - 1].type != RAFT_CHANGE) {
@@ -360,9 +365,9 @@ static void on_raft_uv_message(struct raft_io *io, struct raft_message *message)
     assert(false && "raft_uv has no connections");
 }
 
-/* The library is told of a heartbeat of 1 ms (replica.c), so that a leader whose followers are idle
- * sends a lone write at once instead of at the next tick. The real tick is given to raft_uv here.
- */
+/* libraft is told that the heartbeat is 1 ms (replica.c), so that a leader with idle followers
+ * sends a single write at once, not at the next tick. This function gives the real interval to
+ * raft_uv. */
 static int io_start(struct raft_io *io, unsigned interval_ms, raft_io_tick_cb tick,
                     raft_io_recv_cb receive) {
     static const struct peers_callbacks callbacks = {
@@ -408,8 +413,8 @@ static void on_sent(enum error_code code, void *context) {
     }
 }
 
-/* In parts, since the entries of one message may be more than a frame holds; the link keeps them in
- * order, and each part stands for itself. */
+/* Sends the message in parts, because its entries may not fit into one frame. Each part is a
+ * complete Raft message, and the link keeps the parts in order. */
 static bool send_parts(struct replica *replica, const struct raft_message *message,
                        struct outgoing *outgoing) {
     struct replica_transport *transport = replica->transport;
@@ -431,10 +436,10 @@ static bool send_parts(struct replica *replica, const struct raft_message *messa
     return true;
 }
 
-/* The library answers a pre-vote in the term that it asks about (libraft 0.22.1,
- * recv_request_vote.c), also when its own is newer. So a candidate of an older term never hears of
- * the newer one; and when its log is the longest, nobody of the newer term can be elected either:
- * such a group has no leader for ever. Told, it goes on in the newer term. */
+/* Puts this node's term into the refusal of a pre-vote, if that term is newer. libraft 0.22.1
+ * answers with the candidate's term (recv_request_vote.c), so a candidate with an older term
+ * would never learn of the newer one. If that candidate has the longest log, no other node can
+ * be elected either, and the group would stay without a leader for ever. */
 static void tell_term(const struct replica *replica, struct raft_message *message) {
     struct raft_request_vote_result *result = &message->request_vote_result;
     raft_term term = raft_current_term((struct raft *)&replica->raft);
@@ -444,8 +449,8 @@ static void tell_term(const struct replica *replica, struct raft_message *messag
     }
 }
 
-/* Never fails at once but for a snapshot while closing: the library would free the entries twice.
- */
+/* Returns an error only for a snapshot while the replica is closing. For other messages, an
+ * error would make libraft free the entries twice, so their failures go to the callback. */
 static int io_send(struct raft_io *io, struct raft_io_send *request,
                    const struct raft_message *message, raft_io_send_cb callback) {
     struct replica *replica = of_io(io);
@@ -500,7 +505,7 @@ void replica_io_free_refused(struct replica *replica) {
     }
 }
 
-/* All that still waits comes back as cancelled; then raft_uv may close. */
+/* Completes the withheld requests as cancelled, and then closes raft_uv. */
 static void on_transport_closed(void *context) {
     struct replica *replica = context;
     struct append *append;

@@ -1,5 +1,8 @@
-/* Messages in. The library asserts on many things that only a peer in error could send, so what it
- * would not survive is dropped here, with a line in the log. */
+/* Receives the messages of other nodes, and sends those that aren't Raft's: reports, leases and
+ * passed requests.
+ *
+ * libraft fails an assertion on many messages that only a faulty peer could send. Such messages
+ * are logged and dropped here. */
 #include "base/allocate.h"
 #include "base/log.h"
 #include "codec/lease_codec.h"
@@ -8,7 +11,8 @@
 
 #define COMPLAINT_INTERVAL_MS 10000
 
-/* One line a peer and interval, with how many there were. */
+/* Logs that a message was dropped, with the count so far. Each peer causes at most one line in
+ * COMPLAINT_INTERVAL_MS. */
 static void complain(struct replica *replica, struct peer *peer, const char *what) {
     uint64_t now_ms = clock_boottime_ms(replica->clock);
     peer->complaint_count++;
@@ -141,7 +145,7 @@ static void receive_lease(struct replica *replica, struct peer *peer, const uint
 
 static const struct {
     enum peers_message type;
-    uint32_t feature_level; /* an older version would break the link */
+    uint32_t feature_level; /* a peer with a lower level would close the link */
 } passed_kinds[] = {
     [REPLICA_REQUEST] = {PEERS_MESSAGE_PASSED, PEERS_PASSES_LEVEL},
     [REPLICA_ANSWER] = {PEERS_MESSAGE_ANSWERED, PEERS_PASSES_LEVEL},

@@ -1,4 +1,5 @@
-/* Making, starting, failing and stopping a replica, and its turn of the loop. */
+/* Creates, starts and stops a replica, records its failure, and runs its work in each turn of
+ * the loop. */
 #include "replica/replica.h"
 
 #include <assert.h>
@@ -14,9 +15,9 @@
 #include "io_destroy.h"
 #include "replica_private.h"
 
-#define MAX_INFLIGHT_ENTRIES                                                                       \
-    128                        /* a peer; measured: 32, the library's default, halves throughput */
-#define LIBRARY_HEARTBEAT_MS 1 /* raft_io.c, io_start */
+/* The most unacknowledged entries for each peer. libraft's default of 32 halves the throughput. */
+#define MAX_INFLIGHT_ENTRIES 128
+#define LIBRARY_HEARTBEAT_MS 1                 /* see io_start in raft_io.c */
 #define DISK_RETRY_NEVER_MS (24 * 3600 * 1000) /* watch.c ends the process instead */
 
 uint64_t replica_node_id(const char *cluster, const char *name) {
@@ -68,7 +69,9 @@ enum error_code replica_raft_error(struct error *error, int code, const char *wo
     }
 }
 
-/* libraft tells the cause only in words: the first when it starts, the second for a new segment. */
+/* Returns advice if libraft's error text shows a problem with the kernel's asynchronous I/O, or
+ * else NULL. libraft gives no code for that. It uses the first text below when it starts, and
+ * the second when it makes a new segment. */
 static const char *aio_advice(const char *words) {
     if (strstr(words, "io_setup: resource temporarily unavailable") != NULL ||
         strstr(words, "AIO events user limit") != NULL) {
@@ -117,7 +120,8 @@ void replica_fail(struct replica *replica, enum error_code code, const char *for
 
 static void begin_closing(struct replica *replica);
 
-/* What must not be done from inside the library or from a caller's call. */
+/* Does the work that isn't safe inside a callback of libraft, or inside a call from the
+ * replica's owner. */
 static void take_turn(struct replica *replica) {
     (void)uv_idle_stop(&replica->idle);
     if (replica->started) {
@@ -187,7 +191,7 @@ static void close_handles(struct replica *replica) {
         (uv_handle_t *)&replica->idle,         (uv_handle_t *)&replica->watch_timer,
         (uv_handle_t *)&replica->hasten_timer,
     };
-    /* The library's last callbacks have put these there. */
+    /* libraft's last callbacks may have finished requests, whose callers must still be told. */
     replica_cancel_queued(replica);
     replica_complete(replica);
     assert(TAILQ_EMPTY(&replica->batches) && TAILQ_EMPTY(&replica->barriers));
@@ -387,20 +391,20 @@ enum error_code replica_create(const struct replica_options *options, struct rep
 static void configure_raft(struct replica *replica) {
     struct raft *raft = &replica->raft;
     raft->data = replica;
-    raft->tracer = NULL; /* the default one formats every message */
+    raft->tracer = NULL; /* the default tracer would format every message */
     raft_seed(raft, (unsigned)entropy_u64(replica->entropy));
     raft_set_pre_vote(raft, true);
     raft_set_heartbeat_timeout(raft, LIBRARY_HEARTBEAT_MS);
     raft_set_election_timeout(raft, replica->election_ms);
     assert(raft->election_timeout == replica->election_ms);
     raft_set_max_inflight_entries(raft, MAX_INFLIGHT_ENTRIES);
-    /* No look at anybody's room for the log, ours is watch.c's: a leader that was elected by those
-     * who have none can't append its first entry, which the library asserts that it can (0.22.1).
-     */
+    /* Turn off libraft's check of the nodes' free disk space; watch.c checks this node's. With
+     * the check, a leader elected by nodes without space can't append its first entry, and
+     * libraft 0.22.1 fails an assertion. */
     raft_set_capacity_threshold(raft, 0);
     raft_set_snapshot_threshold(raft, replica->snapshot_threshold);
-    /* At least the threshold, so that a follower that is a little behind doesn't need a snapshot.
-     */
+    /* Keep this many entries after a snapshot, so that a follower that is slightly behind
+     * doesn't need the snapshot. */
     raft_set_snapshot_trailing(raft, replica->snapshot_threshold);
 }
 
@@ -427,7 +431,7 @@ static enum error_code make_raft(struct replica *replica, struct error *error) {
                                           replica->storage.directory);
     }
     replica->raft_made = true;
-    replica->io.errmsg[0] = '\0'; /* watch.c takes what appears there later for an error */
+    replica->io.errmsg[0] = '\0'; /* watch.c treats any later text there as an error */
     configure_raft(replica);
     return ERROR_OK;
 }

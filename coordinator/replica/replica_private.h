@@ -1,23 +1,22 @@
-/* What the files of this module share: one struct, and who does what with it.
+/* What the files of this module share: struct replica, and the functions of each file.
  *
- *   replica.c      making, starting, stopping; the turn of the loop; failing
- *   raft_io.c      libraft's view of disk and network: guards around raft_uv, our own messages
- *   receive.c      messages in: checks
- *   guards.c       what the library must not be given as it comes
- *   heap.c         memory whose lack ends the process
- *   machine.c      libraft's view of the state: apply, snapshot, restore
- *   proposals.c    proposals, barriers: queues, batches, one callback each
- *   transfer.c     leadership handed over
+ *   replica.c      creating, starting, stopping and failing; the work in each turn of the loop
+ *   raft_io.c      libraft's access to the disk and the network
+ *   receive.c      checks of incoming messages; reports and leases
+ *   guards.c       corrections of messages that libraft would handle wrongly
+ *   heap.c         libraft's allocator
+ *   machine.c      libraft's access to the state: apply, snapshot, restore
+ *   proposals.c    the queues of proposals and barriers
+ *   transfer.c     handing the leadership over
  *   members.c      nodes that join and leave
- *   leadership.c   beginning and end of a term as leader; the hastened election
- *   hello.c        whom we let in, and what it means not to be let in
- *   rollback.c     nodes whose data directory was put back from an older copy
- *   watch.c        the disk: what libraft doesn't tell
- *   status.c       what others ask
+ *   leadership.c   the beginning and end of a term as leader; early elections
+ *   hello.c        which peers are accepted, and what a refusal means for this node
+ *   rollback.c     peers whose data directory was restored from an older copy
+ *   watch.c        disk failures that libraft doesn't report
+ *   status.c       the status that other modules read
  *
- * Order in one turn of the loop: libraft's work comes from its poll, timer and pool callbacks; our
- * prepare and check handles then run replica_turn, which does what must not be done from inside the
- * library. */
+ * libraft works in the loop's poll, timer and thread pool callbacks. Our prepare and check handles
+ * then run take_turn (replica.c), which does the work that isn't safe inside those callbacks. */
 #ifndef REPLICA_REPLICA_PRIVATE_H
 #define REPLICA_REPLICA_PRIVATE_H
 
@@ -80,7 +79,8 @@ struct barrier {
 };
 TAILQ_HEAD(barrier_list, barrier);
 
-/* A disk request of the library, while raft_uv has it, or (failed) until we close. */
+/* A request of libraft to append to the log. It exists while raft_uv works on it. If it fails,
+ * it stays until the replica closes. */
 struct append {
     TAILQ_ENTRY(append) link;
     struct raft_io_append request; /* raft_uv's */
@@ -118,27 +118,32 @@ struct outgoing {
 };
 TAILQ_HEAD(outgoing_list, outgoing);
 
-/* What a node has shown to have on its disk: rollback.c. */
+/* The most that another node has reported to have on its disk (rollback.c). */
 struct peer_mark {
-    uint8_t storage[STORAGE_UUID_BYTES]; /* of the data directory that has shown it */
+    /* the UUID of the data directory that these values are about */
+    uint8_t storage[STORAGE_UUID_BYTES];
     uint64_t boot, term, held;
 };
 
 struct peer {
     struct replica_peer config;
     bool up;
-    uint32_t feature_level;                 /* that it said it supports, when the link came up */
-    uint64_t contact_ms;                    /* of a leader's follower: last answer in this term */
+    uint32_t feature_level; /* the highest that it supports, by its HELLO */
+    /* on the leader: when this peer last answered in this term */
+    uint64_t contact_ms;
     uint64_t complaint_ms, complaint_count; /* rate limit of the log */
-    uint64_t snapshot_sent_ms;              /* to it, in this term as leader; 0: none */
-    bool snapshot_lost;                     /* it can't have got that one */
-    uint8_t storage[STORAGE_UUID_BYTES];    /* as our log has it, committed or not; 0: it hasn't */
+    /* when this leader last sent it a snapshot in this term, or 0 */
+    uint64_t snapshot_sent_ms;
+    bool snapshot_lost; /* that snapshot can't have arrived */
+    /* its UUID by our log, committed or not; zeros if the log has none */
+    uint8_t storage[STORAGE_UUID_BYTES];
     struct peer_mark mark;
-    uint64_t boot;         /* by the HELLO of its present link */
-    uint64_t refused_boot; /* that one was in an older term than it had been; 0: none */
-    bool went_back;        /* it was refused for it, and hasn't been let in since */
-    bool takes_notes;      /* its version does */
-    struct wire_note told; /* over the present link */
+    uint64_t boot; /* by the HELLO of its present link */
+    /* the boot number under which the peer showed a lower term than before, or 0 */
+    uint64_t refused_boot;
+    bool went_back;        /* it was refused for lost data, and hasn't been accepted since */
+    bool takes_notes;      /* both versions know PEERS_MESSAGE_NOTE */
+    struct wire_note told; /* the last note sent to it over the present link */
 };
 
 enum leadership_phase {
@@ -156,7 +161,8 @@ struct leadership {
     uint64_t retry_ms; /* PROPOSE: not before */
 };
 
-/* LEVEL: the heir has not everything yet. RAFT: the library is at it. */
+/* In TRANSFER_LEVEL, the next leader is still catching up with the log. In TRANSFER_RAFT,
+ * libraft is handing the leadership over. */
 enum transfer_phase { TRANSFER_NONE, TRANSFER_LEVEL, TRANSFER_RAFT };
 enum stop_phase { STOP_NO, STOP_WANTED, STOP_CLOSING };
 
@@ -197,12 +203,13 @@ struct replica {
     /* disk requests (raft_io.c, watch.c) */
     struct append_list appends, refused;
     struct snapshot_put put;
-    uint64_t next_index;                              /* of the next entry to append */
-    uint64_t read_snapshot_index, read_snapshot_term; /* of the one that is being sent; else 0 */
-    uint64_t truncations; /* an append that began before one doesn't raise the mark */
+    uint64_t next_index; /* of the next entry to append */
+    /* of the snapshot that is being sent; the index is 0 otherwise */
+    uint64_t read_snapshot_index, read_snapshot_term;
+    uint64_t truncations; /* counts truncations; an append from before one doesn't raise the mark */
     uint64_t pool_empty_since_ms;
     struct wire_part part;       /* scratch */
-    struct outgoing_list unsent; /* muted: to be completed in the next turn */
+    struct outgoing_list unsent; /* messages that weren't sent; the next turn completes them */
     uint64_t outgoing_count;
 
     /* loaded.c */
@@ -225,11 +232,12 @@ struct replica {
 
     /* members.c */
     struct raft_change change;
-    bool change_raft, change_done;     /* the library is at one; its end has to be told */
+    /* libraft is making a change; the callback of a finished change is due */
+    bool change_raft, change_done;
     replica_change_cb change_callback; /* NULL: nobody waits */
     void *change_context;
     enum error_code change_code;
-    uint64_t promote_ms, nodes_ms; /* not before */
+    uint64_t promote_ms, nodes_ms; /* the earliest times of the next promotion and the next NODES */
     bool nodes_proposed;
 
     /* transfer.c */
@@ -241,20 +249,21 @@ struct replica {
     enum transfer_phase transfer_phase;
     uint64_t transfer_end_ms;
     bool transfer_done;
-    struct report *own_report; /* one, or NULL: to be delivered to ourselves */
+    /* the leader's own report, for its on_report; NULL before the first */
+    struct report *own_report;
     bool has_own_report;
     struct report *received_report;
 
     struct leadership leadership;
     struct raft_barrier own_barrier;
     bool own_barrier_active;
-    uint32_t internal_count; /* of our own proposals without outcome */
+    uint32_t internal_count; /* the replica's own proposals that haven't ended */
     bool role_known;
     unsigned short seen_state; /* for the log */
     uint64_t seen_term;
 
     /* the hastened election (leadership.c) */
-    uint64_t lost_leader; /* whose link broke; 0: none */
+    uint64_t lost_leader; /* the leader whose link broke, or 0 */
     uint32_t hasten_count;
 
     /* machine.c */
@@ -266,7 +275,7 @@ struct replica {
     /* failing and stopping */
     bool failed, failure_told;
     struct error failure;
-    struct error start_error; /* the reason behind a library code */
+    struct error start_error; /* the real reason when a callback makes raft_start fail */
     enum stop_phase stop;
     void (*closed)(void *);
     void *closed_context;
@@ -298,12 +307,12 @@ enum error_code replica_check_names(const char *cluster, const char *node, struc
 enum error_code replica_check_peers(const char *cluster, const char *node,
                                     const struct replica_peer *peers, uint32_t peer_count,
                                     struct error *error);
-/* The library's code and words as ours. */
+/* Converts an error code and text of libraft into our error. */
 enum error_code replica_raft_error(struct error *error, int code, const char *words);
-/* The same of a failed raft_init, with what the directory or the machine needs. */
+/* Like replica_raft_error, for a failed raft_init. Adds what the directory or the machine needs. */
 enum error_code replica_unusable_directory(struct error *error, int code, const char *words,
                                            const char *directory);
-/* The library's words about a failed write, or better ones. */
+/* Returns libraft's text about a failed write, or advice instead if the cause is known. */
 const char *replica_disk_words(const char *words);
 
 /* raft_io.c */
@@ -318,27 +327,29 @@ void replica_send(struct replica *replica, uint64_t id, enum peers_message type,
                   size_t size_bytes);
 void replica_on_message(uint64_t id, enum peers_message type, const uint8_t *payload,
                         size_t size_bytes, void *context);
-/* What can't come from a peer that follows the rules, given our own state. NULL: nothing. */
+/* Returns why a correct peer can't have sent this message, given this node's state. Returns NULL
+ * if the message is plausible. */
 const char *replica_find_impossible(struct replica *replica, const struct raft_message *message,
                                     uint64_t from);
 
 /* guards.c */
-/* To the library, as it can take it. Takes over the message's memory. */
+/* Gives a message to libraft, after the corrections of guards.c. Takes over the message's
+ * memory. */
 void replica_deliver(struct replica *replica, struct raft_message *message);
 void replica_deliver_held(struct replica *replica);
 void replica_drop_held(struct replica *replica);
 void replica_deliver_own_report(struct replica *replica);
 
 /* heap.c */
-/* The library doesn't survive its own want of memory (libraft 0.22.1, legacy.c): an entry whose
- * writing it can't begin is freed twice and stays in its list of terms, and messages are left out.
- * So from here on that ends the process, which starts again from its disk. What we allocate for the
- * library, where it may be large, is malloc's: there the lack is an error. */
+/* Makes a failed allocation inside libraft end the process, which then starts again from its
+ * disk. libraft 0.22.1 can't handle such a failure (legacy.c): it frees an entry twice, keeps it
+ * in its list of terms, and omits messages. Large buffers that we allocate for libraft come from
+ * malloc, and their failure is an ordinary error. */
 void replica_heap_set(void);
 
 /* machine.c */
 void replica_machine_init(struct replica *replica);
-/* An entry that was loaded: replica_note_storage() of its commands. */
+/* Calls replica_note_storage for each command of an entry that was loaded from disk. */
 void replica_note_entry(struct replica *replica, const struct raft_buffer *entry);
 /* Decodes the entry's commands, in their order, up to the first that can't be decoded. */
 enum error_code replica_each_command(const struct raft_buffer *entry,
@@ -384,10 +395,12 @@ void replica_on_hasten(uv_timer_t *timer);
 void replica_resend_snapshots(struct replica *replica);
 
 /* hello.c */
-/* Whose disk a command of the log names. Noted at the start: long before it is known again what is
- * committed, an empty disk could vote. */
+/* Remembers the storage UUIDs that a command NODES gives for the peers. This is done for the
+ * whole log at the start. Otherwise a peer with an empty disk could vote before this node learns
+ * which entries are committed. */
 void replica_note_storage(struct replica *replica, const struct command *command);
-/* NODES were applied: nobody may have known of our disk when we were let in. */
+/* Fails the replica if the state has another storage UUID for this node. The peers may have
+ * accepted this node before they knew the committed UUID. */
 void replica_check_own_storage(struct replica *replica);
 void replica_fill_hello(struct peer_hello *hello, void *context);
 enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct error *reason,
@@ -396,16 +409,19 @@ void replica_on_refused(uint64_t id, enum peers_refusal refusal, const char *rea
 
 /* rollback.c */
 enum error_code replica_open_peer_marks(struct replica *replica, struct error *error);
-/* Whether it shows less than it did, and must be refused for it. */
+/* Returns whether the peer's HELLO shows that it has lost data, and the peer must be refused for
+ * that. */
 bool replica_has_gone_back(struct replica *replica, const struct peer_hello *hello,
                            struct error *reason);
-/* The link to it is up. */
+/* Called when the link to the peer has come up. */
 void replica_greet(struct replica *replica, struct peer *peer, const struct peer_hello *hello);
-/* False: nothing of what it says counts, and its link ends. */
+/* Returns false if the peer has forgotten a term that it was in. Its message must then be
+ * dropped, and its link is closed. */
 bool replica_believes(struct replica *replica, struct peer *peer,
                       const struct raft_message *message);
 void replica_receive_note(struct replica *replica, struct peer *peer, const struct wire_note *note);
-/* What is new of it, to whoever is linked. */
+/* Tells each linked peer this node's term and how much committed log it holds, if either has
+ * risen. */
 void replica_send_notes(struct replica *replica);
 
 /* watch.c */

@@ -1,30 +1,29 @@
-/* A node whose data directory was put back from an older copy (a snapshot of its machine, backup
- * software) has forgotten whom it voted for and what it acknowledged. It would vote twice in a
- * term, and be counted for entries that it has lost.
+/* Detects a peer whose data directory was restored from an older copy, such as a snapshot of its
+ * machine. Such a node has forgotten its votes and acknowledgements. It could vote twice in a
+ * term, or be counted for entries that it has lost.
  *
- * So each node keeps on its own disk, of every other one, the most that it has shown to have on
- * its disk. A data directory only ever gains in these three:
+ * So each node stores, for every peer, the highest values that the peer has shown of three
+ * numbers. None of them ever falls in an intact data directory:
  *
- *   boot  is raised durably before the process says anything (storage.c);
- *   term  is durable before a message carries it (libraft stores it first);
- *   held  is how much of the log is committed and on its disk, by its own word (struct wire_note).
- *         What is committed is never truncated, and a snapshot that is installed reaches beyond it,
- *         so its log never again ends before that.
+ *   boot  is raised durably before the process sends anything (storage.c).
+ *   term  is durable before a message carries it, because libraft stores it first.
+ *   held  is how much of the log is committed and on the peer's disk (struct wire_note). Committed
+ *         entries are never truncated, and an installed snapshot reaches beyond them.
  *
- * Whoever shows less has another directory than it had: nothing else leads there, so no healthy
- * node can be ended for it. What might look like it is left out:
+ * A peer that shows a lower value must have an older directory, so no healthy node is refused.
+ * These cases could look similar, and are excluded:
  *
- *   - Entries that aren't committed may be truncated or lost: they don't count as held. Nor does
- *     the leader's word for what is committed, which may run ahead of its own disk.
- *   - A snapshot is composed in one term and may leave in a later one, and an answer to a pre-vote
- *     tells the term that it was asked about: neither tells its sender's term.
- *   - A HELLO isn't older than what its node has said: that came over the last link, which one of
- *     the two has ended before it was written. (One that comes late, over a connection that was
- *     given up for the present link, may be; but there nobody hears the refusal.)
- *   - Another directory (it has another UUID) begins anew.
- *   - What we remember may be old: the last second is lost with the machine's power (slots.h), our
- *     own directory may have been put back, an older version may have run meanwhile. Then less is
- *     known, and showing more than is known is no offence. */
+ *   - Uncommitted entries may be truncated or lost, so they don't count as held. Nor does the
+ *     leader's commit index, which may be ahead of the leader's own disk.
+ *   - A snapshot may be composed in one term and sent in a later one, and the answer to a pre-vote
+ *     carries the candidate's term. So neither message shows its sender's term.
+ *   - A HELLO is never older than the peer's other messages, because those came over the previous
+ *     link, which had ended before the HELLO was written. A late HELLO on an abandoned connection
+ *     may be older, but nobody receives its refusal.
+ *   - For a directory with another UUID, the stored values start again at zero.
+ *   - The stored values may be too low: a power failure loses the last second (slots.h), this
+ *     node's own directory may have been restored, or an older version may have run meanwhile.
+ *     That is harmless, because a peer may always show higher values. */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -34,7 +33,7 @@
 
 #define MARKS_MAGIC UINT64_C(0x6e6f63747561504d)
 #define MARK_WORDS 6                         /* id, UUID (two), boot, term, held */
-#define MARKS_WORDS (PEERS_MAX * MARK_WORDS) /* zeros behind the last */
+#define MARKS_WORDS (PEERS_MAX * MARK_WORDS) /* unused words are zero */
 #define NOTES_LEVEL 2                        /* versions of this feature level take notes */
 
 _Static_assert(MARKS_WORDS <= SLOTS_WORD_MAX, "all peers fit into a slot");
@@ -79,8 +78,8 @@ static void write_marks(struct replica *replica) {
     }
 }
 
-/* Whether those who have all that they had are a majority without that one. Where a majority was
- * put back, refusing one after the other would leave no group at all. */
+/* Returns whether the voters that have lost no data are a majority without the peer `one`. If a
+ * majority was restored from older copies, refusing each of them would leave no working group. */
 static bool can_do_without(struct replica *replica, const struct peer *one) {
     const struct raft_configuration *members = &replica->raft.configuration;
     uint32_t voters = 0;
@@ -95,7 +94,8 @@ static bool can_do_without(struct replica *replica, const struct peer *one) {
     return 2 * whole > voters;
 }
 
-/* It shows less than it did. False: it is taken as it is. */
+/* For a peer that has lost data: returns true if the peer must be refused. If the group needs
+ * the peer for a majority, forgets the peer's stored values and returns false. */
 static bool refuse(struct replica *replica, struct peer *peer) {
     peer->went_back = can_do_without(replica, peer);
     if (!peer->went_back) {
@@ -158,7 +158,8 @@ void replica_send_notes(struct replica *replica) {
     }
 }
 
-/* The note goes first: before anything that it says could count. */
+/* Sends this node's note before any other message, so that the peer can check this node before
+ * it counts a vote or an acknowledgement. */
 void replica_greet(struct replica *replica, struct peer *peer, const struct peer_hello *hello) {
     if (memcmp(peer->mark.storage, hello->storage_uuid, STORAGE_UUID_BYTES) != 0) {
         peer->mark = (struct peer_mark){0};
@@ -173,7 +174,9 @@ void replica_greet(struct replica *replica, struct peer *peer, const struct peer
     }
 }
 
-/* It was in that term, and holds so much (0: it doesn't say), when it sent this. */
+/* Records that the peer has sent a message in `term`, and holds the log up to `held` (0 if the
+ * message doesn't say). Returns false if the peer is refused because it was in a higher term
+ * before. */
 static bool has_shown(struct replica *replica, struct peer *peer, raft_term term, raft_index held) {
     struct peer_mark *mark = &peer->mark;
     if (term < mark->term && refuse(replica, peer)) {

@@ -1,3 +1,5 @@
+/* A small file of numbers with two checksummed copies, which a thread syncs each second (see
+ * slots.h). */
 #include "slots.h"
 
 #include <assert.h>
@@ -12,7 +14,7 @@
 
 #define SLOT_COUNT 2
 #define SLOT_BYTES 512 /* a sector: written whole or not at all by most disks */
-#define HEAD_WORDS 2   /* magic, sequence; the check comes behind the owner's words */
+#define HEAD_WORDS 2   /* magic and sequence; the checksum follows the owner's words */
 #define SLOT_WORDS (SLOT_BYTES / sizeof(uint64_t))
 
 _Static_assert(HEAD_WORDS + SLOTS_WORD_MAX + 1 == SLOT_WORDS, "a slot is a sector");
@@ -27,7 +29,8 @@ static uint64_t check_of(const uint64_t words[], size_t count) {
     return hash;
 }
 
-/* In this machine's byte order: a data directory doesn't move between machines while running. */
+/* The words are stored in this machine's byte order, because a data directory doesn't move
+ * between machines while it is in use. */
 bool slots_write(struct slots *slots, const uint64_t words[]) {
     uint64_t slot[SLOT_WORDS] = {slots->magic, slots->sequence + 1};
     size_t count = HEAD_WORDS + slots->word_count;

@@ -31,19 +31,20 @@ struct slots {
     pthread_cond_t wake;
 };
 
-/* Opens <directory>/<name> and starts the helper thread. `words`: what the newest whole slot says;
- * zeros where there is no file yet. ERROR_CORRUPT: neither slot is whole. Then it is open all the
- * same, with zeros, and it is the owner's to go on with that or to close it. */
+/* Opens <directory>/<name> and starts the helper thread. Fills `words` from the newest intact
+ * slot, or with zeros if the file is new. Returns ERROR_CORRUPT if neither slot is intact. The
+ * file is then open anyway and `words` are zeros, and the caller decides whether to continue or
+ * to close it. */
 enum error_code slots_open(struct slots *slots, const char *directory, const char *name,
                            uint64_t magic, uint64_t words[], uint32_t word_count,
                            struct error *error);
-/* All words. False: can't be written (errno). */
+/* Writes all words. Returns false, with errno set, if the write fails. */
 bool slots_write(struct slots *slots, const uint64_t words[]);
 /* What was written is on the disk when this returns. */
 bool slots_sync(struct slots *slots);
 /* Whether a sync in the background failed. */
 bool slots_failed(const struct slots *slots);
-/* Syncs and ends the thread. Takes a closed one. */
+/* Ends the thread, syncs the file and closes it. Does nothing if the file is already closed. */
 void slots_close(struct slots *slots);
 
 #endif

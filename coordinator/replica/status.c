@@ -1,4 +1,5 @@
-/* What others ask: roles, places in the log, and when a quorum was last heard. */
+/* Reports the replica's status: its role, its positions in the log, and when it last heard from
+ * a quorum. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,7 +27,8 @@ static int compare_descending(const void *a, const void *b) {
     return left < right ? 1 : left > right ? -1 : 0;
 }
 
-/* A leader: the moment since which a majority, itself included, has answered. */
+/* On the leader: returns the latest time since which a majority of the voters, including the
+ * leader, has answered. */
 static uint64_t majority_contact_ms(struct replica *replica) {
     uint64_t contacts_ms[NODE_MAX] = {0};
     uint32_t voters = 0;
@@ -45,7 +47,7 @@ static uint64_t majority_contact_ms(struct replica *replica) {
 void replica_note_answer(struct replica *replica, struct peer *peer) {
     peer->contact_ms = clock_boottime_ms(replica->clock);
     if (raft_state(&replica->raft) == RAFT_LEADER) {
-        replica->heard_ms = majority_contact_ms(replica); /* it counts on after a step-down */
+        replica->heard_ms = majority_contact_ms(replica); /* still needed after stepping down */
     }
 }
 
@@ -64,8 +66,9 @@ static void read_peers(struct replica *replica, struct replica_status *status) {
     }
 }
 
-/* A new leader doesn't know how much was committed before its term until an entry of its own is:
- * what it says of commits counts from its LEADER on. */
+/* A new leader doesn't know how much was committed before its term until an entry of its own is
+ * committed. So a follower trusts the leader's commit index only after it has applied that
+ * term's command LEADER. */
 static bool follower_is_caught_up(const struct replica *replica,
                                   const struct replica_status *status) {
     return status->role == REPLICA_FOLLOWER && status->leader_id != 0 &&
@@ -74,7 +77,8 @@ static bool follower_is_caught_up(const struct replica *replica,
            status->applied_log_index >= replica->heard_commit;
 }
 
-/* After a loss of power the mark may be lower than the log that was loaded. */
+/* After a power failure, the high-water mark may be lower than the end of the log that was
+ * loaded. */
 static uint64_t durable_log_index(const struct replica *replica) {
     uint64_t loaded = replica->truncations == 0 ? replica->loaded_log_index : 0;
     return replica->mark.index > loaded ? replica->mark.index : loaded;

@@ -1,3 +1,4 @@
+/* Makes, locks and checks a node's data directory, and keeps its file `meta` (see storage.h). */
 #include "storage.h"
 
 #include <assert.h>
@@ -29,8 +30,7 @@ enum error_code storage_path(const char *directory, const char *name, char path[
     return ERROR_OK;
 }
 
-/* Like storage_path, but it can't fail, because set_directory has checked the directory's length.
- */
+/* Like storage_path, but can't fail, because set_directory has checked the path's length. */
 static void path_of(const struct storage *storage, const char *name, char path[PATH_MAX]) {
     enum error_code code = storage_path(storage->directory, name, path, NULL);
     assert(code == ERROR_OK);
@@ -51,8 +51,8 @@ static enum error_code sync_directory(const char *directory, struct error *error
     return code;
 }
 
-/* The pid in the lock file is only for the message: the kernel's lock is what counts, so that one
- * left by a dead process is no obstacle. */
+/* The pid in the lock file serves only for the error message. The kernel's flock is the real
+ * lock, so a file that a dead process has left is no obstacle. */
 static enum error_code take_lock(struct storage *storage, struct error *error) {
     char path[PATH_MAX];
     char pid[LOCK_TEXT_MAX] = "";
@@ -84,7 +84,8 @@ static enum error_code take_lock(struct storage *storage, struct error *error) {
     return ERROR_OK;
 }
 
-/* What a file system or an earlier, refused start may have put there doesn't count. */
+/* Returns false for entries that may be in an empty directory: those of the file system, and the
+ * lock file of an earlier start that was refused. */
 static bool entry_counts(const char *name) {
     return !text_equal(name, ".") && !text_equal(name, "..") && !text_equal(name, "lock") &&
            !text_equal(name, "lost+found");
@@ -137,7 +138,8 @@ static enum error_code write_meta(const struct storage *storage, struct error *e
     return code;
 }
 
-/* Takes the line "<key> <value>\n" off *at; its value, or NULL. */
+/* If the text at *at begins with the line "<key> <value>", advances *at and returns the value.
+ * Otherwise returns NULL. */
 static char *take_line(char **at, const char *key) {
     char *line = *at;
     char *end = strchr(line, '\n');
@@ -315,7 +317,8 @@ enum replica_stage replica_stage_of(const char *directory) {
     return is_new ? REPLICA_STAGE_BOOTSTRAPPED : REPLICA_STAGE_OTHER;
 }
 
-/* A directory without meta: say which of the three cases it is. */
+/* Returns the error for a directory without `meta`, which may be unreadable, empty, or filled
+ * with other files. */
 static enum error_code explain_missing_meta(const char *directory, struct error *error) {
     bool is_empty = false;
     enum error_code code = check_is_missing_or_empty(directory, &is_empty, error);

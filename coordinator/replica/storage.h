@@ -1,16 +1,18 @@
 /* The data directory of one node:
  *
- *   lock        held (flock) while a process uses the directory; its pid, for people
- *   meta        what the directory is: text lines, written whole and renamed into place
- *   high-water  the highest log index that this node vouched for (replica/mark.h)
- *   peer-marks  what the other nodes have shown to hold (replica/rollback.c)
+ *   lock        locked (flock) while a process uses the directory; holds that process's pid
+ *   meta        which node the directory belongs to; text lines, replaced atomically
+ *   high-water  the highest log index that this node may have acknowledged (replica/mark.h)
+ *   peer-marks  what the other nodes have reported to hold (replica/rollback.c)
  *   routes      the last routing answers of the endpoints (endpoints/routes.h)
  *   raft/       libraft's log segments, snapshots, term and vote
  *
- * The storage UUID is made with the directory and never changes: a wiped directory under an old
- * name shows by it. Whoever makes a log anew draws a new one. The boot number goes up durably
- * before each start, so that (node, boot) names one process for ever: it is the time of the start,
- * which a directory that was put back from a copy doesn't use again. */
+ * Each new directory gets a random storage UUID, which never changes. So the peers notice a node
+ * that was wiped and kept its name.
+ *
+ * The boot number is raised durably before each start, so that a node and a boot number identify
+ * one process. The number is the time of the start, so even a directory that was restored from a
+ * copy doesn't repeat a number. */
 #ifndef REPLICA_STORAGE_H
 #define REPLICA_STORAGE_H
 
@@ -26,7 +28,7 @@
 #define STORAGE_PATH_SIZE 768 /* libraft's own limit for raft/ is a little higher */
 
 enum storage_origin {
-    STORAGE_BOOTSTRAPPED, /* its log begins with the group's: an empty one is a loss */
+    STORAGE_BOOTSTRAPPED, /* made with the group's first entry, so an empty log means lost data */
     STORAGE_JOINED,       /* began empty: the leader sends everything */
     STORAGE_ORIGIN_COUNT
 };
@@ -48,12 +50,13 @@ struct storage {
 /* Makes the directory (mode 0700) if it isn't there, and locks it. ERROR_EXISTS: it holds something
  * already. ERROR_CONFLICT: another process is at it. */
 enum error_code storage_create(struct storage *storage, const char *directory, struct error *error);
-/* Last step of making one: from here on it is a data directory. A new UUID is drawn. */
+/* The last step of making a data directory: draws a new UUID and writes `meta`. */
 enum error_code storage_write_first_meta(struct storage *storage, const char *cluster,
                                          const char *node, uint64_t node_id,
                                          enum storage_origin origin, struct error *error);
 
-/* The one after `boot`, at that time. Where the clock was wrong it still rises. */
+/* Returns the next boot number. That is the wall time, or boot + 1 if the clock is behind or out
+ * of range. */
 static inline uint64_t storage_next_boot(uint64_t boot, uint64_t wall_ms) {
     return wall_ms > boot && wall_ms < TIME_MAX_MS ? wall_ms : boot + 1;
 }

@@ -1,9 +1,10 @@
-/* Leadership, handed over (Raft dissertation, 3.10).
+/* Hands the leadership to another node, the heir (Raft dissertation, 3.10).
  *
- * libraft tells the heir to stand as soon as everything was *sent* to it, once; an heir that is
- * still writing ignores that, and nobody leads on until an election timeout has passed. So nothing
- * new is proposed from the wish on, and the library is asked only when the heir has confirmed all.
- */
+ * libraft tells the heir to start an election as soon as the whole log was sent to it, and tells
+ * it only once. An heir that is still writing those entries ignores the message, and the group
+ * then has no leader until an election timeout passes. So this file refuses new proposals as
+ * soon as a transfer is requested, and asks libraft only after the heir has acknowledged the
+ * whole log. */
 #include <assert.h>
 
 #include "replica_private.h"
@@ -15,7 +16,7 @@ static raft_index match_of(struct replica *replica, uint64_t id) {
     return raft_match_index(&replica->raft, id, &match) == 0 ? match : 0;
 }
 
-/* Who has the most of the log, and is there; 0: nobody. */
+/* Returns the linked peer that has acknowledged the most of the log, or 0 if no peer is linked. */
 static uint64_t choose_heir(struct replica *replica) {
     uint64_t best = 0;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -40,7 +41,8 @@ static void on_transfer_done(struct raft_transfer *request) {
     finish(replica, replica_known_leader(replica) == replica->heir ? ERROR_OK : ERROR_TIMEOUT);
 }
 
-/* Each turn: is the heir level now? */
+/* Called in each turn of the loop. Asks libraft for the transfer once the heir has the whole
+ * log. */
 void replica_pass_on(struct replica *replica) {
     if (replica->transfer_phase != TRANSFER_LEVEL) {
         return;
@@ -73,13 +75,14 @@ void replica_transfer(struct replica *replica, uint64_t id, replica_transfer_cb 
         finish(replica, ERROR_NOT_FOUND);
         return;
     }
-    replica_flush(replica); /* what came before it still goes out */
+    replica_flush(replica); /* proposals from before this call are still submitted */
     replica->transfer_phase = TRANSFER_LEVEL;
     replica->transfer_end_ms = clock_boottime_ms(replica->clock) + LEVEL_MAX_MS;
     replica_wake(replica);
 }
 
-/* The library keeps the request until it is closed; the caller needn't wait for that. */
+/* Gives a waiting caller the result ERROR_UNKNOWN. libraft would keep the request until it is
+ * closed. */
 void replica_abandon_transfer(struct replica *replica) {
     if (replica->transfer_phase != TRANSFER_NONE) {
         replica->transfer_code = ERROR_UNKNOWN;

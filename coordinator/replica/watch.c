@@ -1,8 +1,9 @@
-/* The disk, as far as libraft doesn't tell: raft_uv answers a failed write by waiting and trying
- * again, with the failed request forgotten for most purposes. So each 100 ms: has a write been
- * outstanding for too long, did raft_uv note an error, have the prepared segments run out with no
- * room to make more? Any of it ends this process with a clear line (fail-stop): a node that hangs
- * on is worse than one that is gone, since its followers keep waiting for it. */
+/* Watches for disk failures that libraft doesn't report, because raft_uv retries a failed write
+ * for ever. Every 100 ms this file checks whether a write has taken too long, whether raft_uv
+ * has noted an error, and whether there is no room for a new log segment.
+ *
+ * Each of these ends the process with a clear message. A node that hangs is worse than a dead
+ * one, because its followers keep waiting for it. */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -15,7 +16,7 @@
 #define SNAPSHOT_STALL_MS 60000
 #define NO_ROOM_PATIENCE_MS 1000 /* a short lack may be a snapshot's temporary file */
 #define SEGMENT_KIB (8 * 1024)   /* raft_uv's size of a segment; io.capacity counts KiB */
-/* What a file system needs for one, at the most. */
+/* The most space that a file system needs for one segment. */
 #define SEGMENT_ROOM_KIB (SEGMENT_KIB + 1024)
 
 static uint64_t free_bytes(const struct replica *replica) {
@@ -37,8 +38,8 @@ static void fail_full(struct replica *replica) {
                  replica->storage.directory, strerror(ENOSPC), free_bytes(replica) / 1024);
 }
 
-/* raft_uv keeps two segments ready, and makes a new one when one is taken into use. None ready for
- * a while means that it can't. */
+/* raft_uv keeps two empty segments ready, and makes another whenever it uses one. If none has
+ * been ready for a while, raft_uv can't make any. */
 static void check_segments(struct replica *replica, uint64_t now_ms) {
     if (replica->io.capacity >= SEGMENT_KIB) {
         replica->pool_empty_since_ms = 0;
@@ -63,7 +64,8 @@ static void check_appends(struct replica *replica, uint64_t now_ms) {
     if (oldest == NULL || oldest->withheld) {
         return;
     }
-    /* Not at once: the words may be of something else, and this write is about to end. */
+    /* Wait a little before failing, because the error text may be about another request, and
+     * this write may be about to succeed. */
     if (replica->io.errmsg[0] != '\0' && now_ms - oldest->begun_ms >= ERROR_PATIENCE_MS) {
         replica_fail(replica, ERROR_IO, "data directory %s: can't write the log: %s",
                      replica->storage.directory, replica_disk_words(replica->io.errmsg));

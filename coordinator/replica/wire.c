@@ -27,7 +27,7 @@
 #define HEAD_BYTES 4
 #define ENTRY_HEAD_BYTES 13
 #define APPEND_HEAD_BYTES (HEAD_BYTES + 4 * 8 + 4)
-#define VERSION_MAX 8 /* the library counts single steps; it knows 1 and 2 today */
+#define VERSION_MAX 8 /* libraft raises a message's version by one at a time, and is at 2 */
 
 static void put_head(struct buffer *to, const struct raft_message *message, uint8_t version,
                      uint8_t flags) {
@@ -116,8 +116,9 @@ static void encode_vote_result(const struct raft_message *message, struct buffer
     field_put_number(head, args->capacity, 2);
 }
 
-/* To a sender of an older term libraft answers without setting last_log_index (0.22.1). That one
- * steps down by the answer's term and never looks at it; it has to get the answer, though. */
+/* When libraft 0.22.1 answers a sender with an older term, it leaves last_log_index
+ * uninitialized. The sender ignores that field, but needs the answer's term to step down. So a
+ * value that the decoder would refuse is replaced by 0. */
 static void encode_append_result(const struct raft_message *message, struct buffer *head) {
     const struct raft_append_entries_result *args = &message->append_entries_result;
     raft_index last = args->last_log_index <= WIRE_INDEX_MAX ? args->last_log_index : 0;
@@ -230,7 +231,8 @@ static enum error_code broken(struct error *error, const char *what) {
     return error_set(error, ERROR_PROTOCOL, "Raft message: %s", what);
 }
 
-/* Fills entries' heads and returns the size of their data, or reader->failed. */
+/* Decodes the heads of the entries, and returns the total size of their data. Sets
+ * reader->failed if a head is invalid. */
 static size_t decode_entry_heads(struct field_reader *reader, struct raft_append_entries *args) {
     size_t data_bytes = 0;
     uint64_t least_term = args->prev_log_term;
@@ -239,7 +241,7 @@ static size_t decode_entry_heads(struct field_reader *reader, struct raft_append
         entry->term = take_count(reader);
         entry->buf.len = (size_t)field_take_number(reader, 4);
         entry->type = (enum raft_entry_type)field_take_number(reader, 1);
-        /* Terms never go back in a log, nor beyond the sender's. */
+        /* The terms in a log never decrease, and none exceeds the sender's term. */
         if (reader->failed || entry->term == 0 || entry->term < least_term ||
             entry->term > args->term || entry->type < RAFT_COMMAND || entry->type > RAFT_CHANGE ||
             entry->buf.len == 0 || entry->buf.len % 8 != 0 ||

@@ -1,8 +1,9 @@
-/* Raft's messages as bytes: our own format, so that every field of a peer is checked before the
- * library, which asserts on what it doesn't expect, sees it. Pure; big-endian; described in wire.c.
+/* Our own encoding of Raft's messages, which wire.c describes. libraft fails an assertion on
+ * unexpected values, so the decoder checks every field from a peer first. These functions do no
+ * I/O.
  *
- * Memory handed to the library comes from malloc (heap.c), in the shape that raft.h asks for: the
- * entries in one array, their data in one block that every entry names as its `batch`. */
+ * Decoded entries come from malloc, in the shape that raft.h requires: one array of entries, and
+ * one block for all their data, which every entry names as its `batch`. */
 #ifndef REPLICA_WIRE_H
 #define REPLICA_WIRE_H
 
@@ -30,9 +31,9 @@ struct wire_part {
     uint32_t entry_count; /* entries that went in */
 };
 
-/* Encodes a message, but of an APPEND_ENTRIES only as many entries from place `first` on as fit
- * (one at least, when there is one): call again for the rest, which is a message of its own. False:
- * a type that is not known, data over a limit, or no memory. */
+/* Encodes a message. For APPEND_ENTRIES, encodes only as many entries from index `first` on as
+ * fit, and at least one if there is any. Call it again for the rest, which becomes a message of
+ * its own. Returns false for an unknown type, for data over a limit, or if memory is short. */
 bool wire_encode(const struct raft_message *message, uint32_t first, struct wire_part *ret_part);
 
 /* Checks and decodes. Fills all but server_id and server_address. On success the library's memory
@@ -44,8 +45,8 @@ void wire_release(struct raft_message *message);
 
 /* What a node has on its disk, in a message of its own (PEERS_MESSAGE_NOTE). */
 struct wire_note {
-    raft_term term;  /* its own */
-    raft_index held; /* of the log: all up to there is committed and on its disk */
+    raft_term term;  /* the sender's current term */
+    raft_index held; /* the log up to this index is committed and on the sender's disk */
 };
 
 #define WIRE_NOTE_BYTES 17

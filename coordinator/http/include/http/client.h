@@ -1,9 +1,10 @@
-/* HTTP requests on libcurl's multi interface and a libuv loop.
+/* HTTP requests on libcurl's multi interface and a libuv loop. Nothing blocks, because libcurl
+ * resolves names on its own threads.
  *
- * Nothing blocks: names are resolved by libcurl's own threads. HTTP/1.1 only, and an `effect` gets
- * a fresh connection that nobody uses afterwards: on a reused one, or over HTTP/2, libcurl sends a
- * request again by itself. No redirects; a proxy from the environment (HTTPS_PROXY, NO_PROXY) or
- * from struct http_tls. Source: libcurl's CURLOPT_PREREQFUNCTION page. */
+ * On a reused connection, or over HTTP/2, libcurl may send a request a second time by itself. So
+ * only HTTP/1.1 is used, and a request that changes something (`effect`) gets a connection of
+ * its own. Redirects aren't followed. A proxy comes from the environment (HTTPS_PROXY, NO_PROXY)
+ * or from struct http_tls. Source: libcurl's CURLOPT_PREREQFUNCTION page. */
 #ifndef HTTP_CLIENT_H
 #define HTTP_CLIENT_H
 
@@ -21,14 +22,15 @@
 #define HTTP_CLIENT_CALL_MAX 256 /* at once */
 #define HTTP_CLIENT_RETRY_AFTER_MAX_MS ((uint32_t)3600 * 1000)
 
-/* Of one server that has certificates of its own. PEM texts; NULL: the client's own CA
- * certificates, no client certificate, the URL's host. A key with a passphrase is refused
- * (DENIED). */
+/* The TLS settings for one server. `ca`, `certificate` and `key` are PEM texts. NULL members
+ * mean the client's own CA certificates, no client certificate, and the URL's host as the
+ * server's name. A key with a passphrase is refused (DENIED). */
 struct http_tls {
     const char *ca, *certificate, *key;
-    const char *server_name; /* to be found in the certificate; NO_PROXY is asked for it, too */
-    const char *proxy;       /* http://HOST:PORT; NULL: by the environment, but not to loopback */
-    bool insecure;           /* whoever answers */
+    /* the name that the certificate must have; NO_PROXY is also matched against it */
+    const char *server_name;
+    const char *proxy; /* http://HOST:PORT; NULL: by the environment, but not to loopback */
+    bool insecure;     /* don't check the server's certificate */
 };
 
 struct http_request {
@@ -43,16 +45,16 @@ struct http_request {
     uint64_t deadline_boottime_ms; /* no byte of the request leaves after it; 0: none */
     bool direct;                   /* never through a proxy (link-local services) */
     bool connect_only; /* ends when the connection stands, without an error and with status 0 */
-    const struct http_tls *tls; /* NULL: as the client */
+    const struct http_tls *tls; /* NULL for the client's defaults */
 };
 
 struct http_response {
     /* OK: there is an HTTP reply, of any status. Else UNAVAILABLE (couldn't connect), TIMEOUT,
      * PROTOCOL, LIMIT, CANCELLED ... */
     struct error error;
-    bool sent; /* the connection stood and the request began to leave: it may have arrived */
+    bool sent; /* the request began to be sent, so it may have arrived */
     long status;
-    const char *body; /* not NUL-terminated by promise; "" when empty */
+    const char *body; /* don't rely on a NUL at its end; "" when empty */
     size_t body_size_bytes;
     bool has_date;
     uint64_t date_wall_ms;   /* the server's clock, from its Date header */
@@ -73,8 +75,8 @@ enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, c
 void http_client_send(struct http_client *http, const struct http_request *request,
                       http_response_cb on_response, void *context);
 
-/* For a caller that can't make its request: on_response fires as it would for one, with this error.
- */
+/* Calls on_response later with this error, as if a request had failed. This is for a caller that
+ * can't build its request. */
 void http_client_fail(struct http_client *http, const struct error *error,
                       http_response_cb on_response, void *context);
 
@@ -86,7 +88,8 @@ void http_client_close(struct http_client *http, void (*on_closed)(void *context
  * services (169.254.0.0/16, fd00:ec2::/32); https:// for all. The base may have a path, no query.
  * INVALID says what is wrong, without the URL: it may hold a secret. */
 enum error_code http_check_url(const char *url, bool allow_link_local, struct error *error);
-/* A loopback address (IPv6 in brackets) or `localhost`; or, likewise, one of those services. */
+/* Returns true for a loopback address (IPv6 in brackets) and for `localhost`. With
+ * allow_link_local, also returns true for the addresses of AWS's local services. */
 bool http_host_is_local(const char *host, bool allow_link_local);
 
 #endif

@@ -1,12 +1,13 @@
-/* Frames: how messages are cut out of a stream of bytes. Pure; no I/O.
+/* Frames divide a stream of bytes into messages. These functions do no I/O.
  *
  *     0        1        2                 4                                   8
  *     +--------+--------+--------+--------+--------+--------+--------+--------+----------...
  *     |version | type   | flags (0)       | size of the payload, big-endian   | payload
  *     +--------+--------+--------+--------+--------+--------+--------+--------+----------...
  *
- * A parser accepts only the types that it was given and checks a header whole before it takes any
- * memory for the payload. After an error a parser is done for: close the connection. */
+ * A parser accepts only the types that it was given. It checks the whole header before it
+ * allocates memory for the payload. After an error the parser can't continue, so close the
+ * connection. */
 #ifndef NET_FRAME_H
 #define NET_FRAME_H
 
@@ -69,21 +70,22 @@ struct frame_parser {
     uint64_t types;
     uint32_t snapshot_max_bytes;
     uint8_t header[FRAME_HEADER_BYTES];
-    uint8_t header_bytes; /* of the header, so many are there */
+    uint8_t header_bytes; /* how many bytes of the header have arrived */
     bool failed;
     bool feeding;
     struct buffer payload;
 };
 
-/* `types`: FRAME_SETs that this side accepts now. snapshot_max_bytes 0: FRAME_SNAPSHOT_MAX_BYTES.
- */
+/* `types` is the set of accepted types, made with FRAME_SET. If snapshot_max_bytes is 0,
+ * FRAME_SNAPSHOT_MAX_BYTES applies. */
 void frame_parser_init(struct frame_parser *parser, uint64_t types, uint32_t snapshot_max_bytes);
 void frame_parser_finish(struct frame_parser *parser);
-/* From the next frame on. May be called in a frame's callback. */
+/* Changes the accepted types from the next frame on. May be called in a frame's callback. */
 void frame_parser_set_types(struct frame_parser *parser, uint64_t types);
 
-/* A whole frame; the payload is valid during the call only. False: stop, drop the rest of the
- * input (the connection is being closed). Must not finish the parser. */
+/* Receives a complete frame. The payload is valid only during the call. Returning false drops
+ * the rest of the input, for a connection that is closing. The callback must not call
+ * frame_parser_finish. */
 typedef bool (*frame_callback)(enum frame_type type, const uint8_t *payload, size_t size_bytes,
                                void *context);
 
@@ -92,7 +94,7 @@ typedef bool (*frame_callback)(enum frame_type type, const uint8_t *payload, siz
 enum error_code frame_parser_feed(struct frame_parser *parser, const void *bytes, size_t size_bytes,
                                   frame_callback callback, void *context, struct error *error);
 
-/* The payload's limit of a type; 0 also for types that there are not. */
+/* Returns the largest payload of a type, or 0 for an unknown type. */
 uint32_t frame_max_bytes(enum frame_type type);
 const char *frame_type_text(unsigned type); /* "?" when there is none */
 /* Asserts that the size is within FRAME_SNAPSHOT_MAX_BYTES or the type's limit. */

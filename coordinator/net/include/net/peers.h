@@ -1,14 +1,14 @@
-/* The links of one node to its peers: one mutual-TLS connection per pair, kept up for ever.
+/* The links of one node to its peers. Each pair of nodes keeps one mutual-TLS connection open.
  *
- * The node with the lower numeric id dials; the other accepts. After the TLS handshake both say
- * HELLO, and each may refuse the other: a link is up only when both have accepted. A broken link is
- * dialled again with jittered backoff; names are resolved again each time, off the loop, and the
- * last addresses known are used while the resolver is silent. A new connection of a peer takes the
- * place of its old one.
+ * The node with the lower numeric id dials, and the other accepts. After the TLS handshake both
+ * send a HELLO, and each may refuse the other. A link is up only when both have accepted. A
+ * broken link is dialled again with jittered backoff. The peer's name is resolved again each
+ * time, on another thread; if the lookup is slow, the last known addresses are used. A new
+ * connection from a peer replaces its old one.
  *
- * What a peer sends is bounded and checked here as far as frames and HELLO go; payloads of messages
- * are the owner's to check. Everything belongs to the loop's thread; callbacks come on it, and may
- * call any function here. */
+ * This module checks the frames and the HELLO of a peer. Its owner must check the payloads of
+ * other messages. All functions and callbacks run on the loop's thread, and a callback may call
+ * any function here. */
 #ifndef NET_PEERS_H
 #define NET_PEERS_H
 
@@ -36,11 +36,13 @@ enum {
     PEERS_BACKOFF_MAX_MS = 2000,
     PEERS_HELLO_DEADLINE_MS = 3000, /* TLS handshake done -> link up */
     PEERS_PING_INTERVAL_MS = 1000,
-    PEERS_SILENCE_MAX_MS = 5000, /* not a byte for so long: the link is dead */
-    PEERS_RESOLVE_WAIT_MS = 1000 /* then the addresses known from before are tried */
+    PEERS_SILENCE_MAX_MS = 5000, /* a link that receives nothing for so long is closed */
+    /* If a name lookup takes longer, the last known addresses are dialled. */
+    PEERS_RESOLVE_WAIT_MS = 1000
 };
 
-/* Who a node says it is, and what it remembers. Own HELLO: filled anew before each handshake. */
+/* Who a node says it is, and what its data directory holds. A node fills in its own HELLO again
+ * for each handshake. */
 struct peer_hello {
     char cluster[TLS_NAME_SIZE];
     char node[TLS_NAME_SIZE];
@@ -76,7 +78,7 @@ const char *peers_refusal_text(enum peers_refusal refusal);
 
 /* The least feature_level in a hello of a node that knows PASSED and ANSWERED. */
 #define PEERS_PASSES_LEVEL 2
-#define PEERS_INCIDENTS_LEVEL 3 /* ... and the leader's list of incidents */
+#define PEERS_INCIDENTS_LEVEL 3 /* the same for INCIDENTS */
 
 /* The messages that owners exchange; values are of enum frame_type. Limits: net/frame.h. */
 enum peers_message {
@@ -85,7 +87,8 @@ enum peers_message {
     PEERS_MESSAGE_REPORT = 18,
     PEERS_MESSAGE_NOTE = 19,
     PEERS_MESSAGE_LEASE = 20,
-    /* Only to a peer whose hello has PEERS_PASSES_LEVEL: another would break the link. */
+    /* Send these two only to a peer whose HELLO has at least PEERS_PASSES_LEVEL. An older peer
+     * would close the link. */
     PEERS_MESSAGE_PASSED = 21,
     PEERS_MESSAGE_ANSWERED = 22,
     PEERS_MESSAGE_INCIDENTS = 23 /* likewise, PEERS_INCIDENTS_LEVEL */
@@ -95,16 +98,17 @@ struct peers_callbacks {
     /* Fills incarnation, storage_uuid, boot, last_log_index, feature_level, version; the rest is
      * filled already. */
     void (*fill_hello)(struct peer_hello *hello, void *context);
-    /* Does the owner accept that node? PEERS_REFUSAL_NONE, or why not, with a sentence for the
-     * people at the other side in reason->message. The names and the certificate have been checked
-     * before. NULL: all are accepted. */
+    /* Decides whether to accept the node. Returns PEERS_REFUSAL_NONE, or a refusal with its
+     * explanation in reason->message, which the other node logs. The names and the certificate
+     * have already been checked. If this member is NULL, every node is accepted. */
     enum peers_refusal (*check_hello)(const struct peer_hello *hello, struct error *reason,
                                       void *context);
-    /* A peer refuses us. A node refused for its storage or log must stop. */
+    /* Called when a peer refuses this node. A node that is refused for its storage or log must
+     * stop. */
     void (*on_refused)(uint64_t peer, enum peers_refusal refusal, const char *reason,
                        void *context);
-    /* Up, with what the peer said; or down (hello NULL), at once at FIN or RST. Alternates,
-     * beginning with up. */
+    /* Called when a link comes up (with the peer's HELLO) or goes down (`hello` is NULL). A FIN
+     * or RST is reported at once. For each peer the calls alternate, beginning with up. */
     void (*on_link)(uint64_t peer, bool up, const struct peer_hello *hello, void *context);
     /* A message, within the limits of its type; the payload is valid during the call only. */
     void (*on_message)(uint64_t peer, enum peers_message type, const uint8_t *payload,
@@ -153,8 +157,8 @@ void peers_send(struct peers *peers, uint64_t peer, enum peers_message type,
                 const uv_buf_t *buffers, size_t buffer_count, peers_sent_callback sent,
                 void *context);
 
-/* Ends the link, if it is up: on_link comes before this returns. It is dialled again, and HELLO is
- * where a peer is turned away for good. */
+/* Closes the link if it is up, and calls on_link before returning. The link is then dialled
+ * again. To keep a peer out, refuse it in check_hello. */
 void peers_disconnect(struct peers *peers, uint64_t peer, const char *why);
 
 struct peers_link {
@@ -173,13 +177,13 @@ struct peers_link {
 /* False: no such peer. */
 bool peers_link(const struct peers *peers, uint64_t peer, struct peers_link *ret_link);
 
-/* New connections use the new identity. Links whose peer it doesn't believe any more (revoked,
- * other CA) are closed. */
+/* New connections use the new identity. Existing links are closed if the peer's certificate
+ * isn't valid under the new identity, for example because it is revoked. */
 void peers_set_identity(struct peers *peers, struct tls_identity *identity);
 
-/* Closes everything; then calls `closed` (may be NULL) and frees the peers. Of the other callbacks
- * only `sent` ones still come. Takes effect at once, but never calls back from inside. Also for
- * peers that were never started. Once. */
+/* Closes all links, frees the peers, and calls `closed` (which may be NULL) from the loop. Until
+ * then only `sent` callbacks are called, and none from inside this call. Call this function
+ * once, whether or not the peers were started. */
 void peers_close(struct peers *peers, void (*closed)(void *context), void *context);
 
 #endif

@@ -58,7 +58,7 @@ struct resolver_host {
     struct resolver_job *job; /* NULL: no lookup under way */
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if libuv lacks memory or a file descriptor. */
 struct resolver *resolver_create(uv_loop_t *loop, const struct clock *clock,
                                  const struct resolver_options *options);
 /* Frees the resolver, then calls on_closed from the loop. Release all hosts first, and don't call
@@ -72,7 +72,7 @@ void resolver_host_release(struct resolver_host *host);
 /* The last lookup succeeded, at most ttl_ms ago. */
 bool resolver_host_is_fresh(const struct resolver_host *host, uint64_t now_ms, uint64_t ttl_ms);
 /* Starts a lookup, or joins the one under way. on_done fires once, later, from the loop, unless the
- * wait is cancelled. False: out of memory or threads, and nobody waits. */
+ * wait is cancelled. Returns false, without waiting, if no thread can be started. */
 bool resolver_wait(struct resolver_host *host, struct resolver_wait *wait);
 void resolver_wait_cancel(struct resolver_wait *wait); /* fine when it doesn't wait */
 
@@ -100,7 +100,7 @@ struct resolver_lookup {
 };
 
 /* Calls back once, from the loop, unless the lookup is cancelled. A lookup that is under way goes
- * on unchanged. ERROR_UNAVAILABLE: no memory or thread. */
+ * on unchanged. Returns ERROR_UNAVAILABLE if no thread can be started. */
 enum error_code resolver_lookup_start(struct resolver *resolver, struct resolver_lookup *lookup,
                                       const char *name, uint16_t port, resolver_callback callback,
                                       void *context, struct error *error);

@@ -59,15 +59,17 @@ enum error_code tls_stream_write(struct tls_stream *stream, const uv_buf_t *buff
 /* Output that the kernel has not taken yet. */
 size_t tls_stream_buffered_bytes(const struct tls_stream *stream);
 
-/* Ends it now; what waits is dropped. No on_ready or on_data any more; on_closed comes later, never
- * from inside this call. May be called in any callback and again, except after on_closed. */
+/* Closes the stream now, and drops unsent output. on_ready and on_data aren't called any more.
+ * on_closed is called later, never from inside this call. This function may be called from any
+ * callback, and repeatedly, until on_closed. */
 void tls_stream_close(struct tls_stream *stream);
-/* Ends it politely: what waits is sent, then the other side's end is awaited, both within
- * TLS_STREAM_LINGER_MS, so that the last words arrive. No on_data any more. */
+/* Closes the stream so that its last output arrives: sends the waiting output, and then waits
+ * for the other side to close. Both steps together take at most TLS_STREAM_LINGER_MS. on_data
+ * isn't called any more. */
 void tls_stream_finish(struct tls_stream *stream);
 
-/* False: no on_data until true again (the kernel's buffers fill, and the other side waits). While
- * it is false the other side's end isn't noticed either. */
+/* Pauses or resumes the calls of on_data. During a pause the kernel's buffers fill, so the other
+ * side has to wait, and a close by the other side isn't noticed. */
 void tls_stream_set_reading(struct tls_stream *stream, bool reading);
 
 /* Who is at the other side; NULL before on_ready. */
@@ -83,7 +85,8 @@ struct tls_listener;
 struct tls_listener_options {
     const char *host; /* numeric: "0.0.0.0", "::", "127.0.0.1" */
     uint16_t port;    /* 0: the kernel chooses, see tls_listener_port */
-    /* Connections at once that haven't proved who they are; the oldest makes room. 0: 64 */
+    /* The most connections that haven't authenticated yet. Beyond that, the oldest is closed. 0
+     * means 64. */
     unsigned max_unauthenticated;
     /* Connections at once in all; more are closed at once. 0: 1024 */
     unsigned max_connections;
@@ -91,8 +94,8 @@ struct tls_listener_options {
     /* A stream with a verified other side. Must call tls_stream_attach or tls_stream_close. */
     void (*on_stream)(struct tls_listener *listener, struct tls_stream *stream,
                       const struct tls_peer *peer, void *context);
-    /* A connection ended before it proved anything. For a log line (limit its rate); may be NULL.
-     */
+    /* Called if a connection ends before it has authenticated. The owner should limit the rate
+     * at which it logs this. May be NULL. */
     void (*on_rejected)(struct tls_listener *listener, const char *address,
                         const struct error *error, void *context);
     void *context;

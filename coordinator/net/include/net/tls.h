@@ -1,16 +1,20 @@
-/* TLS identities: who we are, whom we believe, and who the other side proved to be.
+/* A TLS identity holds our certificate and key, and the CAs that we trust.
  *
- * TLS 1.3 only and always mutual. A certificate says who its holder is by exactly one URI in its
- * subjectAltName:
+ * All connections use TLS 1.3, and both sides present a certificate. A certificate names its
+ * holder by exactly one URI in its subjectAltName:
  *     noctua://<cluster>/node/<id>
  *     noctua://<cluster>/user/<name>?role=viewer|operator|admin
  *     noctua://<cluster>/user/<name>?role=operator&owner=<owner>&owner=<owner>
- * and must allow clientAuth; a node's, which also accepts links, serverAuth, too. A directory holds
- * one identity: ca.pem                 whom we believe (several certificates: during a change of
- * the CA) node.pem node.key      (kind node) or user.pem user.key (kind user) crl.pem optional;
- * then a revoked certificate is refused, and an expired list refuses everybody (fail closed) and
- * says so An identity is immutable and counted: to renew, load the directory again and hand the new
- * one around; links that stand keep what they have (peers_set_identity checks them again). */
+ * Every certificate must allow clientAuth. A node's must also allow serverAuth.
+ *
+ * A directory holds one identity:
+ *     ca.pem               the trusted CAs (several while the CA is being replaced)
+ *     node.pem, node.key   or, for a user, user.pem and user.key
+ *     crl.pem              an optional revocation list. If it has expired, all are refused.
+ *
+ * An identity is immutable and reference-counted. To renew it, load the directory again and pass
+ * the new identity to its users. Open connections keep the old identity, but peers_set_identity
+ * checks their peers again. */
 #ifndef NET_TLS_H
 #define NET_TLS_H
 
@@ -26,7 +30,7 @@ struct tls_identity;
 
 enum tls_kind { TLS_KIND_NODE, TLS_KIND_USER };
 
-/* In the order of what they may: a greater one includes the smaller. */
+/* Each role may do everything that the roles before it may do. */
 enum tls_role { TLS_ROLE_NONE, TLS_ROLE_VIEWER, TLS_ROLE_OPERATOR, TLS_ROLE_ADMIN };
 
 /* What a verified certificate says. */
@@ -34,10 +38,11 @@ struct tls_peer {
     enum tls_kind kind;
     enum tls_role role; /* TLS_ROLE_NONE for a node */
     char cluster[TLS_NAME_SIZE];
-    char name[TLS_NAME_SIZE];     /* id of the node, or name of the user */
-    char owners[TLS_OWNERS_SIZE]; /* "platform,web": whose services an operator may act on; "": all
-                                   */
-    int64_t not_after_ms;         /* wall clock */
+    char name[TLS_NAME_SIZE]; /* id of the node, or name of the user */
+    /* The owners whose services an operator may act on, such as "platform,web". An empty text
+     * allows all services. */
+    char owners[TLS_OWNERS_SIZE];
+    int64_t not_after_ms; /* wall clock */
 };
 
 /* Loads and checks the identity in `directory`: every file readable, the key private to its owner
@@ -53,12 +58,12 @@ void tls_identity_unref(struct tls_identity *identity); /* takes NULL; safe from
 
 /* Our own certificate. Valid as long as the identity. */
 const struct tls_peer *tls_identity_self(const struct tls_identity *identity);
-/* Whole days until our certificate, or (if sooner) the revocation list, expires; negative: since.
- */
+/* Returns the whole days until our certificate or the revocation list expires, whichever is
+ * sooner. The result is negative after the expiry. */
 int64_t tls_identity_days_left(const struct tls_identity *identity, uint64_t wall_ms);
 
 const char *tls_role_text(enum tls_role role);
-/* Whether "platform,web" has it. */
+/* Returns whether a list such as "platform,web" contains `owner`. */
 bool tls_owners_include(const char *owners, const char *owner);
 /* Parses the URI of a certificate (see above); every part is checked. */
 enum error_code tls_peer_parse_uri(const char *uri, struct tls_peer *ret_peer, struct error *error);

@@ -50,7 +50,8 @@ struct replica_peer {
 /* Raft's id of a node: the first 63 bits of SHA-256 over cluster and name; never 0. */
 uint64_t replica_node_id(const char *cluster, const char *name);
 
-/* What nodes hand to each other: for the users who ask them; and what the leader has paged. */
+/* What replica_pass sends: an operator's request to the leader, the leader's answer, or the
+ * leader's list of incidents for which it has raised alarms. */
 enum replica_passed { REPLICA_REQUEST, REPLICA_ANSWER, REPLICA_INCIDENTS };
 
 struct replica_callbacks {
@@ -59,10 +60,12 @@ struct replica_callbacks {
      * CLOCK_BOOTTIME when this process proposed it; 0: another one did, or in an earlier term. */
     void (*on_applied)(void *context, uint64_t index, const struct command *command,
                        enum core_error result, uint64_t proposed_ms);
-    /* true: the barrier of the own term and then the own LEADER entry are applied, so that acting
-     * is allowed. false: it is over. They alternate, beginning with true. */
+    /* `leads` is true once this node has applied the barrier and the command LEADER of its own
+     * term, and so may act as the leader. It is false when that leadership ends. The calls
+     * alternate, beginning with true. */
     void (*on_leadership)(void *context, bool leads, uint64_t term);
-    /* From another node or from this one, while this one leads. Valid during the call. */
+    /* Called on the leader with the report of any node, including its own. The report is valid
+     * only during the call. */
     void (*on_report)(void *context, const struct report *report);
     /* The leader's answer to a report that asked for leases. Valid during the call. */
     void (*on_lease)(void *context, const struct lease_answer *answer);
@@ -71,9 +74,9 @@ struct replica_callbacks {
                       size_t size_bytes);
     /* The link to that node broke: what was passed to it may be lost, and so may its answers. */
     void (*on_link_lost)(void *context, uint64_t id);
-    /* A snapshot replaced the whole state: forget what was derived from the old one. */
+    /* A snapshot has replaced the whole state. Discard whatever was derived from the old state. */
     void (*on_restored)(void *context);
-    /* Once; see the top. */
+    /* Called at most once, when the replica has failed (see the top of this file). */
     void (*on_failed)(void *context, const struct error *error);
     /* The report of the node that this one follows. May be NULL. Valid during the call. */
     void (*on_leader_report)(void *context, const struct report *report);
@@ -142,8 +145,9 @@ void replica_propose(struct replica *replica, const struct command *command,
 typedef void (*replica_barrier_cb)(void *context, enum error_code error);
 void replica_barrier(struct replica *replica, replica_barrier_cb callback, void *context);
 
-/* Hands leadership to a node (0: any that is close). ERROR_OK when it took over, ERROR_NOT_LEADER,
- * ERROR_NOT_FOUND, ERROR_TIMEOUT. Until then proposals get ERROR_NOT_LEADER. */
+/* Hands the leadership to node `id`. If `id` is 0, the linked peer with the most of the log is
+ * chosen. The callback gets ERROR_OK once that node has taken over, or ERROR_NOT_LEADER,
+ * ERROR_NOT_FOUND or ERROR_TIMEOUT. Until then, proposals get ERROR_NOT_LEADER. */
 typedef void (*replica_transfer_cb)(void *context, enum error_code error);
 void replica_transfer(struct replica *replica, uint64_t id, replica_transfer_cb callback,
                       void *context);
@@ -158,14 +162,14 @@ bool replica_add(struct replica *replica, uint64_t id, replica_change_cb callbac
 bool replica_remove(struct replica *replica, uint64_t id, replica_change_cb callback,
                     void *context);
 
-/* To the leader as this node knows it (itself included: on_report from the loop, later). Best
- * effort: an unsent older one is replaced. */
+/* Sends the report to the leader, without a guarantee of delivery. A newer report replaces one
+ * that is still waiting. If this node leads, on_report is called later from the loop. */
 void replica_send_report(struct replica *replica, const struct report *report);
 
 /* On the leader: to every other node (on_leader_report). Best effort. */
 void replica_spread_report(struct replica *replica, const struct report *report);
 
-/* To the node that asked, another one than this. Best effort. */
+/* Sends the answer to the other node that asked for leases, without a guarantee of delivery. */
 void replica_send_lease(struct replica *replica, uint64_t id, const struct lease_answer *answer);
 
 /* To another node; its on_passed gets it. ERROR_UNAVAILABLE: there is no link. ERROR_UNSUPPORTED:
@@ -176,9 +180,9 @@ enum error_code replica_pass(struct replica *replica, uint64_t id, enum replica_
 /* Never NULL; changes in place. */
 const struct state *replica_state(const struct replica *replica);
 
-/* The state after all entries that the log had at the start, committed or not: to be shown, never
- * to act on. The caller frees it. NULL: replica_state is as new, or a leader has replaced some of
- * those entries. */
+/* Builds the state after all entries that the log had at the start, committed or not. That state
+ * may be shown, but never acted on. The caller frees it. *ret_state is NULL if replica_state is
+ * at least as new, or if a leader has replaced some of those entries. */
 enum error_code replica_read_loaded(struct replica *replica, struct state **ret_state,
                                     struct error *error);
 
@@ -186,8 +190,8 @@ enum error_code replica_read_loaded(struct replica *replica, struct state **ret_
  * Cached until the state changes. */
 void replica_digest(struct replica *replica, uint64_t *ret_index, uint8_t digest[32]);
 
-/* A renewed certificate, or a new revocation list: new links take it, links that it no longer
- * believes are closed. */
+/* Uses a renewed certificate or revocation list for new links. Closes the links whose peers
+ * aren't valid under the new identity. */
 void replica_set_identity(struct replica *replica, struct tls_identity *identity);
 
 enum replica_role { REPLICA_UNAVAILABLE, REPLICA_FOLLOWER, REPLICA_CANDIDATE, REPLICA_LEADER };
@@ -221,7 +225,8 @@ struct replica_status {
 
 void replica_read_status(struct replica *replica, struct replica_status *ret_status);
 
-/* No room for another segment of the log. An idle node runs on; one that has to write may stop. */
+/* Returns whether the disk lacks room for another log segment. An idle node keeps running then,
+ * but a node that has to write may stop. */
 bool replica_disk_is_full(const struct replica *replica);
 
 #endif

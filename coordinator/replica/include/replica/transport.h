@@ -1,6 +1,7 @@
-/* How a replica reaches its peers. Normally the TLS links of net/peers.h (replica/links.c); tests
- * and simulation bring their own, which may delay, drop, cut or reorder between pairs. The words
- * are those of net/peers.h, so that a transport is a thin thing. */
+/* How a replica reaches its peers. The daemon uses the TLS links of net/peers.h
+ * (replica/links.c). Tests and the simulator supply their own transport, which may delay, drop,
+ * cut or reorder messages. The interface uses the types of net/peers.h, so that a transport
+ * needs little code. */
 #ifndef REPLICA_TRANSPORT_H
 #define REPLICA_TRANSPORT_H
 
@@ -31,8 +32,8 @@ struct replica_transport {
     uint64_t (*round_trip_us)(struct replica_transport *transport, uint64_t peer);
     /* May be NULL. */
     void (*set_identity)(struct replica_transport *transport, struct tls_identity *identity);
-    /* Also when never started. After `closed`, called from the loop, nothing is called any more and
-     * the transport may be freed. All `sent` have come before. Once. */
+    /* Call this once, whether or not the transport was started. `closed` is called from the loop
+     * after all `sent` callbacks. No callback follows it, and the transport may then be freed. */
     void (*close)(struct replica_transport *transport, void (*closed)(void *context),
                   void *context);
 };
