@@ -35,22 +35,15 @@ enum error_code http_check_url(const char *url, bool allow_link_local, struct er
         curl_url_get(parts, CURLUPART_SCHEME, &scheme, 0) != CURLUE_OK ||
         curl_url_get(parts, CURLUPART_HOST, &host, 0) != CURLUE_OK) {
         code = error_set(error, ERROR_INVALID, "this is not a URL");
-        goto cleanup;
-    }
-    if (curl_url_get(parts, CURLUPART_USER, &user, 0) == CURLUE_OK ||
-        curl_url_get(parts, CURLUPART_QUERY, &query, 0) == CURLUE_OK ||
-        curl_url_get(parts, CURLUPART_FRAGMENT, &fragment, 0) == CURLUE_OK) {
+    } else if (curl_url_get(parts, CURLUPART_USER, &user, 0) == CURLUE_OK ||
+               curl_url_get(parts, CURLUPART_QUERY, &query, 0) == CURLUE_OK ||
+               curl_url_get(parts, CURLUPART_FRAGMENT, &fragment, 0) == CURLUE_OK) {
         code = error_set(error, ERROR_INVALID, "an endpoint has no user, query or fragment");
-        goto cleanup;
-    }
-    bool plain = strcmp(scheme, "http") == 0;
-    if (!plain && strcmp(scheme, "https") != 0) {
+    } else if (strcmp(scheme, "http") != 0 && strcmp(scheme, "https") != 0) {
         code = error_set(error, ERROR_INVALID, "only http and https work here");
-    } else if (plain && !http_host_is_local(host, allow_link_local)) {
+    } else if (strcmp(scheme, "http") == 0 && !http_host_is_local(host, allow_link_local)) {
         code = error_set(error, ERROR_INVALID, "http is for this machine only, use https");
     }
-
-cleanup:
     curl_free(scheme);
     curl_free(host);
     curl_free(user);

@@ -151,19 +151,6 @@ static int make_directory(const struct noctuad *node, bool bootstrap) {
     return EXIT_SUCCESS;
 }
 
-static int start_and_run(struct noctuad *node) {
-    struct error error = {ERROR_OK, ""};
-    enum error_code code = node_first_start(node, &error);
-    if (code == ERROR_OK) {
-        return node_run(node);
-    }
-    if (code == ERROR_CANCELLED) {
-        return EXIT_SUCCESS;
-    }
-    node_log_and_page_failure(node, &error);
-    return EXIT_FAILURE;
-}
-
 static int run_daemon(struct noctuad *node, const char *path) {
     node->loop = uv_default_loop();
     node->config_path = path;
@@ -174,7 +161,15 @@ static int run_daemon(struct noctuad *node, const char *path) {
     log_configure(node->config.log.level, node->config.log.format, node->config.node);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)curl_global_init(CURL_GLOBAL_DEFAULT);
-    int status = start_and_run(node);
+    struct error error = {ERROR_OK, ""};
+    int status = EXIT_SUCCESS;
+    enum error_code code = node_first_start(node, &error);
+    if (code == ERROR_OK) {
+        status = node_run(node);
+    } else if (code != ERROR_CANCELLED) {
+        node_log_and_page_failure(node, &error);
+        status = EXIT_FAILURE;
+    }
     if (status == EXIT_SUCCESS) {
         (void)uv_loop_close(node->loop);
     }

@@ -6,7 +6,6 @@
  * restarts the process. */
 #include "node.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -52,20 +51,16 @@ static void on_watchdog(uv_timer_t *timer) {
     supervisor_notify("WATCHDOG=1");
 }
 
-static void start_watchdog(struct noctuad *node) {
+void node_notify_ready(struct noctuad *node) {
     const char *period = getenv("WATCHDOG_USEC");
     const char *owner = getenv("WATCHDOG_PID");
     uint64_t period_us, pid;
     bool ours =
         owner == NULL || (text_to_u64(owner, 1, UINT64_MAX, &pid) && pid == (uint64_t)getpid());
+    supervisor_notify("READY=1");
     if (ours && period != NULL && text_to_u64(period, 2000, UINT64_MAX, &period_us)) {
         (void)uv_timer_start(&node->watchdog_timer, on_watchdog, 0, period_us / 2000);
     }
-}
-
-void node_notify_ready(struct noctuad *node) {
-    supervisor_notify("READY=1");
-    start_watchdog(node);
     node_notify_status(node);
 }
 

@@ -3,7 +3,6 @@
  * it over. */
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/allocate.h"
 #include "net/resolver.h"

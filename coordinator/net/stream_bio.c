@@ -39,18 +39,12 @@ static long bio_control(BIO *bio, int command, long number, void *pointer) {
     return command == BIO_CTRL_FLUSH || command == BIO_CTRL_DUP ? 1 : 0;
 }
 
-static int bio_create(BIO *bio) {
-    BIO_set_init(bio, 1);
-    return 1;
-}
-
 static void make_method(void) {
     method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "stream");
     if (method != NULL) {
         BIO_meth_set_read_ex(method, bio_read);
         BIO_meth_set_write_ex(method, bio_write);
         BIO_meth_set_ctrl(method, bio_control);
-        BIO_meth_set_create(method, bio_create);
     }
 }
 
@@ -59,6 +53,7 @@ BIO *stream_bio_create(struct stream_bio *ends) {
     BIO *bio = method != NULL ? BIO_new(method) : NULL;
     if (bio != NULL) {
         BIO_set_data(bio, ends);
+        BIO_set_init(bio, 1);
     }
     return bio;
 }

@@ -2,13 +2,11 @@
  * net/tls.h). */
 #include "net/tls.h"
 
-#include <assert.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 
 #include <openssl/err.h>
@@ -287,18 +285,13 @@ enum error_code tls_identity_load(const char *directory, enum tls_kind kind, con
     struct tls_identity *identity = allocate_zeroed(sizeof *identity);
     atomic_init(&identity->references, 1);
     identity->crl_end_ms = INT64_MAX;
-    enum error_code code = make_context(identity, error);
-    if (code == ERROR_OK) {
-        code = load_ca(identity, directory, error);
-    }
-    if (code == ERROR_OK) {
-        code = load_crl(identity, directory, error);
-    }
-    if (code == ERROR_OK) {
-        code = load_certificate(identity, directory, name, error);
-    }
-    if (code == ERROR_OK) {
-        code = load_key(identity, directory, name, error);
+    enum error_code code = ERROR_OK;
+    if (make_context(identity, error) != ERROR_OK ||
+        load_ca(identity, directory, error) != ERROR_OK ||
+        load_crl(identity, directory, error) != ERROR_OK ||
+        load_certificate(identity, directory, name, error) != ERROR_OK ||
+        load_key(identity, directory, name, error) != ERROR_OK) {
+        code = error->code;
     }
     if (code == ERROR_OK && identity->self.kind != kind) {
         code = error_set(error, ERROR_INVALID, "%s/%s.pem is a %s's certificate", directory, name,

@@ -50,16 +50,6 @@ static void *write_thread(void *argument) {
     return NULL;
 }
 
-static void read_content(const char *path, struct buffer *content) {
-    struct error error;
-    char *bytes = NULL;
-    size_t size_bytes = 0;
-    if (file_read(path, content->limit_bytes, &bytes, &size_bytes, &error) == ERROR_OK) {
-        (void)buffer_append(content, bytes, size_bytes);
-        file_forget(bytes, size_bytes);
-    }
-}
-
 static void free_file(struct background_file *file) {
     pthread_cond_destroy(&file->wake);
     pthread_mutex_destroy(&file->mutex);
@@ -80,7 +70,12 @@ enum error_code background_file_create(const char *directory, const char *name,
         free_file(file);
         return code;
     }
-    read_content(file->path, content);
+    char *bytes = NULL;
+    size_t size_bytes = 0;
+    if (file_read(file->path, content->limit_bytes, &bytes, &size_bytes, NULL) == ERROR_OK) {
+        (void)buffer_append(content, bytes, size_bytes);
+        file_forget(bytes, size_bytes);
+    }
     *ret_file = file;
     return ERROR_OK;
 }

@@ -11,7 +11,6 @@
  * the order of the configuration. That avoids split votes, and a follower that still believes in
  * the leader would refuse its vote. These elections begin with a pre-vote, so they do no harm if
  * the leader is alive. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/log.h"
@@ -39,10 +38,9 @@ static void end_leadership(struct replica *replica) {
 static void log_role(struct replica *replica) {
     raft_term term = raft_current_term(&replica->raft);
     unsigned short state = replica->raft.state;
-    if (!replica->role_known || state != replica->seen_state || term != replica->seen_term) {
+    if (state != replica->seen_state || term != replica->seen_term) {
         LOG_EVENT(RAFT_ROLE, LOG_TEXT("role", raft_state_name(state)), LOG_U64("term", term),
                   LOG_U64("last_log_index", raft_last_index(&replica->raft)));
-        replica->role_known = true;
         replica->seen_state = state;
         replica->seen_term = term;
     }

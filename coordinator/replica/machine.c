@@ -4,7 +4,6 @@
  * a failed restore. Instead the replica fails, and from then on sends and applies nothing. */
 #include <assert.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/allocate.h"

@@ -131,10 +131,9 @@ static int io_truncate(struct raft_io *io, raft_index index) {
 }
 
 static void finish_put(struct replica *replica, int status) {
-    struct raft_io_snapshot_put *outer = replica->put.outer;
-    raft_io_snapshot_put_cb callback = replica->put.callback;
+    struct snapshot_put put = replica->put;
     memset(&replica->put, 0, sizeof replica->put);
-    callback(outer, status);
+    put.callback(put.outer, status);
 }
 
 static void on_snapshot_put(struct raft_io_snapshot_put *request, int status) {
@@ -392,11 +391,8 @@ static int io_start(struct raft_io *io, unsigned interval_ms, raft_io_tick_cb ti
 }
 
 static void finish_outgoing(struct outgoing *outgoing) {
-    struct raft_io_send *request = outgoing->request;
-    raft_io_send_cb callback = outgoing->callback;
-    int status = outgoing->status;
+    outgoing->callback(outgoing->request, outgoing->status);
     free(outgoing);
-    callback(request, status);
 }
 
 static void on_sent(enum error_code code, void *context) {

@@ -120,7 +120,7 @@ TAILQ_HEAD(outgoing_list, outgoing);
 
 /* The most that another node has reported to have on its disk (rollback.c). */
 struct peer_mark {
-    /* the UUID of the data directory that these values are about */
+    /* The UUID of the data directory that these values are about. */
     uint8_t storage[STORAGE_UUID_BYTES];
     uint64_t boot, term, held;
 };
@@ -129,17 +129,17 @@ struct peer {
     struct replica_peer config;
     bool up;
     uint32_t feature_level; /* the highest that it supports, by its HELLO */
-    /* on the leader: when this peer last answered in this term */
+    /* On the leader, when this peer last answered in this term. */
     uint64_t contact_ms;
     uint64_t complaint_ms, complaint_count; /* rate limit of the log */
-    /* when this leader last sent it a snapshot in this term, or 0 */
+    /* When this leader last sent the peer a snapshot in this term, or 0. */
     uint64_t snapshot_sent_ms;
     bool snapshot_lost; /* that snapshot can't have arrived */
-    /* its UUID by our log, committed or not; zeros if the log has none */
+    /* The peer's storage UUID according to our log, committed or not; zeros if the log has none. */
     uint8_t storage[STORAGE_UUID_BYTES];
     struct peer_mark mark;
     uint64_t boot; /* by the HELLO of its present link */
-    /* the boot number under which the peer showed a lower term than before, or 0 */
+    /* The boot number under which the peer showed a lower term than before, or 0. */
     uint64_t refused_boot;
     bool went_back;        /* it was refused for lost data, and hasn't been accepted since */
     bool takes_notes;      /* both versions know PEERS_MESSAGE_NOTE */
@@ -204,7 +204,7 @@ struct replica {
     struct append_list appends, refused;
     struct snapshot_put put;
     uint64_t next_index; /* of the next entry to append */
-    /* of the snapshot that is being sent; the index is 0 otherwise */
+    /* The last index and term of the snapshot that is being sent. The index is 0 otherwise. */
     uint64_t read_snapshot_index, read_snapshot_term;
     uint64_t truncations; /* counts truncations; an append from before one doesn't raise the mark */
     uint64_t pool_empty_since_ms;
@@ -232,7 +232,7 @@ struct replica {
 
     /* members.c */
     struct raft_change change;
-    /* libraft is making a change; the callback of a finished change is due */
+    /* change_raft: libraft is making a change. change_done: its callback is due. */
     bool change_raft, change_done;
     replica_change_cb change_callback; /* NULL: nobody waits */
     void *change_context;
@@ -249,7 +249,7 @@ struct replica {
     enum transfer_phase transfer_phase;
     uint64_t transfer_end_ms;
     bool transfer_done;
-    /* the leader's own report, for its on_report; NULL before the first */
+    /* The leader's own report, kept for its callback on_report. NULL before the first. */
     struct report *own_report;
     bool has_own_report;
     struct report *received_report;
@@ -257,9 +257,8 @@ struct replica {
     struct leadership leadership;
     struct raft_barrier own_barrier;
     bool own_barrier_active;
-    uint32_t internal_count; /* the replica's own proposals that haven't ended */
-    bool role_known;
-    unsigned short seen_state; /* for the log */
+    uint32_t internal_count;   /* the replica's own proposals that haven't ended */
+    unsigned short seen_state; /* the role and term that were last logged */
     uint64_t seen_term;
 
     /* the hastened election (leadership.c) */

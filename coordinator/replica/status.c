@@ -6,19 +6,12 @@
 #include "replica_private.h"
 
 static enum replica_role role_of(struct replica *replica) {
-    if (replica_is_mute(replica) || !replica->started) {
-        return REPLICA_UNAVAILABLE;
-    }
-    switch (raft_state(&replica->raft)) {
-    case RAFT_FOLLOWER:
-        return REPLICA_FOLLOWER;
-    case RAFT_CANDIDATE:
-        return REPLICA_CANDIDATE;
-    case RAFT_LEADER:
-        return REPLICA_LEADER;
-    default:
-        return REPLICA_UNAVAILABLE;
-    }
+    static const enum replica_role roles[] = {[RAFT_UNAVAILABLE] = REPLICA_UNAVAILABLE,
+                                              [RAFT_FOLLOWER] = REPLICA_FOLLOWER,
+                                              [RAFT_CANDIDATE] = REPLICA_CANDIDATE,
+                                              [RAFT_LEADER] = REPLICA_LEADER};
+    bool runs = replica->started && !replica_is_mute(replica);
+    return roles[runs ? raft_state(&replica->raft) : RAFT_UNAVAILABLE];
 }
 
 static int compare_descending(const void *a, const void *b) {
