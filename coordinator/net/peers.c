@@ -15,7 +15,7 @@ uint64_t peers_now_ms(const struct peers *peers) {
     return clock_boottime_ms(peers->clock);
 }
 
-static struct link *find_link(const struct peers *peers, uint64_t numeric_id) {
+struct link *peers_find(const struct peers *peers, uint64_t numeric_id) {
     for (size_t i = 0; i < peers->link_count; i++) {
         if (peers->links[i].numeric_id == numeric_id) {
             return (struct link *)&peers->links[i];
@@ -258,7 +258,7 @@ void peers_start(struct peers *peers) {
 void peers_send(struct peers *peers, uint64_t peer, enum peers_message type,
                 const uv_buf_t *buffers, size_t buffer_count, peers_sent_callback sent,
                 void *context) {
-    struct link *link = find_link(peers, peer);
+    struct link *link = peers_find(peers, peer);
     size_t size_bytes = 0;
     size_t limit_bytes = type == PEERS_MESSAGE_SNAPSHOT ? peers->snapshot_max_bytes
                                                         : frame_max_bytes((enum frame_type)type);
@@ -278,14 +278,14 @@ void peers_send(struct peers *peers, uint64_t peer, enum peers_message type,
 }
 
 void peers_disconnect(struct peers *peers, uint64_t peer, const char *why) {
-    const struct link *link = find_link(peers, peer);
+    const struct link *link = peers_find(peers, peer);
     if (link != NULL && link->up != NULL) {
         connection_end(link->up, ERROR_REFUSED, why);
     }
 }
 
 bool peers_link(const struct peers *peers, uint64_t peer, struct peers_link *ret_link) {
-    const struct link *link = find_link(peers, peer);
+    const struct link *link = peers_find(peers, peer);
     if (link == NULL) {
         return false;
     }

@@ -77,6 +77,7 @@ struct peers {
 };
 
 /* peers.c */
+struct link *peers_find(const struct peers *peers, uint64_t numeric_id);
 struct link *peers_find_name(const struct peers *peers, const char *id);
 /* Calls `sent` (may be NULL) from the loop. */
 void peers_complete_later(struct peers *peers, enum error_code code, peers_sent_callback sent,
