@@ -1,19 +1,21 @@
+/* Sends HTTP requests with libcurl, and calls back exactly once for each (see http/client.h). */
 #include "http/client.h"
 
 #include <assert.h>
 #include <curl/curl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/queue.h>
 
+#include "base/allocate.h"
 #include "base/buffer.h"
 #include "base/text.h"
-#include "base/allocate.h"
 #include "http/multi.h"
 #include "tls.h"
 
-#define LOST_AFTER_MS 250 /* beyond a call's own time-out */
+/* A call that libcurl has not ended this long after its timeout counts as lost. */
+#define LOST_AFTER_MS 250
 #define HEADER_VALUE_SIZE HTTP_CLIENT_ETAG_SIZE
 
 struct http_client {
@@ -23,7 +25,7 @@ struct http_client {
     uv_timer_t defer_timer; /* ends calls that never started, and the close */
     uv_timer_t lost_timer;  /* ends calls that libcurl has lost */
     unsigned open_parts;    /* the multi handle and the two timers */
-    struct call *calls;
+    LIST_HEAD(, call) calls;
     uint32_t call_count;
     char ca_file[1024];
     bool closing;
@@ -33,14 +35,14 @@ struct http_client {
 
 struct call {
     struct http_client *http;
-    struct call *next;
+    LIST_ENTRY(call) in_client;
     CURL *easy;
     struct curl_slist *headers;
     struct http_tls_kept tls;
     char curl_text[CURL_ERROR_SIZE];
     struct buffer body;
     bool started;    /* in the multi handle */
-    uint64_t end_ms; /* of the loop's clock: by then libcurl has ended it */
+    uint64_t end_ms; /* by the loop's clock; libcurl should have ended the call before this time */
     bool sent, too_late, too_large;
     bool connect_only, connected;
     uint64_t deadline_boottime_ms;
@@ -51,17 +53,10 @@ struct call {
 
 /* --- one call ------------------------------------------------------------------------------- */
 
-static void call_unlink(struct call *call) {
-    struct call **at = &call->http->calls;
-    while (*at != call) {
-        at = &(*at)->next;
-    }
-    *at = call->next;
-}
-
-/* The call is out of the list already. */
+/* Gives the response to the caller, and frees the call. */
 static void call_finish(struct call *call) {
     struct http_client *http = call->http;
+    LIST_REMOVE(call, in_client);
     if (call->started) {
         curl_multi_remove_handle(http->multi.curl, call->easy);
     }
@@ -72,11 +67,11 @@ static void call_finish(struct call *call) {
     call->on_response(call->context, &call->response);
     curl_easy_cleanup(call->easy);
     for (struct curl_slist *header = call->headers; header != NULL; header = header->next) {
-        explicit_bzero(header->data, strlen(header->data)); /* a session token */
+        explicit_bzero(header->data, strlen(header->data)); /* a header may hold a session token */
     }
     curl_slist_free_all(call->headers);
     http_tls_finish(&call->tls);
-    buffer_forget(&call->body); /* fresh credentials */
+    buffer_forget(&call->body); /* the body may hold credentials */
     free(call);
 }
 
@@ -90,7 +85,7 @@ static size_t on_body(char *bytes, size_t unit_size, size_t unit_count, void *co
     return size_bytes;
 }
 
-/* The header's value, if the line is of this header, copied to `value`. */
+/* If `line` is the header `name`, copies its value and returns true. */
 static bool read_header(const char *line, size_t size_bytes, const char *name,
                         char value[HEADER_VALUE_SIZE]) {
     size_t length = strlen(name);
@@ -132,7 +127,8 @@ static size_t on_header(char *bytes, size_t unit_size, size_t unit_count, void *
     return size_bytes;
 }
 
-/* The connection stands (TLS too); the request is about to leave. */
+/* libcurl calls this when the connection, including TLS, is established and the request is about
+ * to be sent. */
 static int on_before_request(void *context, char *remote_ip, char *local_ip, int remote_port,
                              int local_port) {
     (void)remote_ip;
@@ -153,7 +149,8 @@ static int on_before_request(void *context, char *remote_ip, char *local_ip, int
     return CURL_PREREQFUNC_OK;
 }
 
-/* A header line of over 100 KB: CURLE_TOO_LARGE (100), and before libcurl 8.6 no memory. */
+/* For a header line of over 100 KB, libcurl returns CURLE_TOO_LARGE (100). Before version 8.6 it
+ * returns CURLE_OUT_OF_MEMORY. */
 static bool is_long_header(CURLcode code, bool sent) {
     return (int)code == 100 || (code == CURLE_OUT_OF_MEMORY && sent);
 }
@@ -200,9 +197,9 @@ static void call_conclude(struct call *call, CURLcode result) {
         curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->response.status);
     }
     if (call->response.status != 429 && call->response.status != 503) {
-        call->response.retry_after_ms = 0; /* a redirect's, say */
+        /* Ignore Retry-After with other statuses, such as a redirect. */
+        call->response.retry_after_ms = 0;
     }
-    call_unlink(call);
     call_finish(call);
 }
 
@@ -212,36 +209,30 @@ static void on_transfer_done(void *transfer, CURLcode result) {
     call_conclude(call, result);
 }
 
-/* Where libcurl lacks memory it may forget a socket or a timer, and then a call would never end. */
+/* Ends calls that are past their timeout. If libcurl lacks memory, it may forget a socket or a
+ * timer, and the call would otherwise never end. */
 static void on_lost_timer(uv_timer_t *timer) {
     struct http_client *http = timer->data;
-    struct call *call = http->calls;
+    struct call *call = LIST_FIRST(&http->calls);
     while (call != NULL) {
         bool lost = call->started && uv_now(http->loop) >= call->end_ms;
         if (lost) {
             call_conclude(call, CURLE_OPERATION_TIMEDOUT);
         }
-        call = lost ? http->calls : call->next; /* a callback may have sent, or closed */
+        /* The callback of a lost call may have changed the list, so begin again at its head. */
+        call = lost ? LIST_FIRST(&http->calls) : LIST_NEXT(call, in_client);
     }
-    if (http->calls == NULL) {
+    if (LIST_EMPTY(&http->calls)) {
         uv_timer_stop(timer);
     }
 }
 
 /* --- sending -------------------------------------------------------------------------------- */
 
-static bool add_header(struct call *call, const char *line) {
-    struct curl_slist *list = curl_slist_append(call->headers, line);
-    if (list != NULL) {
-        call->headers = list;
-    }
-    return list != NULL;
-}
-
 static bool set_headers(struct call *call, const struct http_request *request) {
     bool ok = true;
     for (unsigned i = 0; i < HTTP_CLIENT_HEADER_MAX && request->headers[i] != NULL; i++) {
-        ok = ok && add_header(call, request->headers[i]);
+        ok = ok && http_list_append(&call->headers, request->headers[i]);
     }
     return ok && (call->headers == NULL ||
                   curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers) == CURLE_OK);
@@ -268,11 +259,11 @@ static bool set_options(struct call *call, const struct http_request *request) {
     curl_easy_setopt(easy, CURLOPT_PRIVATE, call);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, call->curl_text);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    /* Without it, a call that ends while its name is being resolved joins the resolver's thread:
-     * with dead name servers that stops the loop for their whole time-out. */
+    /* Without QUICK_EXIT, ending a call during its name lookup waits for the resolver's thread.
+     * If the name servers are dead, that blocks the loop until the lookup times out. */
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
-    curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L); /* a proxy's Date is not asked */
+    curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L); /* ignore a proxy's Date */
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, request->effect ? 1L : 0L);
@@ -288,7 +279,7 @@ static bool set_options(struct call *call, const struct http_request *request) {
     ok = ok && curl_easy_setopt(easy, CURLOPT_USERAGENT, "noctua/" NOCTUA_VERSION) == CURLE_OK;
     if (call->http->ca_file[0] != '\0') {
         ok = ok && curl_easy_setopt(easy, CURLOPT_CAINFO, call->http->ca_file) == CURLE_OK &&
-             curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK; /* the system's */
+             curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK; /* not the system's CAs */
     }
     if (request->direct) {
         ok = ok && curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK;
@@ -336,14 +327,14 @@ static struct call *add_call(struct http_client *http, http_response_cb on_respo
     call->on_response = on_response;
     call->context = context;
     buffer_init(&call->body, HTTP_CLIENT_RESPONSE_MAX);
-    call->next = http->calls;
-    http->calls = call;
+    LIST_INSERT_HEAD(&http->calls, call, in_client);
     http->call_count++;
     return call;
 }
 
-/* One that never started ends at the loop's next turn; in a close, with the others. */
-static void end_if_stillborn(struct call *call) {
+/* If the call could not be started, schedules its callback for the next iteration of the loop.
+ * If the client is closing, end_all ends the call instead. */
+static void end_if_unstarted(struct call *call) {
     if (!call->started && !call->http->closing) {
         uv_timer_start(&call->http->defer_timer, on_defer, 0, 0);
     }
@@ -355,14 +346,14 @@ void http_client_send(struct http_client *http, const struct http_request *reque
     call->deadline_boottime_ms = request->deadline_boottime_ms;
     call->connect_only = request->connect_only;
     call_start(call, request);
-    end_if_stillborn(call);
+    end_if_unstarted(call);
 }
 
 void http_client_fail(struct http_client *http, const struct error *error,
                       http_response_cb on_response, void *context) {
     struct call *call = add_call(http, on_response, context);
     call->response.error = *error;
-    end_if_stillborn(call);
+    end_if_unstarted(call);
 }
 
 /* --- life ----------------------------------------------------------------------------------- */
@@ -383,9 +374,9 @@ static void on_timer_closed(uv_handle_t *handle) {
 }
 
 static void end_all(struct http_client *http) {
-    while (http->calls != NULL) { /* their callbacks may send again: those end here, too */
-        struct call *call = http->calls;
-        http->calls = call->next;
+    /* A callback may send another request. This loop ends that request too. */
+    while (!LIST_EMPTY(&http->calls)) {
+        struct call *call = LIST_FIRST(&http->calls);
         error_set(&call->response.error, ERROR_CANCELLED, "cancelled");
         call_finish(call);
     }
@@ -394,15 +385,11 @@ static void end_all(struct http_client *http) {
     uv_close((uv_handle_t *)&http->lost_timer, on_timer_closed);
 }
 
-/* A call that could not be started, out of the list; NULL: none. */
-static struct call *take_stillborn(struct http_client *http) {
-    struct call **at = &http->calls;
-    while (*at != NULL && (*at)->started) {
-        at = &(*at)->next;
-    }
-    struct call *call = *at;
-    if (call != NULL) {
-        *at = call->next;
+/* Returns a call that could not be started, or NULL if there is none. */
+static struct call *find_unstarted(struct http_client *http) {
+    struct call *call = LIST_FIRST(&http->calls);
+    while (call != NULL && call->started) {
+        call = LIST_NEXT(call, in_client);
     }
     return call;
 }
@@ -410,7 +397,7 @@ static struct call *take_stillborn(struct http_client *http) {
 static void on_defer(uv_timer_t *timer) {
     struct http_client *http = timer->data;
     struct call *call;
-    while (!http->closing && (call = take_stillborn(http)) != NULL) {
+    while (!http->closing && (call = find_unstarted(http)) != NULL) {
         call_finish(call);
     }
     if (http->closing) {
@@ -420,11 +407,10 @@ static void on_defer(uv_timer_t *timer) {
 
 enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, const char *ca_file,
                                    struct http_client **ret_http, struct error *error) {
-    struct http_client *http = calloc(1, sizeof *http);
-    if (http == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        free(http);
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
         return error_set(error, ERROR_NO_MEMORY, "out of memory");
     }
+    struct http_client *http = allocate_zeroed(sizeof *http);
     http->loop = loop;
     http->clock = clock;
     if (ca_file != NULL && !TEXT_COPY(http->ca_file, ca_file)) {

@@ -1,7 +1,10 @@
+/* Connects a libcurl multi handle to a libuv loop (see http/multi.h). */
 #include "http/multi.h"
 
 #include <assert.h>
 #include <stdlib.h>
+
+#include "base/allocate.h"
 
 /* A socket that libcurl watches; freed in its close callback. */
 struct watch {
@@ -19,7 +22,7 @@ static void act(struct http_multi *multi, curl_socket_t socket, int events) {
             continue;
         }
         CURL *easy = message->easy_handle;
-        CURLcode result = message->data.result; /* the message goes with the handle's removal */
+        CURLcode result = message->data.result; /* removing the handle frees the message */
         char *transfer = NULL;
         (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &transfer);
         assert(transfer != NULL);
@@ -50,8 +53,8 @@ static void on_watch_closed(uv_handle_t *handle) {
 }
 
 static struct watch *open_watch(struct http_multi *multi, curl_socket_t socket) {
-    struct watch *watch = calloc(1, sizeof *watch);
-    if (watch == NULL || uv_poll_init_socket(multi->timer.loop, &watch->poll, socket) != 0) {
+    struct watch *watch = allocate_zeroed(sizeof *watch);
+    if (uv_poll_init_socket(multi->timer.loop, &watch->poll, socket) != 0) {
         free(watch);
         return NULL;
     }
@@ -98,8 +101,9 @@ static void stop_waiting(struct http_multi *multi) {
     (void)uv_idle_stop(&multi->soon);
 }
 
-/* CURLMOPT_TIMERFUNCTION. libcurl must not be entered from its own callback, so zero means "before
- * the loop sleeps". A timer of 0 ms could starve the sockets, and one of 1 ms costs a wake-up. */
+/* CURLMOPT_TIMERFUNCTION. libcurl must not be called from its own callback, so a timeout of 0
+ * starts an idle handle, which runs before the loop next sleeps. A timer of 0 ms could starve
+ * the sockets, and a timer of 1 ms would cost a wake-up. */
 static int on_timer_wanted(CURLM *curl, long timeout_ms, void *context) {
     (void)curl;
     struct http_multi *multi = context;

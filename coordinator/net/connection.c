@@ -1,16 +1,17 @@
-/* One connection between two nodes, from the TLS handshake on:
+/* One connection between two nodes, from the end of the TLS handshake on:
  *
  *     dialler                     acceptor
  *     HELLO            ->         checks it
  *     checks it        <-         HELLO_OK           (or REFUSED, and the end)
  *     READY, link up   ->         link up            (or REFUSED, and the end)
  *
- * In TLS 1.3 the dialler's handshake is done before the acceptor has looked at its certificate, so
- * only HELLO_OK tells it that it was let in. */
+ * In TLS 1.3 the dialler's handshake ends before the acceptor has checked the dialler's
+ * certificate. So the dialler knows that it was accepted only when HELLO_OK arrives. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "hello.h"
@@ -19,7 +20,7 @@
 enum { HELLO_MAX_BYTES = 512 };
 
 enum connection_state {
-    CONNECTION_TLS,        /* the dialler's TCP and TLS */
+    CONNECTION_TLS,        /* dialler: the TCP and TLS handshakes are under way */
     CONNECTION_WAIT_OK,    /* dialler: HELLO sent */
     CONNECTION_WAIT_HELLO, /* acceptor */
     CONNECTION_WAIT_READY, /* acceptor: HELLO_OK sent */
@@ -42,12 +43,12 @@ struct waiting_report {
 
 struct connection {
     struct peers *peers;
-    struct connection *previous, *next;
-    struct link *link; /* NULL: accepted, HELLO not checked yet */
+    LIST_ENTRY(connection) in_peers;
+    struct link *link; /* NULL for an accepted connection until its HELLO has been checked */
     enum connection_state state;
     struct tls_stream *stream;
     bool stream_closed, timer_closed;
-    bool refused;     /* by either side */
+    bool refused;     /* one side has refused the other */
     uv_timer_t timer; /* HELLO's deadline, then the heartbeat */
     uint64_t ticked_ms, received_ms;
     uint64_t ping_sent_ns;
@@ -72,11 +73,7 @@ static void free_when_closed(struct connection *connection) {
     if (!connection->stream_closed || !connection->timer_closed) {
         return;
     }
-    *(connection->previous != NULL ? &connection->previous->next : &peers->connections) =
-        connection->next;
-    if (connection->next != NULL) {
-        connection->next->previous = connection->previous;
-    }
+    LIST_REMOVE(connection, in_peers);
     frame_parser_finish(&connection->parser);
     buffer_finish(&connection->report.payload);
     free(connection);
@@ -130,10 +127,12 @@ void connection_end(struct connection *connection, enum error_code code, const c
 }
 
 void connection_end_all(struct peers *peers) {
-    for (struct connection *at = peers->connections; at != NULL; at = at->next) {
+    struct connection *at;
+    LIST_FOREACH(at, &peers->connections, in_peers) {
         connection_end(at, ERROR_CANCELLED, "closing");
         if (!at->stream_closed) {
-            tls_stream_close(at->stream); /* also one that lingers over its last words */
+            /* also a stream that is still sending its REFUSED frame */
+            tls_stream_close(at->stream);
         }
     }
 }
@@ -153,26 +152,20 @@ static void on_sent(enum error_code code, void *context) {
     flush_report(connection);
 }
 
-/* ERROR_OK: `sent` will be called. Else nothing was sent. */
+/* If this returns ERROR_OK, `sent` will be called. Otherwise nothing was sent. */
 static enum error_code write_frame(struct connection *connection, enum frame_type type,
                                    const uv_buf_t *buffers, size_t buffer_count, size_t size_bytes,
                                    peers_sent_callback sent, void *context) {
     enum { FEW = 16 };
     uv_buf_t few[FEW];
     uint8_t header[FRAME_HEADER_BYTES];
-    uv_buf_t *all = few;
-    if (buffer_count >= FEW) {
-        all = malloc((buffer_count + 1) * sizeof *all);
-        if (all == NULL) {
-            return ERROR_NO_MEMORY;
-        }
-    }
+    uv_buf_t *all = buffer_count < FEW ? few : allocate_zeroed((buffer_count + 1) * sizeof *all);
     frame_encode_header(type, size_bytes, header);
     all[0] = uv_buf_init((char *)header, sizeof header);
     for (size_t i = 0; i < buffer_count; i++) {
         all[i + 1] = buffers[i];
     }
-    struct send *send = peers_allocate(sizeof *send);
+    struct send *send = allocate_zeroed(sizeof *send);
     *send = (struct send){connection, sent, context};
     enum error_code code =
         tls_stream_write(connection->stream, all, buffer_count + 1, on_sent, send);
@@ -188,7 +181,8 @@ static enum error_code write_frame(struct connection *connection, enum frame_typ
 static void write_control(struct connection *connection, enum frame_type type, const void *payload,
                           size_t size_bytes) {
     uv_buf_t buffer = uv_buf_init((char *)payload, (unsigned)size_bytes);
-    /* Refused only while too much output waits, which the other side counts as life, too. */
+    /* The write fails only if too much output is waiting. A lost PING or PONG does no harm then,
+     * because the other side takes any received byte as a sign of life. */
     (void)write_frame(connection, type, &buffer, size_bytes > 0, size_bytes, NULL, NULL);
 }
 
@@ -247,14 +241,6 @@ size_t connection_buffered_bytes(const struct connection *connection) {
     return tls_stream_buffered_bytes(connection->stream);
 }
 
-const struct peer_hello *connection_hello(const struct connection *connection) {
-    return &connection->hello;
-}
-
-const struct tls_stream *connection_stream(const struct connection *connection) {
-    return connection->stream;
-}
-
 /* --- HELLO --- */
 
 static void send_hello(struct connection *connection, enum frame_type type) {
@@ -303,7 +289,8 @@ static void refuse(struct connection *connection, enum peers_refusal code,
     end(connection, why, true);
 }
 
-/* The checks that need no knowledge of the log or the disk. */
+/* Checks the names in a HELLO against the certificate and the configuration. The owner's
+ * callback check_hello makes the checks that need the Raft log or the disk. */
 static enum peers_refusal check_names(struct connection *connection, const struct peer_hello *hello,
                                       struct link **ret_link, struct error *why) {
     struct peers *peers = connection->peers;
@@ -339,7 +326,7 @@ static enum peers_refusal check_names(struct connection *connection, const struc
     return PEERS_REFUSAL_NONE;
 }
 
-/* False: refused, and ending. */
+/* Returns false if the HELLO was refused. The connection is then closing. */
 static bool check_hello(struct connection *connection, const uint8_t *payload, size_t size_bytes) {
     struct peers *peers = connection->peers;
     struct error why = {.code = ERROR_OK};
@@ -364,7 +351,7 @@ static bool check_hello(struct connection *connection, const uint8_t *payload, s
         }
     }
     if (connection->state == CONNECTION_ENDED) {
-        return false; /* the owner closed us in its callback */
+        return false; /* the callback check_hello has closed this connection */
     }
     if (refusal != PEERS_REFUSAL_NONE) {
         refuse(connection, refusal, &why);
@@ -383,7 +370,8 @@ static void on_heartbeat(uv_timer_t *timer) {
     struct connection *connection = timer->data;
     uint64_t now_ms = peers_now_ms(connection->peers);
     if (now_ms - connection->ticked_ms > 2 * (uint64_t)PEERS_PING_INTERVAL_MS) {
-        /* It is this process that stood still; what came meanwhile isn't read yet. */
+        /* This timer is late, so this process was stalled. The peer's bytes may be waiting
+         * unread, so don't count that time as silence of the peer. */
         connection->received_ms = now_ms;
     }
     connection->ticked_ms = now_ms;
@@ -401,9 +389,9 @@ static void become_up(struct connection *connection) {
     connection->ticked_ms = peers_now_ms(connection->peers);
     uv_timer_start(&connection->timer, on_heartbeat, PEERS_PING_INTERVAL_MS,
                    PEERS_PING_INTERVAL_MS);
-    link_on_up(connection->link, connection);
+    link_on_up(connection->link, connection, connection->stream, &connection->hello);
     if (connection->state == CONNECTION_UP) {
-        send_ping(connection); /* how far the peer is, is known from the start */
+        send_ping(connection); /* measure the round trip at once */
     }
 }
 
@@ -546,24 +534,15 @@ static const struct tls_stream_callbacks stream_callbacks = {on_ready, on_data, 
 
 /* --- beginning --- */
 
-/* NULL: no memory. */
 static struct connection *connection_create(struct peers *peers, struct link *link) {
-    struct connection *connection = calloc(1, sizeof *connection);
-    if (connection == NULL) {
-        return NULL;
-    }
+    struct connection *connection = allocate_zeroed(sizeof *connection);
     *connection = (struct connection){.peers = peers, .link = link, .state = CONNECTION_TLS};
     frame_parser_init(&connection->parser, 0, peers->snapshot_max_bytes);
     buffer_init(&connection->report.payload, FRAME_REPORT_MAX_BYTES);
     int rv = uv_timer_init(peers->loop, &connection->timer);
     assert(rv == 0);
-    (void)rv;
     connection->timer.data = connection;
-    connection->next = peers->connections;
-    if (connection->next != NULL) {
-        connection->next->previous = connection;
-    }
-    peers->connections = connection;
+    LIST_INSERT_HEAD(&peers->connections, connection, in_peers);
     peers->open_parts++;
     return connection;
 }
@@ -571,15 +550,12 @@ static struct connection *connection_create(struct peers *peers, struct link *li
 enum error_code connection_dial(struct link *link, const struct sockaddr *address,
                                 struct error *error) {
     struct connection *connection = connection_create(link->peers, link);
-    if (connection == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for a connection");
-    }
     enum error_code code = tls_stream_connect(link->peers->loop, link->peers->identity, address,
                                               PEERS_BUFFERED_MAX_BYTES, &stream_callbacks,
                                               connection, &connection->stream, error);
     if (code != ERROR_OK) {
         connection->stream_closed = true;
-        connection->link = NULL; /* the caller tells the link */
+        connection->link = NULL; /* the caller reports this failure to the link */
         connection_end(connection, code, error->message);
         return code;
     }
@@ -591,10 +567,6 @@ void connection_accept(struct peers *peers, struct tls_stream *stream) {
     struct connection *connection = connection_create(peers, NULL);
     const struct tls_peer *peer = tls_stream_peer(stream);
     struct error why;
-    if (connection == NULL) {
-        tls_stream_close(stream); /* its node dials again */
-        return;
-    }
     connection->stream = stream;
     tls_stream_attach(stream, &stream_callbacks, connection);
     begin_hello(connection, CONNECTION_WAIT_HELLO, FRAME_SET(FRAME_HELLO));
@@ -606,7 +578,8 @@ void connection_accept(struct peers *peers, struct tls_stream *stream) {
 
 void connection_verify_all(struct peers *peers, struct tls_identity *identity) {
     struct error error;
-    for (struct connection *at = peers->connections; at != NULL; at = at->next) {
+    struct connection *at;
+    LIST_FOREACH(at, &peers->connections, in_peers) {
         if (at->state != CONNECTION_ENDED && at->state != CONNECTION_TLS &&
             tls_stream_verify_again(at->stream, identity, &error) != ERROR_OK) {
             end(at, &error, false);

@@ -1,4 +1,4 @@
-/* One peer: when to dial it, and whether its link is up. */
+/* The link to one peer: decides when to dial the peer, and records whether the link is up. */
 #include <assert.h>
 #include <string.h>
 
@@ -19,11 +19,9 @@ void link_init(struct link *link, struct peers *peers, const struct peers_peer *
     link->backoff_ms = PEERS_BACKOFF_MIN_MS;
     bool fits = TEXT_COPY(link->id, peer->id) && TEXT_COPY(link->host, peer->host);
     assert(fits); /* peers_create has checked it */
-    (void)fits;
     TEXT_COPY(link->seen.last_error, "not connected yet");
     int rv = uv_timer_init(peers->loop, &link->timer);
     assert(rv == 0);
-    (void)rv;
     link->timer.data = link;
     peers->open_parts++;
 }
@@ -60,7 +58,7 @@ void link_on_attempt_failed(struct link *link, const struct error *error, bool r
         return;
     }
     TEXT_COPY(link->seen.last_error, error->message);
-    /* Refusals have lines of their own. */
+    /* connection.c logs refusals, so they aren't logged again here. */
     if (!refused &&
         log_limit_allows(&link->dial_log, peers_now_ms(link->peers), error->message, &held_back)) {
         LOG_EVENT(PEER_DIAL_FAILED, LOG_TEXT("peer", link->id), LOG_TEXT("host", link->host),
@@ -85,7 +83,8 @@ static void dial(struct link *link) {
 static void on_resolved(const struct resolver_answer *answer, void *context) {
     struct link *link = context;
     if (answer->error.code == ERROR_OK) {
-        /* The list may come in any order: an attempt on each, in turn. */
+        /* The order of the addresses may change with each lookup. Successive attempts take them
+         * in turn. */
         memcpy(link->addresses, answer->addresses, answer->count * sizeof link->addresses[0]);
         link->address_count = answer->count;
     }
@@ -93,7 +92,7 @@ static void on_resolved(const struct resolver_answer *answer, void *context) {
         return;
     }
     if (link->address_count > 0) {
-        /* Also after a failed lookup: the addresses that worked before are better than none. */
+        /* If the lookup failed, dial an address from an earlier lookup. */
         dial(link);
     } else {
         uv_timer_stop(&link->timer);
@@ -105,7 +104,7 @@ static void begin_attempt(struct link *link) {
     struct error error;
     assert(link->up == NULL && link->dialing == NULL);
     if (link->phase == DIAL_RESOLVING) {
-        dial(link); /* the resolver is silent; the last addresses known */
+        dial(link); /* the lookup hasn't ended, so use the addresses of an earlier one */
         return;
     }
     if (resolver_parse_numeric(link->host, link->port, &link->addresses[0])) {
@@ -128,19 +127,19 @@ void link_start(struct link *link) {
     }
 }
 
-void link_on_up(struct link *link, struct connection *connection) {
+void link_on_up(struct link *link, struct connection *connection, const struct tls_stream *stream,
+                const struct peer_hello *hello) {
     struct peers *peers = link->peers;
     if (link->dialing == connection) {
         link->dialing = NULL;
     }
     if (link->up != NULL) {
-        /* The peer has dialled anew, so for it the old connection is over. */
+        /* The peer has dialled again, so it must have given up the old connection. */
         connection_end(link->up, ERROR_UNAVAILABLE, "replaced by a new connection of the peer");
         if (peers->closing || connection_ended(connection)) {
-            return; /* by the owner, when it heard that the old one is down */
+            return; /* the owner's callback for the old connection has closed the new one */
         }
     }
-    const struct tls_stream *stream = connection_stream(connection);
     assert(link->up == NULL && link->dialing == NULL);
     link->up = connection;
     link->phase = DIAL_IDLE;
@@ -149,7 +148,7 @@ void link_on_up(struct link *link, struct connection *connection) {
     link->seen.changed_ms = peers_now_ms(peers);
     link->seen.round_trip_us = 0;
     link->seen.connect_count++;
-    link->seen.hello = *connection_hello(connection);
+    link->seen.hello = *hello;
     link->seen.not_after_ms = tls_stream_peer(stream)->not_after_ms;
     link->seen.last_error[0] = '\0';
     TEXT_COPY(link->seen.address, tls_stream_address(stream));

@@ -1,8 +1,11 @@
+/* A thread that replaces one small file whenever new content is waiting (see
+ * replica/background_file.h). */
 #include "replica/background_file.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "base/allocate.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "storage.h"
@@ -10,14 +13,14 @@
 struct background_file {
     char path[PATH_MAX];
     pthread_t thread;
-    pthread_mutex_t mutex; /* of the rest; never held during a call to the disk */
+    pthread_mutex_t mutex; /* guards the members below; never held during disk I/O */
     pthread_cond_t wake;
-    char *waiting; /* NULL: nothing does */
+    char *waiting; /* the content to write next, or NULL */
     size_t waiting_bytes;
     bool stop;
 };
 
-/* NULL: the thread is to end. */
+/* Waits for content to write. Returns NULL when the thread should end. */
 static char *take_waiting(struct background_file *file, size_t *ret_size_bytes) {
     pthread_mutex_lock(&file->mutex);
     while (file->waiting == NULL && !file->stop) {
@@ -47,16 +50,6 @@ static void *write_thread(void *argument) {
     return NULL;
 }
 
-static void read_content(const char *path, struct buffer *content) {
-    struct error error;
-    char *bytes = NULL;
-    size_t size_bytes = 0;
-    if (file_read(path, content->limit_bytes, &bytes, &size_bytes, &error) == ERROR_OK) {
-        (void)buffer_append(content, bytes, size_bytes);
-        file_forget(bytes, size_bytes);
-    }
-}
-
 static void free_file(struct background_file *file) {
     pthread_cond_destroy(&file->wake);
     pthread_mutex_destroy(&file->mutex);
@@ -66,10 +59,7 @@ static void free_file(struct background_file *file) {
 enum error_code background_file_create(const char *directory, const char *name,
                                        struct buffer *content, struct background_file **ret_file,
                                        struct error *error) {
-    struct background_file *file = calloc(1, sizeof *file);
-    if (file == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
+    struct background_file *file = allocate_zeroed(sizeof *file);
     pthread_mutex_init(&file->mutex, NULL);
     pthread_cond_init(&file->wake, NULL);
     enum error_code code = storage_path(directory, name, file->path, error);
@@ -80,7 +70,12 @@ enum error_code background_file_create(const char *directory, const char *name,
         free_file(file);
         return code;
     }
-    read_content(file->path, content);
+    char *bytes = NULL;
+    size_t size_bytes = 0;
+    if (file_read(file->path, content->limit_bytes, &bytes, &size_bytes, NULL) == ERROR_OK) {
+        (void)buffer_append(content, bytes, size_bytes);
+        file_forget(bytes, size_bytes);
+    }
     *ret_file = file;
     return ERROR_OK;
 }

@@ -1,3 +1,5 @@
+/* The allocator that libraft uses. It ends the process if memory is short (see replica_heap_set
+ * in replica_private.h). */
 #include <stdlib.h>
 
 #include "replica_private.h"
@@ -7,10 +9,6 @@ static void *must_have(void *memory, size_t size_bytes) {
         abort();
     }
     return memory;
-}
-
-void *replica_allocate(size_t size_bytes) {
-    return must_have(calloc(1, size_bytes), size_bytes);
 }
 
 static void *heap_malloc(void *data, size_t size_bytes) {

@@ -1,3 +1,4 @@
+/* The file that holds the high-water mark of the log (see mark.h). */
 #include "mark.h"
 
 #define MARK_MAGIC UINT64_C(0x6e6f637475614857)
@@ -29,10 +30,6 @@ bool mark_raise(struct mark *mark, uint64_t index) {
 
 bool mark_lower(struct mark *mark, uint64_t index) {
     return index >= mark->index || (write_index(mark, index) && slots_sync(&mark->slots));
-}
-
-bool mark_failed(const struct mark *mark) {
-    return slots_failed(&mark->slots);
 }
 
 void mark_close(struct mark *mark) {

@@ -1,11 +1,14 @@
-/* Who belongs to the group: Raft's configuration says it, one change at a time (dissertation, 4.1).
+/* Adds and removes nodes, one at a time (Raft dissertation, 4.1). Raft's configuration decides
+ * who is a member, and the command NODES copies the members into the state.
  *
- * A node that joins is a *spare* first: it gets the log and has no vote, so a slow or dead one
- * endangers nothing. Then NODES, which core counts by, names it; and only then whoever leads gives
- * it its vote, once it is level (4.2.1; the library does the rounds of catching up). In this order,
- * since core takes LEADER only from a node that it knows: one with a vote may be elected at any
- * time. A node that leaves loses its vote first. The leader compares configuration and NODES in
- * each turn, so a change of leader in between loses nothing. */
+ * A node joins in three steps. First it becomes a spare, which receives the log but has no vote,
+ * so that a slow or dead newcomer does no harm. Then NODES names it. Finally the leader gives it
+ * a vote, once it has caught up (4.2.1; libraft runs the rounds of catching up). The order
+ * matters: a voter may be elected at any time, and the state accepts the command LEADER only
+ * from a node that NODES has named. A node that leaves loses its vote first.
+ *
+ * The leader compares the configuration with the state's nodes in each turn of the loop, so a
+ * new leader continues an unfinished change. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,8 +42,7 @@ static bool can_change(const struct replica *replica) {
 }
 
 static bool leads(const struct replica *replica) {
-    return !replica_is_mute(replica) && replica->stop == STOP_NO &&
-           replica->leadership.phase == LEADERSHIP_ANNOUNCED &&
+    return !replica_is_ending(replica) && replica->leadership.phase == LEADERSHIP_ANNOUNCED &&
            raft_state((struct raft *)&replica->raft) == RAFT_LEADER;
 }
 
@@ -74,12 +76,18 @@ static enum error_code error_of(int code) {
     }
 }
 
-static void begin_change(struct replica *replica, replica_change_cb callback, void *context) {
+/* Records the caller's callback. Returns false if another change is under way. */
+static bool begin_change(struct replica *replica, replica_change_cb callback, void *context) {
+    if (replica->change_callback != NULL || !can_change(replica)) {
+        return false;
+    }
     replica->change_callback = callback;
     replica->change_context = context;
+    return true;
 }
 
-/* Answers a wish that isn't carried out, from the loop. */
+/* If this node doesn't lead, or the node's membership (`exists`) isn't what the change needs,
+ * schedules the callback with an error and returns true. */
 static bool refuse(struct replica *replica, bool exists, bool wanted_exists) {
     enum error_code code = ERROR_OK;
     if (!leads(replica)) {
@@ -102,10 +110,9 @@ static void started(struct replica *replica, int code) {
 
 bool replica_add(struct replica *replica, uint64_t id, replica_change_cb callback, void *context) {
     const struct peer *peer = replica_find_peer(replica, id);
-    if (replica->change_callback != NULL || !can_change(replica)) {
+    if (!begin_change(replica, callback, context)) {
         return false;
     }
-    begin_change(replica, callback, context);
     if (peer == NULL) {
         finish(replica, ERROR_NOT_FOUND);
     } else if (!refuse(replica, find_server(replica, id) != NULL, false)) {
@@ -118,11 +125,10 @@ bool replica_add(struct replica *replica, uint64_t id, replica_change_cb callbac
 
 bool replica_remove(struct replica *replica, uint64_t id, replica_change_cb callback,
                     void *context) {
-    if (replica->change_callback != NULL || !can_change(replica)) {
+    if (!begin_change(replica, callback, context)) {
         return false;
     }
     const struct raft_server *server = find_server(replica, id);
-    begin_change(replica, callback, context);
     if (!refuse(replica, server != NULL, true)) {
         LOG_EVENT(MEMBERS_CHANGE, LOG_TEXT("change", "remove"), LOG_TEXT("peer", server->address));
         started(replica, raft_remove(&replica->raft, &replica->change, id, on_changed));
@@ -130,7 +136,8 @@ bool replica_remove(struct replica *replica, uint64_t id, replica_change_cb call
     return true;
 }
 
-/* One that joins and is there gets its vote as soon as it has the log. */
+/* Asks libraft to make a joining node a voter, if its link is up and NODES has named it. libraft
+ * waits until the node has caught up. */
 static void promote(struct replica *replica) {
     uint64_t now_ms = clock_boottime_ms(replica->clock);
     if (!can_change(replica) || now_ms < replica->promote_ms) {
@@ -158,7 +165,7 @@ static int compare_names(const void *a, const void *b) {
                   ((const struct configured_node *)b)->name);
 }
 
-/* The committed members aren't those that NODES says. */
+/* Returns whether the members of Raft's configuration differ from the nodes in the state. */
 static bool nodes_differ(const struct replica *replica) {
     const struct state *state = replica->state;
     const struct raft_configuration *configuration = &replica->raft.configuration;
@@ -224,7 +231,8 @@ void replica_keep_members(struct replica *replica) {
     }
 }
 
-/* The library keeps the request until it is closed; the caller needn't wait for that. */
+/* Gives a waiting caller the result ERROR_UNKNOWN. libraft would keep the request until it is
+ * closed. */
 void replica_abandon_change(struct replica *replica) {
     if (replica->change_callback != NULL && !replica->change_done) {
         replica->change_code = ERROR_UNKNOWN;

@@ -1,9 +1,8 @@
-/* What callers ask of the log: commands and linearizable reads. All of one turn of the loop share
- * an entry; each is answered exactly once, from the loop. */
-#include <assert.h>
+/* Proposals of commands, and barriers for linearizable reads. The proposals of one turn of the
+ * loop share a log entry, and so do the barriers. Each gets exactly one callback, from the loop. */
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "codec/command_codec.h"
 #include "entry.h"
@@ -19,9 +18,18 @@ static void finish_proposal(struct replica *replica, struct proposal *proposal,
     replica_wake(replica);
 }
 
+static void finish_proposals(struct replica *replica, struct proposal_list *proposals,
+                             enum error_code code) {
+    struct proposal *proposal;
+    while ((proposal = TAILQ_FIRST(proposals)) != NULL) {
+        TAILQ_REMOVE(proposals, proposal, link);
+        finish_proposal(replica, proposal, code);
+    }
+}
+
 static void propose(struct replica *replica, const struct command *command, bool internal,
                     replica_proposed_cb callback, void *context) {
-    struct proposal *proposal = replica_allocate(sizeof *proposal);
+    struct proposal *proposal = allocate_zeroed(sizeof *proposal);
     struct error error;
     proposal->callback = callback;
     proposal->context = context;
@@ -30,7 +38,7 @@ static void propose(struct replica *replica, const struct command *command, bool
     proposal->proposed_ms = clock_boottime_ms(replica->clock);
     buffer_init(&proposal->bytes, REPLICA_COMMAND_BYTES_MAX);
     *(internal ? &replica->internal_count : &replica->pending_count) += 1;
-    if (replica_is_mute(replica) || replica->stop != STOP_NO ||
+    if (replica_is_ending(replica) ||
         (!internal && replica->leadership.phase != LEADERSHIP_ANNOUNCED) ||
         replica->transfer_phase != TRANSFER_NONE) {
         finish_proposal(replica, proposal, ERROR_NOT_LEADER);
@@ -81,15 +89,12 @@ struct batch *replica_find_batch(struct replica *replica, uint64_t proposer, uin
 }
 
 static void finish_batch(struct replica *replica, struct batch *batch) {
-    struct proposal *proposal;
-    while ((proposal = TAILQ_FIRST(&batch->proposals)) != NULL) {
-        TAILQ_REMOVE(&batch->proposals, proposal, link);
-        finish_proposal(replica, proposal, batch->applied ? ERROR_OK : ERROR_UNKNOWN);
-    }
+    finish_proposals(replica, &batch->proposals, batch->applied ? ERROR_OK : ERROR_UNKNOWN);
 }
 
-/* The library's answer: applied, or leadership was lost before it knew. Where we have seen the
- * entry applied after all, that is the better answer. */
+/* libraft calls this when the entry is applied, or when the leadership was lost before its
+ * outcome was known. `status` is ignored, because batch->applied is more exact: this node may
+ * have applied the entry anyway. */
 static void on_batch_done(struct raft_apply *request, int status, void *result) {
     struct batch *batch = CONTAINER_OF(request, struct batch, request);
     struct replica *replica = batch->replica;
@@ -100,7 +105,8 @@ static void on_batch_done(struct raft_apply *request, int status, void *result) 
     free(batch);
 }
 
-/* Moves what fits into one entry from the queue to the batch; its commands' bytes. */
+/* Moves as many proposals from the queue to the batch as fit into one entry. Returns the total
+ * size of their commands. */
 static size_t fill_batch(struct replica *replica, struct batch *batch, uint32_t *ret_count) {
     struct proposal *proposal;
     size_t size_bytes = 0;
@@ -117,7 +123,8 @@ static size_t fill_batch(struct replica *replica, struct batch *batch, uint32_t 
     return size_bytes;
 }
 
-/* The entry, in the library's memory; a base of NULL: there was none. */
+/* Fills the batch from the queue, and returns its log entry. The entry's `base` is NULL if memory
+ * is short. */
 static struct raft_buffer encode_entry(struct replica *replica, struct batch *batch) {
     struct entry_writer writer;
     struct proposal *proposal;
@@ -138,7 +145,7 @@ static struct raft_buffer encode_entry(struct replica *replica, struct batch *ba
 }
 
 static void submit_batch(struct replica *replica) {
-    struct batch *batch = replica_allocate(sizeof *batch);
+    struct batch *batch = allocate_zeroed(sizeof *batch);
     batch->replica = replica;
     batch->number = ++replica->batch_count;
     batch->term = replica->leadership.term;
@@ -151,25 +158,20 @@ static void submit_batch(struct replica *replica) {
     if (code == 0) {
         return;
     }
-    /* The library has refused it: it is in nobody's log. */
+    /* libraft has refused the entry, so no log contains it. */
     free(entry.base);
-    struct proposal *proposal;
     TAILQ_REMOVE(&replica->batches, batch, link);
-    while ((proposal = TAILQ_FIRST(&batch->proposals)) != NULL) {
-        TAILQ_REMOVE(&batch->proposals, proposal, link);
-        finish_proposal(replica, proposal,
-                        code == RAFT_NOTLEADER ? ERROR_NOT_LEADER : ERROR_UNAVAILABLE);
-    }
+    finish_proposals(replica, &batch->proposals,
+                     code == RAFT_NOTLEADER ? ERROR_NOT_LEADER : ERROR_UNAVAILABLE);
     free(batch);
     LOG_EVENT(PROPOSAL_REFUSED, LOG_TEXT("why", raft_strerror(code)));
 }
 
 void replica_barrier(struct replica *replica, replica_barrier_cb callback, void *context) {
-    struct reader *reader = replica_allocate(sizeof *reader);
+    struct reader *reader = allocate_zeroed(sizeof *reader);
     reader->callback = callback;
     reader->context = context;
-    if (replica_is_mute(replica) || replica->stop != STOP_NO ||
-        replica->transfer_phase != TRANSFER_NONE ||
+    if (replica_is_ending(replica) || replica->transfer_phase != TRANSFER_NONE ||
         replica->leadership.phase != LEADERSHIP_ANNOUNCED) {
         reader->code = ERROR_NOT_LEADER;
         TAILQ_INSERT_TAIL(&replica->read, reader, link);
@@ -201,7 +203,7 @@ static void on_barrier_done(struct raft_barrier *request, int status) {
 
 /* All readers of this turn share one barrier entry. */
 static void submit_barrier(struct replica *replica) {
-    struct barrier *barrier = replica_allocate(sizeof *barrier);
+    struct barrier *barrier = allocate_zeroed(sizeof *barrier);
     barrier->replica = replica;
     TAILQ_INIT(&barrier->readers);
     TAILQ_CONCAT(&barrier->readers, &replica->waiting, link);
@@ -215,17 +217,14 @@ static void submit_barrier(struct replica *replica) {
     }
 }
 
-/* Not proposed, and never will be. */
+/* Ends the proposals and barriers that libraft hasn't been given yet, with ERROR_NOT_LEADER. */
 void replica_cancel_queued(struct replica *replica) {
-    struct proposal *proposal;
-    while ((proposal = TAILQ_FIRST(&replica->queued)) != NULL) {
-        TAILQ_REMOVE(&replica->queued, proposal, link);
-        finish_proposal(replica, proposal, ERROR_NOT_LEADER);
-    }
+    finish_proposals(replica, &replica->queued, ERROR_NOT_LEADER);
     finish_readers(replica, &replica->waiting, ERROR_NOT_LEADER);
 }
 
-/* The library keeps the requests until it is closed; their callers needn't wait for that. */
+/* Ends all requests under way after the replica has failed. libraft would keep them until it is
+ * closed. */
 void replica_abandon(struct replica *replica) {
     struct batch *batch;
     struct barrier *barrier;
@@ -258,7 +257,8 @@ void replica_flush(struct replica *replica) {
     }
 }
 
-/* Calls back whatever is done. Callbacks may ask for more: that waits for the next turn. */
+/* Calls the callbacks of all finished requests. A request that a callback makes waits for the
+ * next turn. */
 void replica_complete(struct replica *replica) {
     struct proposal_list done = TAILQ_HEAD_INITIALIZER(done);
     struct reader_list read = TAILQ_HEAD_INITIALIZER(read);

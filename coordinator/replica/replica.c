@@ -1,4 +1,5 @@
-/* Making, starting, failing and stopping a replica, and its turn of the loop. */
+/* Creates, starts and stops a replica, records its failure, and runs its work in each turn of
+ * the loop. */
 #include "replica/replica.h"
 
 #include <assert.h>
@@ -8,17 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "io_destroy.h"
 #include "replica_private.h"
 
-#define MAX_INFLIGHT_ENTRIES                                                                       \
-    128                        /* a peer; measured: 32, the library's default, halves throughput */
-#define LIBRARY_HEARTBEAT_MS 1 /* raft_io.c, io_start */
+/* The most unacknowledged entries for each peer. libraft's default of 32 halves the throughput. */
+#define MAX_INFLIGHT_ENTRIES 128
+#define LIBRARY_HEARTBEAT_MS 1                 /* see io_start in raft_io.c */
 #define DISK_RETRY_NEVER_MS (24 * 3600 * 1000) /* watch.c ends the process instead */
-
-bool replica_keeps_io_destroy;
 
 uint64_t replica_node_id(const char *cluster, const char *name) {
     uint8_t digest[EVP_MAX_MD_SIZE];
@@ -44,6 +44,13 @@ struct peer *replica_find_peer(struct replica *replica, uint64_t id) {
     return NULL;
 }
 
+uint64_t replica_known_leader(struct replica *replica) {
+    raft_id id = 0;
+    const char *address = NULL;
+    raft_leader(&replica->raft, &id, &address);
+    return id;
+}
+
 enum error_code replica_raft_error(struct error *error, int code, const char *words) {
     const char *text = words[0] != '\0' ? words : raft_strerror(code);
     switch (code) {
@@ -62,7 +69,9 @@ enum error_code replica_raft_error(struct error *error, int code, const char *wo
     }
 }
 
-/* libraft tells the cause only in words: the first when it starts, the second for a new segment. */
+/* Returns advice if libraft's error text shows a problem with the kernel's asynchronous I/O, or
+ * else NULL. libraft gives no code for that. It uses the first text below when it starts, and
+ * the second when it makes a new segment. */
 static const char *aio_advice(const char *words) {
     if (strstr(words, "io_setup: resource temporarily unavailable") != NULL ||
         strstr(words, "AIO events user limit") != NULL) {
@@ -111,7 +120,8 @@ void replica_fail(struct replica *replica, enum error_code code, const char *for
 
 static void begin_closing(struct replica *replica);
 
-/* What must not be done from inside the library or from a caller's call. */
+/* Does the work that isn't safe inside a callback of libraft, or inside a call from the
+ * replica's owner. */
 static void take_turn(struct replica *replica) {
     (void)uv_idle_stop(&replica->idle);
     if (replica->started) {
@@ -156,7 +166,7 @@ static void free_replica(struct replica *replica) {
     links_destroy(replica->own_transport);
     buffer_finish(&replica->part.head);
     buffer_finish(&replica->loaded);
-    free(replica->own_reports);
+    free(replica->own_report);
     free(replica->received_report);
     free(replica->state);
     free(replica);
@@ -181,7 +191,7 @@ static void close_handles(struct replica *replica) {
         (uv_handle_t *)&replica->idle,         (uv_handle_t *)&replica->watch_timer,
         (uv_handle_t *)&replica->hasten_timer,
     };
-    /* The library's last callbacks have put these there. */
+    /* libraft's last callbacks may have finished requests, whose callers must still be told. */
     replica_cancel_queued(replica);
     replica_complete(replica);
     assert(TAILQ_EMPTY(&replica->batches) && TAILQ_EMPTY(&replica->barriers));
@@ -229,30 +239,45 @@ void replica_stop(struct replica *replica, void (*closed)(void *context), void *
     replica_wake(replica);
 }
 
-static enum error_code check_options(const struct replica_options *options, struct error *error) {
-    bool found = false;
-    if (!text_is_name(options->cluster, NAME_SIZE - 1) ||
-        !text_is_name(options->node, NAME_SIZE - 1)) {
+enum error_code replica_check_names(const char *cluster, const char *node, struct error *error) {
+    if (!text_is_name(cluster, NAME_SIZE - 1) || !text_is_name(node, NAME_SIZE - 1)) {
         return error_set(error, ERROR_INVALID, "the name of the cluster or the node is not a name");
     }
-    if (options->peer_count == 0 || options->peer_count > NODE_MAX) {
+    return ERROR_OK;
+}
+
+enum error_code replica_check_peers(const char *cluster, const char *node,
+                                    const struct replica_peer *peers, uint32_t peer_count,
+                                    struct error *error) {
+    bool found = false;
+    if (replica_check_names(cluster, node, error) != ERROR_OK) {
+        return ERROR_INVALID;
+    }
+    if (peer_count == 0 || peer_count > NODE_MAX) {
         return error_set(error, ERROR_LIMIT, "a group has 1 to %d nodes", NODE_MAX);
     }
-    for (uint32_t i = 0; i < options->peer_count; i++) {
-        const struct replica_peer *peer = &options->peers[i];
+    for (uint32_t i = 0; i < peer_count; i++) {
+        const struct replica_peer *peer = &peers[i];
         if (!text_is_name(peer->name, NAME_SIZE - 1) ||
-            peer->id != replica_node_id(options->cluster, peer->name)) {
+            peer->id != replica_node_id(cluster, peer->name)) {
             return error_set(error, ERROR_INVALID, "peer %u: wrong name or id", i);
         }
         for (uint32_t j = 0; j < i; j++) {
-            if (options->peers[j].id == peer->id) {
+            if (peers[j].id == peer->id) {
                 return error_set(error, ERROR_INVALID, "two peers are named %s", peer->name);
             }
         }
-        found = found || text_equal(peer->name, options->node);
+        found = found || text_equal(peer->name, node);
     }
-    if (!found) {
-        return error_set(error, ERROR_INVALID, "node %s is not among the peers", options->node);
+    return found ? ERROR_OK
+                 : error_set(error, ERROR_INVALID, "node %s is not among the peers", node);
+}
+
+static enum error_code check_options(const struct replica_options *options, struct error *error) {
+    enum error_code code = replica_check_peers(options->cluster, options->node, options->peers,
+                                               options->peer_count, error);
+    if (code != ERROR_OK) {
+        return code;
     }
     if (options->heartbeat_ms < REPLICA_HEARTBEAT_MIN_MS ||
         options->election_ms > REPLICA_ELECTION_MAX_MS ||
@@ -290,10 +315,13 @@ static void copy_options(struct replica *replica, const struct replica_options *
 }
 
 static struct replica *allocate_replica(void) {
-    struct replica *replica = calloc(1, sizeof *replica);
-    if (replica == NULL) {
+    /* Most of the state is never written, and so never becomes resident. */
+    struct state *state = calloc(1, sizeof *state);
+    if (state == NULL) {
         return NULL;
     }
+    struct replica *replica = allocate_zeroed(sizeof *replica);
+    replica->state = state;
     replica->storage.lock_fd = -1;
     replica->mark.slots.fd = -1;
     replica->peer_marks.fd = -1;
@@ -306,12 +334,6 @@ static struct replica *allocate_replica(void) {
     TAILQ_INIT(&replica->waiting);
     TAILQ_INIT(&replica->read);
     TAILQ_INIT(&replica->barriers);
-    /* Zeroed, and mostly never touched: calloc takes it fresh from the system. */
-    replica->state = calloc(1, sizeof *replica->state);
-    if (replica->state == NULL) {
-        free(replica);
-        return NULL;
-    }
     return replica;
 }
 
@@ -341,9 +363,7 @@ enum error_code replica_create(const struct replica_options *options, struct rep
     if (replica == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the state");
     }
-    if (!replica_keeps_io_destroy) {
-        io_destroy_offload(true);
-    }
+    io_destroy_offload(true);
     replica_heap_set();
     state_init(replica->state);
     copy_options(replica, options);
@@ -356,7 +376,7 @@ enum error_code replica_create(const struct replica_options *options, struct rep
         code = replica_open_peer_marks(replica, error);
     }
     if (code == ERROR_OK && replica->transport == NULL) {
-        code = links_create(options, replica->id, &replica->own_transport, error);
+        code = links_create(options, &replica->own_transport, error);
         replica->transport = replica->own_transport;
     }
     if (code != ERROR_OK) {
@@ -371,20 +391,20 @@ enum error_code replica_create(const struct replica_options *options, struct rep
 static void configure_raft(struct replica *replica) {
     struct raft *raft = &replica->raft;
     raft->data = replica;
-    raft->tracer = NULL; /* the default one formats every message */
+    raft->tracer = NULL; /* the default tracer would format every message */
     raft_seed(raft, (unsigned)entropy_u64(replica->entropy));
     raft_set_pre_vote(raft, true);
     raft_set_heartbeat_timeout(raft, LIBRARY_HEARTBEAT_MS);
     raft_set_election_timeout(raft, replica->election_ms);
     assert(raft->election_timeout == replica->election_ms);
     raft_set_max_inflight_entries(raft, MAX_INFLIGHT_ENTRIES);
-    /* No look at anybody's room for the log, ours is watch.c's: a leader that was elected by those
-     * who have none can't append its first entry, which the library asserts that it can (0.22.1).
-     */
+    /* Turn off libraft's check of the nodes' free disk space; watch.c checks this node's. With
+     * the check, a leader elected by nodes without space can't append its first entry, and
+     * libraft 0.22.1 fails an assertion. */
     raft_set_capacity_threshold(raft, 0);
     raft_set_snapshot_threshold(raft, replica->snapshot_threshold);
-    /* At least the threshold, so that a follower that is a little behind doesn't need a snapshot.
-     */
+    /* Keep this many entries after a snapshot, so that a follower that is slightly behind
+     * doesn't need the snapshot. */
     raft_set_snapshot_trailing(raft, replica->snapshot_threshold);
 }
 
@@ -411,7 +431,7 @@ static enum error_code make_raft(struct replica *replica, struct error *error) {
                                           replica->storage.directory);
     }
     replica->raft_made = true;
-    replica->io.errmsg[0] = '\0'; /* watch.c takes what appears there later for an error */
+    replica->io.errmsg[0] = '\0'; /* watch.c treats any later text there as an error */
     configure_raft(replica);
     return ERROR_OK;
 }

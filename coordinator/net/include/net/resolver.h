@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 #include "base/clock.h"
@@ -40,37 +41,38 @@ struct resolver_options {
 struct resolver_wait {
     void (*on_done)(struct resolver_wait *wait); /* the host has the result; may wait again */
     struct resolver_host *host;                  /* NULL: not waiting */
-    struct resolver_wait *next, *previous;
+    LIST_ENTRY(resolver_wait) in_host;
 };
+LIST_HEAD(resolver_wait_list, resolver_wait);
 
 struct resolver_host {
     struct resolver *resolver;
-    struct resolver_host *next;
+    LIST_ENTRY(resolver_host) in_bucket;
     uint32_t reference_count;
     char name[RESOLVER_NAME_SIZE];
     int status;            /* of the last lookup: 0 or an EAI_ code */
     uint64_t completed_ms; /* CLOCK_BOOTTIME; 0: never */
     struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX]; /* with port 0 */
     size_t address_count;
-    struct resolver_wait *waits;
+    struct resolver_wait_list waits;
     struct resolver_job *job; /* NULL: no lookup under way */
 };
 
-/* NULL: out of memory. */
+/* Returns NULL if libuv lacks memory or a file descriptor. */
 struct resolver *resolver_create(uv_loop_t *loop, const struct clock *clock,
                                  const struct resolver_options *options);
 /* Frees the resolver, then calls on_closed from the loop. Release all hosts first, and don't call
  * this from on_done. A stuck thread ends later, by itself. */
 void resolver_destroy(struct resolver *resolver, void (*on_closed)(void *context), void *context);
 
-/* A reference to the host of that name. NULL: out of memory. */
+/* Returns a new reference to the host of that name. */
 struct resolver_host *resolver_acquire(struct resolver *resolver, const char *name);
 void resolver_host_release(struct resolver_host *host);
 
 /* The last lookup succeeded, at most ttl_ms ago. */
 bool resolver_host_is_fresh(const struct resolver_host *host, uint64_t now_ms, uint64_t ttl_ms);
 /* Starts a lookup, or joins the one under way. on_done fires once, later, from the loop, unless the
- * wait is cancelled. False: out of memory or threads, and nobody waits. */
+ * wait is cancelled. Returns false, without waiting, if no thread can be started. */
 bool resolver_wait(struct resolver_host *host, struct resolver_wait *wait);
 void resolver_wait_cancel(struct resolver_wait *wait); /* fine when it doesn't wait */
 
@@ -98,7 +100,7 @@ struct resolver_lookup {
 };
 
 /* Calls back once, from the loop, unless the lookup is cancelled. A lookup that is under way goes
- * on unchanged. ERROR_UNAVAILABLE: no memory or thread. */
+ * on unchanged. Returns ERROR_UNAVAILABLE if no thread can be started. */
 enum error_code resolver_lookup_start(struct resolver *resolver, struct resolver_lookup *lookup,
                                       const char *name, uint16_t port, resolver_callback callback,
                                       void *context, struct error *error);
