@@ -92,10 +92,10 @@ enum delivery_result delivery_prove(const struct http_response *response, enum d
     bool is_page = is_web_page(body, size);
     *ret_why = is_page ? "a web page answers, perhaps to sign in; check the URL and the proxy"
                        : missing_proof(response->status, body, size, proof);
-    /* Retry only if the retry can't show the message twice. An unknown service may have taken the
-     * message, and would show each repeat. A retry is safe for Statuspage, whose incidents are read
-     * first. It is also safe if a web page answered in place of Slack or PagerDuty, which never do
-     * that. */
+    /* After a 2xx answer without proof, retry only if the retry can't show the message twice. An
+     * unknown service may have taken the message, and would show each repeat. A retry is safe for
+     * Statuspage, whose incidents are read first. It is also safe if a web page answered in place
+     * of Slack or PagerDuty, which never do that. */
     bool is_repeat_harmless =
         proof == PROOF_LIST || proof == PROOF_INCIDENT || (is_page && proof != PROOF_WEBHOOK);
     return *ret_why == NULL     ? DELIVERY_DONE

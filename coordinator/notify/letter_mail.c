@@ -98,11 +98,12 @@ static void on_mail(void *context, const struct http_response *response,
     char words[REASON_SIZE];
     enum delivery_result result = delivery_judge(response);
     letter->mail.call = NULL;
-    if (take_answers(letter, result == DELIVERY_DONE, answers, trouble)) {
-        result = letter->mail.refused != 0 ? DELIVERY_REFUSED : DELIVERY_DONE;
-        result = owed_addresses(letter) != 0 ? DELIVERY_AGAIN : result;
-    } else {
+    if (!take_answers(letter, result == DELIVERY_DONE, answers, trouble)) {
         append_words(trouble, response->error.message);
+    } else if (owed_addresses(letter) != 0) {
+        result = DELIVERY_AGAIN;
+    } else {
+        result = letter->mail.refused != 0 ? DELIVERY_REFUSED : DELIVERY_DONE;
     }
     if (result == DELIVERY_AGAIN && trouble[0] == '\0') {
         append_words(trouble, "the others wait for an earlier mail");

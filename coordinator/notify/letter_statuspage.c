@@ -115,7 +115,7 @@ static void on_written(void *context, const struct http_response *response) {
     char words[REASON_SIZE];
     enum delivery_result result = letter_judge(letter, response, PROOF_INCIDENT, words);
     /* A change that seems to have failed may have arrived, so the next try reads the incidents
-     * again, and waits until a new incident is listed. */
+     * again, and waits until a new incident is listed. After a success there is no next try. */
     memset(&letter->page, 0, sizeof letter->page);
     if (response->sent && letter->delay_ms < SETTLE_MS / 2) {
         letter->delay_ms = SETTLE_MS / 2;

@@ -116,6 +116,7 @@ void array_remove(void *array, size_t element_size, uint32_t *count, uint32_t in
 }
 
 uint64_t value_at_rank(const uint64_t *values, uint32_t count, uint32_t rank) {
+    assert(count <= NODE_MAX && rank < NODE_MAX);
     uint64_t sorted[NODE_MAX] = {0};
     for (uint32_t i = 0; i < count; i++) {
         uint32_t at = i;

@@ -1,10 +1,10 @@
 /* The functions that the files behind state_apply share. The subheadings name the file that defines
  * each group.
  *
- * There is one apply_*() function for each kind of log entry (core/commands.def). It validates the
- * whole entry before it changes anything, so a refused entry leaves the state as it was. Entries
- * come from peers and disks: a bad field is a reason to return an error, never to assert. Arguments
- * named `service`, `region` and `to` are indexes into the arrays of the spec. */
+ * core/commands.def names the apply_*() function of each kind of log entry. That function validates
+ * the whole entry before it changes anything, so a refused entry leaves the state as it was.
+ * Entries come from peers and disks: a bad field is a reason to return an error, never to assert.
+ * Arguments named `service`, `region` and `to` are indexes into the arrays of the spec. */
 #ifndef CORE_APPLY_H
 #define CORE_APPLY_H
 

@@ -180,9 +180,12 @@ static void doubt_message_name(const struct yaml_node *node, const struct path *
         return;
     }
     copy_in_lower_case(word, text, length);
-    const char *meant =
-        text_equal(word, "update") ? "progress" : guess_word(word, names, ARRAY_LENGTH(names));
-    meant = IS_ONE_OF(word, "resolved", "resolve") ? "resolution" : meant;
+    const char *meant = guess_word(word, names, ARRAY_LENGTH(names));
+    if (text_equal(word, "update")) {
+        meant = "progress";
+    } else if (IS_ONE_OF(word, "resolved", "resolve")) {
+        meant = "resolution";
+    }
     if (meant != NULL) {
         find_warning(findings, node,
                      "notify: sends just the word '%.64s'; for the service's message, write "

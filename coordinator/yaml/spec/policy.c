@@ -57,7 +57,7 @@ static void read_max_moves(const struct service_reader *s, const struct yaml_nod
         char meant[TEXT_DURATION_SIZE];
         bool guessed = text_guess_duration(slash + 1, meant);
         find_error(s->findings, node, "max_moves: a window of 1m to 30d, as in %.*s/%s",
-                   (int)length, guessed ? node->text : "2", guessed ? meant : "24h");
+                   guessed ? (int)length : 1, guessed ? node->text : "2", guessed ? meant : "24h");
     } else {
         policy->max_moves = (uint32_t)count;
         policy->max_moves_window_ms = window_ms;

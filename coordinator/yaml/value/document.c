@@ -1,5 +1,6 @@
 /* Generates documentation from a value table (table.h): reference pages for people, and a JSON
  * Schema for their editors and CI. */
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -189,8 +190,9 @@ void value_table_print_schema(const struct value_table *table, struct buffer *ou
     char required[VALUE_MESSAGE_SIZE] = "";
     for (uint32_t i = 0; i < table->count; i++) {
         if (table->rows[i].required) {
-            (void)TEXT_APPEND(required, "%s\"%s\"", required[0] == '\0' ? "" : ", ",
-                              table->rows[i].key);
+            bool fits = TEXT_APPEND(required, "%s\"%s\"", required[0] == '\0' ? "" : ", ",
+                                    table->rows[i].key);
+            assert(fits);
         }
     }
     buffer_append_format(out, "{\"type\": %s, \"additionalProperties\": false, \"properties\": {",
