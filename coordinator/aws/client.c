@@ -41,7 +41,7 @@ struct call {
     char role[ARN_SIZE], external_id[CREDENTIALS_EXTERNAL_ID_SIZE];
     struct aws_call_request request;
     struct buffer url;
-    bool is_repeated; /* its first keys were refused */
+    bool is_repeated; /* AWS has refused the call's first keys */
     aws_write_cb write;
     aws_reply_cb on_reply;
     void *context;
@@ -109,11 +109,10 @@ static void on_part_closed(void *context) {
     if (--client->open_parts > 0) {
         return;
     }
-    const struct aws_client closed = *client;
-    free(client);
-    if (closed.on_closed != NULL) {
-        closed.on_closed(closed.closed_context);
+    if (client->on_closed != NULL) {
+        client->on_closed(client->closed_context);
     }
+    free(client);
 }
 
 void aws_client_close(struct aws_client *client, void (*on_closed)(void *context), void *context) {
@@ -151,7 +150,7 @@ void aws_get_keys(struct aws_client *client, const char *role, const char *exter
                     wait);
 }
 
-/* Nobody needs to hear of a failure, because the cache logs it. */
+/* There is no callback for a failure, because the cache logs it. */
 void aws_prefetch_keys(struct aws_client *client, const char *role, const char *external_id) {
     aws_get_keys(client, role, external_id, NULL, NULL);
 }
@@ -292,8 +291,5 @@ void aws_call(struct aws_client *client, const char *role, const char *external_
                           .context = context};
     (void)TEXT_COPY(call->role, role);
     (void)TEXT_COPY(call->external_id, external_id);
-    buffer_init(&call->request.path, 0);
-    buffer_init(&call->request.body, 0);
-    buffer_init(&call->url, 0);
     aws_get_keys(client, role, external_id, send_with_keys, call);
 }

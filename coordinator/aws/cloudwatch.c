@@ -21,20 +21,14 @@ struct call {
 static enum cloudwatch_answer read_refusal(long status, const char *body, size_t size_bytes) {
     struct aws_error refusal;
     aws_error_read(status, body, size_bytes, &refusal);
-    switch (refusal.class) {
-    case AWS_ERROR_CREDENTIALS:
+    enum error_code code = aws_error_code(refusal.class);
+    if (refusal.class == AWS_ERROR_CREDENTIALS) {
         return CLOUDWATCH_KEYS_REFUSED;
-    case AWS_ERROR_SKEWED:
-    case AWS_ERROR_SIGNATURE:
-    case AWS_ERROR_DENIED:
-        return CLOUDWATCH_DENIED;
-    case AWS_ERROR_THROTTLED:
-    case AWS_ERROR_BUSY:
-    case AWS_ERROR_SERVER:
-        return CLOUDWATCH_NO_ANSWER;
-    default:
-        return status == 403 ? CLOUDWATCH_DENIED : CLOUDWATCH_BAD_ANSWER;
     }
+    if (code == ERROR_UNAVAILABLE) {
+        return CLOUDWATCH_NO_ANSWER;
+    }
+    return code == ERROR_DENIED || status == 403 ? CLOUDWATCH_DENIED : CLOUDWATCH_BAD_ANSWER;
 }
 
 static enum cloudwatch_answer read_state(const char *state) {
@@ -58,8 +52,7 @@ static enum cloudwatch_answer read_alarms(const struct xml_document *reply, cons
     for (size_t i = 0; i < ARRAY_LENGTH(lists); i++) {
         const struct xml_node *alarm = xml_first_child(reply, xml_child(reply, result, lists[i]));
         for (; alarm != NULL; alarm = xml_next(reply, alarm)) {
-            const char *its_name = xml_child_text(reply, alarm, "AlarmName");
-            if (its_name != NULL && text_equal(its_name, name)) {
+            if (xml_child_equals(reply, alarm, "AlarmName", name)) {
                 return read_state(xml_child_text(reply, alarm, "StateValue"));
             }
         }
@@ -70,11 +63,10 @@ static enum cloudwatch_answer read_alarms(const struct xml_document *reply, cons
 enum cloudwatch_answer cloudwatch_read(long status, const char *body, size_t size_bytes,
                                        const char *name) {
     struct xml_document reply;
-    struct error error;
     if (status != 200) {
         return read_refusal(status, body, size_bytes);
     }
-    if (xml_parse(body, size_bytes, &reply, &error) != ERROR_OK) {
+    if (xml_parse(body, size_bytes, &reply, NULL) != ERROR_OK) {
         return CLOUDWATCH_BAD_ANSWER;
     }
     enum cloudwatch_answer answer = read_alarms(&reply, name);

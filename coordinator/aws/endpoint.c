@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "aws/partition.h"
+#include "aws/text.h"
 #include "http/client.h"
 
 #define PUBLIC_S3_URL "https://s3.amazonaws.com"
@@ -36,10 +37,7 @@ enum error_code aws_endpoint_find(const char *suffix, const char *otherwise,
     if (code != ERROR_OK) {
         return error_prefix(error, "%s", variable);
     }
-    size_t length = strlen(copy);
-    while (length > 0 && copy[length - 1] == '/') {
-        copy[--length] = '\0';
-    }
+    aws_strip_slashes(copy);
     memcpy(ret_url, copy, sizeof copy);
     return ERROR_OK;
 }

@@ -1,14 +1,16 @@
+/* Parses and classifies the error replies of AWS's services (aws/error.h), for aws/client.c, the
+ * calls to STS and the correction of the clock. */
 #include "aws/error.h"
 
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "aws/text.h"
 #include "base/text.h"
 #include "aws/xml_document.h"
 
-#define CODE_IN_HEADER "-" /* stands for the code of EKS, which the body lacks */
+/* Stands in for the error code of EKS, which is in a header and not in the reply's body. */
+#define CODE_IN_HEADER "-"
 
 static const struct {
     const char *code;
@@ -68,7 +70,8 @@ static const struct {
     {"RequestAbortedException", AWS_ERROR_SERVER},
 };
 
-/* A SignatureDoesNotMatch that is about time says so only in its words. */
+/* Returns true if an error's message blames the request's time. The code SignatureDoesNotMatch
+ * doesn't show that cause. */
 static bool tells_of_time(const char *message) {
     return strstr(message, "Signature expired") != NULL ||
            strstr(message, "Signature not yet current") != NULL;
@@ -97,13 +100,15 @@ static enum aws_error_class classify(long status, const char *code, const char *
     if (status != 404) {
         return AWS_ERROR_INVALID;
     }
-    /* Another service's endpoint, or a gateway, answers 404 with other codes. */
+    /* A 404 with any other code may come from a gateway or from the wrong service's endpoint, so it
+     * doesn't prove that the object is missing. */
     return text_starts_with(code, "NoSuch") || text_equal(code, CODE_IN_HEADER)
                ? AWS_ERROR_NOT_FOUND
                : AWS_ERROR_STRANGE;
 }
 
-/* Messages > Message, as InvalidChangeBatch has them. */
+/* Reads the first two <Message> elements inside <Messages>, which is how InvalidChangeBatch lists
+ * its problems. */
 static void read_messages(const struct xml_document *document, const struct xml_node *parent,
                           struct aws_error *error) {
     const struct xml_node *child =
@@ -111,9 +116,8 @@ static void read_messages(const struct xml_document *document, const struct xml_
     unsigned kept = 0;
     for (; child != NULL && kept < 2; child = xml_next(document, child)) {
         if (xml_is(document, child, "Message")) {
-            size_t used = strlen(error->message);
-            (void)snprintf(error->message + used, sizeof error->message - used, "%s%s",
-                           used == 0 ? "" : "; ", xml_text(document, child));
+            (void)TEXT_APPEND(error->message, "%s%s", error->message[0] == '\0' ? "" : "; ",
+                              xml_text(document, child));
             kept++;
         }
     }
@@ -121,19 +125,18 @@ static void read_messages(const struct xml_document *document, const struct xml_
 
 static void read_document(const struct xml_document *document, struct aws_error *error) {
     const struct xml_node *root = xml_root(document);
-    bool is_of_s3 = xml_is(document, root, "Error"); /* without anything around it */
+    bool is_of_s3 = xml_is(document, root, "Error"); /* S3's <Error> is the root element */
     const struct xml_node *inner = is_of_s3 ? root : xml_child(document, root, "Error");
-    const char *code = xml_child_text(document, inner, "Code");
-    const char *message = xml_child_text(document, inner, "Message");
+    const char *code = xml_child_text_or_empty(document, inner, "Code");
     if (xml_is(document, root, "InvalidChangeBatch")) {
         code = "InvalidChangeBatch";
         inner = root;
-        message = xml_child_text(document, root, "Message");
     }
-    (void)snprintf(error->code, sizeof error->code, "%s", code == NULL ? "" : code);
+    (void)TEXT_APPEND(error->code, "%s", code);
     read_messages(document, inner, error);
-    if (error->message[0] == '\0' && message != NULL) {
-        (void)snprintf(error->message, sizeof error->message, "%s", message);
+    if (error->message[0] == '\0') {
+        (void)TEXT_APPEND(error->message, "%s",
+                          xml_child_text_or_empty(document, inner, "Message"));
     }
 }
 
@@ -168,11 +171,11 @@ void aws_error_read_json(long status, const char *body, size_t size_bytes,
     message = message != NULL ? message : json_string_value(json_object_get(root, "Message"));
     code = code != NULL ? code + 1 : type;
     (void)snprintf(ret_error->code, sizeof ret_error->code, "%s", code != NULL ? code : "");
-    (void)snprintf(ret_error->message, sizeof ret_error->message, "%s",
-                   message != NULL ? message : "");
+    (void)TEXT_APPEND(ret_error->message, "%s", message != NULL ? message : "");
     clean(status, ret_error);
     if (code == NULL && message != NULL && ret_error->class == AWS_ERROR_STRANGE) {
-        /* EKS names the code in a header alone; its words tell as much. */
+        /* EKS puts the error code only into a header. So classify the error by its message and
+         * status. */
         ret_error->class = tells_of_time(message) ? AWS_ERROR_SKEWED
                            : strstr(message, "security token") != NULL
                                ? AWS_ERROR_CREDENTIALS
@@ -182,27 +185,15 @@ void aws_error_read_json(long status, const char *body, size_t size_bytes,
 }
 
 enum error_code aws_error_code(enum aws_error_class class) {
-    switch (class) {
-    case AWS_ERROR_THROTTLED:
-    case AWS_ERROR_BUSY:
-    case AWS_ERROR_SERVER:
-        return ERROR_UNAVAILABLE;
-    case AWS_ERROR_SKEWED:
-    case AWS_ERROR_SIGNATURE:
-    case AWS_ERROR_CREDENTIALS:
-    case AWS_ERROR_DENIED:
-        return ERROR_DENIED;
-    case AWS_ERROR_NOT_FOUND:
-        return ERROR_NOT_FOUND;
-    case AWS_ERROR_CONFLICT:
-        return ERROR_CONFLICT;
-    case AWS_ERROR_INVALID:
-        return ERROR_INVALID;
-    case AWS_ERROR_STRANGE:
-    case AWS_ERROR_CLASS_COUNT:
-        break;
-    }
-    return ERROR_PROTOCOL;
+    static const enum error_code codes[AWS_ERROR_CLASS_COUNT] = {
+        [AWS_ERROR_THROTTLED] = ERROR_UNAVAILABLE, [AWS_ERROR_BUSY] = ERROR_UNAVAILABLE,
+        [AWS_ERROR_SKEWED] = ERROR_DENIED,         [AWS_ERROR_SIGNATURE] = ERROR_DENIED,
+        [AWS_ERROR_CREDENTIALS] = ERROR_DENIED,    [AWS_ERROR_DENIED] = ERROR_DENIED,
+        [AWS_ERROR_NOT_FOUND] = ERROR_NOT_FOUND,   [AWS_ERROR_CONFLICT] = ERROR_CONFLICT,
+        [AWS_ERROR_INVALID] = ERROR_INVALID,       [AWS_ERROR_SERVER] = ERROR_UNAVAILABLE,
+        [AWS_ERROR_STRANGE] = ERROR_PROTOCOL,
+    };
+    return class < AWS_ERROR_CLASS_COUNT ? codes[class] : ERROR_PROTOCOL;
 }
 
 bool aws_error_is_of_content(enum aws_error_class class) {

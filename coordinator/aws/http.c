@@ -1,3 +1,5 @@
+/* Signs requests and sends them with http/client.h, and learns AWS's time from a refused signature
+ * (aws/http.h). */
 #include "aws/http.h"
 
 #include <assert.h>
@@ -20,17 +22,18 @@ struct aws_http {
     const struct clock *clock;
     struct http_client *client;
     struct aws_clock own_aws_clock;
-    struct aws_clock *aws_clock; /* its own, or the one that it shares */
+    struct aws_clock *aws_clock; /* own_aws_clock, or that of another aws_http */
     void (*on_closed)(void *context);
     void *close_context;
 };
 
 enum { COPY_MAX = HTTP_CLIENT_HEADER_MAX + 5 };
 
-/* A signed request under way, kept whole so that it can be signed again. */
+/* A signed request that is under way. It keeps copies of all its texts, so that it can be signed
+ * and sent again. */
 struct call {
     struct aws_http *http;
-    struct aws_request request; /* of the copies */
+    struct aws_request request; /* its texts point into `copies` */
     struct aws_keys keys;
     struct copy {
         char *bytes;
@@ -38,7 +41,7 @@ struct call {
     } copies[COPY_MAX];
     unsigned copy_count;
     uint64_t started_boottime_ms, dated_wall_ms;
-    bool again; /* it is the second sending */
+    bool again; /* the request is being sent for the second time */
     http_response_cb on_response;
     void *context;
 };
@@ -59,7 +62,8 @@ void aws_http_share_clock(struct aws_http *http, struct aws_http *owner) {
 
 /* --- the clock ------------------------------------------------------------------------------ */
 
-/* Was the signature refused, and does the Date show that its own date is why? */
+/* Returns true if AWS refused the signature, and the reply's Date header shows that the signed time
+ * was wrong. */
 static bool clock_is_refused(const struct call *call, const struct http_response *response) {
     struct aws_error refused;
     if (response->error.code != ERROR_OK || response->status < 400 || response->status > 499 ||
@@ -73,14 +77,16 @@ static bool clock_is_refused(const struct call *call, const struct http_response
            difference(response->date_wall_ms, call->dated_wall_ms) >= AWS_CLOCK_SKEW_MIN_MS;
 }
 
-/* False: too far off to be believed. */
+/* Stores AWS's time. Returns false, and stores nothing, if that time is too far from the local
+ * clock to be believed. */
 static bool learn_clock(struct aws_http *http, uint64_t aws_wall_ms) {
     uint64_t ours_ms = clock_wall_ms(http->clock);
     uint64_t off_ms = difference(aws_wall_ms, ours_ms);
     if (off_ms > AWS_CLOCK_SKEW_MAX_MS) {
         return false;
     }
-    /* A request that lay here for long is refused, too, also when our clock is right. */
+    /* AWS also refuses a request that was delayed for a long time after it was signed. The local
+     * clock is right in that case, and stays in use. */
     *http->aws_clock = (struct aws_clock){.is_used = off_ms >= AWS_CLOCK_SKEW_MIN_MS,
                                           .wall_ms = aws_wall_ms,
                                           .boottime_ms = clock_boottime_ms(http->clock)};
@@ -93,18 +99,15 @@ static bool learn_clock(struct aws_http *http, uint64_t aws_wall_ms) {
 
 /* --- one request ---------------------------------------------------------------------------- */
 
-static void call_free(struct call *call) {
+static void call_end(struct call *call, const struct http_response *response) {
+    call->on_response(call->context, response);
     explicit_bzero(&call->keys, sizeof call->keys);
     for (unsigned i = 0; i < call->copy_count; i++) {
-        explicit_bzero(call->copies[i].bytes, call->copies[i].size_bytes); /* a web token */
+        /* The request's body may hold a web identity token. */
+        explicit_bzero(call->copies[i].bytes, call->copies[i].size_bytes);
         free(call->copies[i].bytes);
     }
     free(call);
-}
-
-static void call_end(struct call *call, const struct http_response *response) {
-    call->on_response(call->context, response);
-    call_free(call);
 }
 
 static void call_send(struct call *call);
@@ -154,10 +157,9 @@ static const char *keep(struct call *call, const char *bytes, size_t size_bytes)
     if (bytes == NULL) {
         return NULL;
     }
-    char *copy = malloc(size_bytes + 1);
-    assert(copy != NULL && call->copy_count < COPY_MAX); /* as in http_client_send */
+    char *copy = allocate_zeroed(size_bytes + 1);
+    assert(call->copy_count < COPY_MAX);
     memcpy(copy, bytes, size_bytes);
-    copy[size_bytes] = '\0';
     call->copies[call->copy_count++] = (struct copy){copy, size_bytes};
     return copy;
 }
@@ -195,10 +197,7 @@ void aws_http_send(struct aws_http *http, const struct aws_request *request,
 
 enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
                                 struct aws_http **ret_http, struct error *error) {
-    struct aws_http *http = calloc(1, sizeof *http);
-    if (http == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
+    struct aws_http *http = allocate_zeroed(sizeof *http);
     http->clock = clock;
     http->aws_clock = &http->own_aws_clock;
     enum error_code code =
@@ -213,10 +212,8 @@ enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
 
 static void on_client_closed(void *context) {
     struct aws_http *http = context;
-    void (*on_closed)(void *) = http->on_closed;
-    void *close_context = http->close_context;
+    http->on_closed(http->close_context);
     free(http);
-    on_closed(close_context);
 }
 
 void aws_http_close(struct aws_http *http, void (*on_closed)(void *context), void *context) {

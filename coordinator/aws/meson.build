@@ -15,7 +15,6 @@ aws_dep = declare_dependency(
     'credentials/credentials.c',
     'credentials/file.c',
     'credentials/local.c',
-    'credentials/process.c',
     'credentials/program.c',
     'credentials/source.c',
     'credentials/sts.c',

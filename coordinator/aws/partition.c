@@ -1,3 +1,4 @@
+/* The table of AWS's partitions, and the lookup by a region's name (aws/partition.h). */
 #include "aws/partition.h"
 
 #include <string.h>
@@ -25,7 +26,7 @@ static const struct aws_partition european = {"amazonaws.eu",
                                               {"eusc-de-east-1", "eusc-de-east-1"},
                                               "aws-eusc"};
 
-/* What a region's name begins with; "WORD-NUMBER" follows. */
+/* The prefixes of regions' names. In a region's name, "WORD-NUMBER" follows the prefix. */
 static const struct {
     const char *prefix;
     const struct aws_partition *partition;

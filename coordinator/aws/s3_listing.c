@@ -1,3 +1,4 @@
+/* Parses the replies to ListObjectsV2 for s3.c, and keeps the newest objects (aws/s3_listing.h). */
 #include "aws/s3_listing.h"
 
 #include <string.h>
@@ -6,10 +7,10 @@
 #include "aws/text.h"
 #include "aws/xml_document.h"
 
-#define OBJECT_SIZE_MAX (UINT64_C(1) << 53) /* exact in JSON */
+#define OBJECT_SIZE_MAX (UINT64_C(1) << 53) /* a JSON number is exact up to this */
 
-/* Keys come URL-encoded, because XML can't hold every character of a key. False: too long, or
- * wrongly encoded. */
+/* Decodes an object's key. S3 sends keys URL-encoded, because XML can't hold every character of a
+ * key. Returns false if the key is too long or wrongly encoded. */
 static bool decode_key(const char *text, char key[S3_KEY_SIZE]) {
     size_t used = 0;
     for (; *text != '\0' && used < S3_KEY_SIZE - 1; text++) {
@@ -33,7 +34,8 @@ static bool ends_with(const char *text, const char *end) {
     return length >= strlen(end) && text_equal(text + length - strlen(end), end);
 }
 
-/* Of two objects of one second, the later key is the newer. */
+/* Counts an object, and inserts it into listing->newest if it is new enough. If two objects have
+ * the same time, the one that is listed later counts as newer. */
 static void keep(struct s3_listing *listing, struct s3_object object, const char *key) {
     size_t at = listing->count < S3_NEWEST_MAX ? (size_t)listing->count : S3_NEWEST_MAX;
     listing->count++;
@@ -72,13 +74,12 @@ static bool add_object(struct s3_listing *listing, const char *suffix, bool is_e
 
 static enum error_code read_token(struct s3_listing *listing, const struct xml_document *page,
                                   struct error *error) {
-    const char *is_truncated = xml_child_text(page, xml_root(page), "IsTruncated");
-    const char *token = xml_child_text(page, xml_root(page), "NextContinuationToken");
-    if (is_truncated != NULL && text_equal(is_truncated, "false")) {
+    const char *token = xml_child_text_or_empty(page, xml_root(page), "NextContinuationToken");
+    if (xml_child_equals(page, xml_root(page), "IsTruncated", "false")) {
         listing->token[0] = '\0';
         return ERROR_OK;
     }
-    if (token == NULL || token[0] == '\0' || text_equal(token, listing->token) ||
+    if (token[0] == '\0' || text_equal(token, listing->token) ||
         !TEXT_COPY(listing->token, token)) {
         return error_set(error, ERROR_PROTOCOL, "the listing breaks off before its last page");
     }

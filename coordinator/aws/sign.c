@@ -1,3 +1,5 @@
+/* Computes AWS Signature Version 4 (aws/sign.h). It builds the canonical form of a request, and
+ * signs the hash of that form with a key that is derived from the secret key. */
 #include "aws/sign.h"
 
 #include <assert.h>
@@ -10,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 #include "aws/text.h"
@@ -27,9 +30,23 @@ struct header {
     const char *value;
 };
 
+/* The headers that a signature covers, sorted by name. */
 struct headers {
     struct header items[HEADER_COUNT_MAX];
     uint32_t count;
+    char names[HEADER_COUNT_MAX * HEADER_NAME_SIZE]; /* all names, as in "host;x-amz-date" */
+};
+
+/* What both kinds of signature, in headers and in a URL, work out about a request. */
+struct signing {
+    const struct http_request *request;
+    const struct aws_keys *keys;
+    const char *service, *region;
+    char time_stamp[17];  /* "20261123T210305Z" */
+    char scope[128];      /* "20261123/us-east-1/eks/aws4_request" */
+    char host[HOST_SIZE]; /* with the port, unless that is the scheme's default */
+    char *path, *query;   /* allocated by libcurl; `query` is NULL if the URL has none */
+    struct headers headers;
 };
 
 /* --- headers -------------------------------------------------------------------------------- */
@@ -50,21 +67,13 @@ static bool add_header(struct headers *headers, const char *line) {
     return true;
 }
 
-static const struct header *find_header(const struct headers *headers, const char *name) {
-    for (uint32_t i = 0; i < headers->count; i++) {
-        if (text_equal(headers->items[i].name, name)) {
-            return &headers->items[i];
-        }
-    }
-    return NULL;
-}
-
 static int compare_headers(const void *a, const void *b) {
     const struct header *const left = a, *const right = b;
     return strcmp(left->name, right->name);
 }
 
-/* Without spaces around it, and with one for each run of them. */
+/* Appends a header's value without leading and trailing spaces, and with each run of spaces reduced
+ * to one. */
 static void append_value(struct buffer *out, const char *value) {
     value += strspn(value, " \t");
     while (*value != '\0') {
@@ -75,89 +84,71 @@ static void append_value(struct buffer *out, const char *value) {
     }
 }
 
-static enum error_code collect_headers(const struct http_request *request,
-                                       struct aws_signature *signature, const char *host,
-                                       struct headers *headers, struct error *error) {
-    bool ok = true;
+/* Collects the request's own headers and the lines in `signature` that aren't "". Unless the
+ * request has a Host header, one is first added to `signature`. */
+static enum error_code collect_headers(struct signing *signing, struct aws_signature *signature,
+                                       struct error *error) {
+    const struct http_request *request = signing->request;
+    struct headers *headers = &signing->headers;
+    bool ok = true, has_host = false;
     for (unsigned i = 0; i < HTTP_CLIENT_HEADER_MAX && request->headers[i] != NULL; i++) {
         ok = ok && add_header(headers, request->headers[i]);
+        has_host = has_host || strncasecmp(request->headers[i], "host:", strlen("host:")) == 0;
     }
-    if (find_header(headers, "host") == NULL) {
-        ok = ok && snprintf(signature->host, sizeof signature->host, "Host: %s", host) <
-                       (int)sizeof signature->host;
-        ok = ok && add_header(headers, signature->host);
+    if (!has_host) {
+        ok = ok && TEXT_APPEND(signature->host, "Host: %s", signing->host) &&
+             add_header(headers, signature->host);
     }
     ok = ok && (signature->date[0] == '\0' || add_header(headers, signature->date));
     ok = ok && (signature->token[0] == '\0' || add_header(headers, signature->token));
     ok = ok && (signature->content[0] == '\0' || add_header(headers, signature->content));
     if (!ok) {
         return error_set(error, ERROR_LIMIT,
-                         "a header is too long to be signed, or there are "
-                         "too many");
+                         "a header is too long to be signed, or there are too many");
     }
     qsort(headers->items, headers->count, sizeof headers->items[0], compare_headers);
-    for (uint32_t i = 1; i < headers->count; i++) {
-        if (text_equal(headers->items[i - 1].name, headers->items[i].name)) {
-            return error_set(error, ERROR_INVALID, "the header %s is there twice",
-                             headers->items[i].name);
+    for (uint32_t i = 0; i < headers->count; i++) {
+        const char *name = headers->items[i].name;
+        if (i > 0 && text_equal(headers->items[i - 1].name, name)) {
+            return error_set(error, ERROR_INVALID, "the header %s is there twice", name);
         }
+        (void)TEXT_APPEND(headers->names, "%s%s", i == 0 ? "" : ";", name);
     }
     return ERROR_OK;
-}
-
-static void append_names(struct buffer *out, const struct headers *headers) {
-    for (uint32_t i = 0; i < headers->count; i++) {
-        buffer_append_format(out, "%s%s", i == 0 ? "" : ";", headers->items[i].name);
-    }
 }
 
 /* --- the address ---------------------------------------------------------------------------- */
 
-struct address {
-    char *host, *port, *path, *query; /* libcurl's; port, query: NULL where there is none */
-};
-
-static void address_finish(struct address *address) {
-    curl_free(address->host);
-    curl_free(address->port);
-    curl_free(address->path);
-    curl_free(address->query);
-}
-
-static enum error_code address_read(const char *url, struct address *ret_address,
-                                    struct error *error) {
-    struct address address = {.host = NULL};
+/* Fills in the host, path and query from the request's URL. Returns false if it isn't a URL. */
+static bool read_url(struct signing *signing) {
+    char *host = NULL, *port = NULL;
     CURLU *parts = curl_url();
-    bool ok = parts != NULL && curl_url_set(parts, CURLUPART_URL, url, CURLU_PATH_AS_IS) == 0 &&
-              curl_url_get(parts, CURLUPART_HOST, &address.host, 0) == CURLUE_OK &&
-              curl_url_get(parts, CURLUPART_PATH, &address.path, 0) == CURLUE_OK;
-    if (ok) { /* either may be missing; the port also when it is the scheme's own */
-        (void)curl_url_get(parts, CURLUPART_PORT, &address.port, CURLU_NO_DEFAULT_PORT);
-        (void)curl_url_get(parts, CURLUPART_QUERY, &address.query, 0);
+    bool ok = parts != NULL &&
+              curl_url_set(parts, CURLUPART_URL, signing->request->url, CURLU_PATH_AS_IS) == 0 &&
+              curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
+              curl_url_get(parts, CURLUPART_PATH, &signing->path, 0) == CURLUE_OK;
+    if (ok) {
+        /* The port and the query may be missing. The scheme's default port counts as missing. */
+        (void)curl_url_get(parts, CURLUPART_PORT, &port, CURLU_NO_DEFAULT_PORT);
+        (void)curl_url_get(parts, CURLUPART_QUERY, &signing->query, 0);
+        (void)TEXT_APPEND(signing->host, "%s%s%s", host, port == NULL ? "" : ":",
+                          port == NULL ? "" : port);
     }
+    curl_free(host);
+    curl_free(port);
     curl_url_cleanup(parts);
-    if (!ok) {
-        address_finish(&address);
-        (void)error_set(error, ERROR_INVALID, "this is not a URL");
-        return ERROR_INVALID;
-    }
-    *ret_address = address;
-    return ERROR_OK;
+    return ok;
 }
 
-/* Encoded once more on top of what goes over the wire: every service but S3 does so. */
+/* Appends the URL's path with each segment encoded a second time. Every service except S3 expects
+ * this form in a signature. */
 static void append_path(struct buffer *out, const char *path) {
-    for (const char *segment = path; *segment != '\0';) {
-        size_t length = strcspn(segment, "/");
-        char *copy = strndup(segment, length);
-        if (copy == NULL || !aws_append_encoded(out, copy)) {
-            out->failed = true;
-        }
-        free(copy);
-        segment += length;
-        if (*segment == '/') {
-            buffer_append_text(out, "/");
-            segment++;
+    for (const char *at = path; *at != '\0'; at++) {
+        const char one[] = {*at, '\0'};
+        if (*at == '/') {
+            buffer_append_text(out, one);
+        } else {
+            (void)aws_append_encoded(out, one);
         }
     }
 }
@@ -184,7 +175,7 @@ static bool mac(const void *key, size_t key_bytes, const char *text,
     return ok;
 }
 
-/* The key of a day, region and service, and then the text's signature by it. */
+/* Derives the signing key for the day, region and service, and signs `text` with that key. */
 static bool sign_text(const struct aws_keys *keys, const char *day, const char *service,
                       const char *region, const char *text, char hex[HEX_SIZE]) {
     char start[AWS_SECRET_SIZE + 4];
@@ -208,123 +199,84 @@ static void hash_body(const struct http_request *request, char hex[HEX_SIZE]) {
          request->body == NULL ? 0 : request->body_size_bytes, hex);
 }
 
-static bool hash_request(const struct http_request *request, const struct address *address,
-                         const struct headers *headers, const char *service, char hex[HEX_SIZE]) {
-    struct buffer canonical;
-    char body_hash[HEX_SIZE];
-    buffer_init(&canonical, 0);
-    buffer_append_format(&canonical, "%s\n", request->method);
-    if (is_of_s3(service)) {
-        buffer_append_text(&canonical, address->path);
+/* Computes the signature of the request, with `query` as its canonical query (NULL for none). */
+static bool sign_request(const struct signing *signing, const char *query, char hex[HEX_SIZE]) {
+    const struct headers *headers = &signing->headers;
+    struct buffer canonical = {0};
+    char day[9], text[sizeof signing->scope + 2 * HEX_SIZE];
+    buffer_append_format(&canonical, "%s\n", signing->request->method);
+    if (is_of_s3(signing->service)) {
+        buffer_append_text(&canonical, signing->path);
     } else {
-        append_path(&canonical, address->path);
+        append_path(&canonical, signing->path);
     }
-    buffer_append_format(&canonical, "\n%s\n", address->query == NULL ? "" : address->query);
+    buffer_append_format(&canonical, "\n%s\n", query == NULL ? "" : query);
     for (uint32_t i = 0; i < headers->count; i++) {
         buffer_append_format(&canonical, "%s:", headers->items[i].name);
         append_value(&canonical, headers->items[i].value);
         buffer_append_text(&canonical, "\n");
     }
-    buffer_append_text(&canonical, "\n");
-    append_names(&canonical, headers);
-    hash_body(request, body_hash);
-    buffer_append_format(&canonical, "\n%s", body_hash);
-    bool ok = !canonical.failed;
+    hash_body(signing->request, hex);
+    bool ok = buffer_append_format(&canonical, "\n%s\n%s", headers->names, hex);
     if (ok) {
         hash(canonical.data, canonical.size_bytes, hex);
     }
-    buffer_forget(&canonical); /* a session token */
-    return ok;
+    buffer_forget(&canonical); /* it may contain a session token */
+    (void)snprintf(day, sizeof day, "%.8s", signing->time_stamp);
+    (void)snprintf(text, sizeof text, "AWS4-HMAC-SHA256\n%s\n%s\n%s", signing->time_stamp,
+                   signing->scope, hex);
+    return ok && sign_text(signing->keys, day, signing->service, signing->region, text, hex);
 }
 
-/* Of a request: when it is signed, and for which service where. */
-struct scope {
-    char time_stamp[17]; /* "20261123T210305Z" */
-    char text[128];      /* "20261123/us-east-1/eks/aws4_request" */
-    const char *service, *region;
-};
-
-static bool sign_request(const struct http_request *request, const struct address *address,
-                         const struct headers *headers, const struct aws_keys *keys,
-                         const struct scope *scope, char hex[HEX_SIZE]) {
-    char day[9], request_hash[HEX_SIZE];
-    struct buffer text;
-    (void)snprintf(day, sizeof day, "%.8s", scope->time_stamp);
-    if (!hash_request(request, address, headers, scope->service, request_hash)) {
-        return false;
-    }
-    buffer_init(&text, 0);
-    buffer_append_format(&text, "AWS4-HMAC-SHA256\n%s\n%s\n%s", scope->time_stamp, scope->text,
-                         request_hash);
-    bool ok = !text.failed && sign_text(keys, day, scope->service, scope->region, text.data, hex);
-    buffer_finish(&text);
-    return ok;
-}
-
-static bool write_authorization(const struct aws_keys *keys, const struct scope *scope,
-                                const struct headers *headers, const char *hex, char *authorization,
-                                size_t authorization_size) {
-    struct buffer line;
-    buffer_init(&line, authorization_size - 1);
-    buffer_append_format(&line, "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=",
-                         keys->access_key_id, scope->text);
-    append_names(&line, headers);
-    buffer_append_format(&line, ", Signature=%s", hex);
-    bool ok = !line.failed && text_copy(authorization, authorization_size, line.data);
-    buffer_finish(&line);
-    return ok;
-}
-
-static enum error_code write_scope(const char *service, const char *region, uint64_t wall_ms,
-                                   struct scope *scope, struct error *error) {
+/* Fills in the time stamp, the scope and the parts of the URL. The caller has set the first four
+ * members of `signing`. After a success, it must call finish_signing. */
+static enum error_code begin_signing(struct signing *signing, uint64_t wall_ms,
+                                     struct error *error) {
     time_t seconds = (time_t)(wall_ms / 1000);
     struct tm parts;
     gmtime_r(&seconds, &parts);
-    *scope = (struct scope){.service = service, .region = region};
-    (void)strftime(scope->time_stamp, sizeof scope->time_stamp, "%Y%m%dT%H%M%SZ", &parts);
-    return snprintf(scope->text, sizeof scope->text, "%.8s/%s/%s/aws4_request", scope->time_stamp,
-                    region, service) < (int)sizeof scope->text
-               ? ERROR_OK
-               : error_set(error, ERROR_LIMIT, "too long a region");
+    (void)strftime(signing->time_stamp, sizeof signing->time_stamp, "%Y%m%dT%H%M%SZ", &parts);
+    if (!TEXT_APPEND(signing->scope, "%.8s/%s/%s/aws4_request", signing->time_stamp,
+                     signing->region, signing->service)) {
+        return error_set(error, ERROR_LIMIT, "too long a region");
+    }
+    return read_url(signing) ? ERROR_OK : error_set(error, ERROR_INVALID, "this is not a URL");
 }
 
-static void write_host(const struct address *address, char host[HOST_SIZE]) {
-    (void)snprintf(host, HOST_SIZE, "%s%s%s", address->host, address->port == NULL ? "" : ":",
-                   address->port == NULL ? "" : address->port);
+static void finish_signing(struct signing *signing) {
+    curl_free(signing->path);
+    curl_free(signing->query);
 }
 
 enum error_code aws_sign(const struct http_request *request, const struct aws_keys *keys,
                          const char *service, const char *region, uint64_t wall_ms,
                          struct aws_signature *ret_signature, struct error *error) {
+    struct signing signing = {
+        .request = request, .keys = keys, .service = service, .region = region};
     struct aws_signature signature = {.host = ""};
-    struct headers headers = {.count = 0};
-    struct address address = {.host = NULL};
-    struct scope scope;
-    char hex[HEX_SIZE], host[HOST_SIZE];
-    enum error_code code = write_scope(service, region, wall_ms, &scope, error);
-    code = code == ERROR_OK ? address_read(request->url, &address, error) : code;
+    char hex[HEX_SIZE];
+    enum error_code code = begin_signing(&signing, wall_ms, error);
     if (code != ERROR_OK) {
         return code;
     }
-    write_host(&address, host);
-    (void)snprintf(signature.date, sizeof signature.date, "X-Amz-Date: %s", scope.time_stamp);
+    (void)TEXT_APPEND(signature.date, "X-Amz-Date: %s", signing.time_stamp);
     if (keys->session_token[0] != '\0') {
-        (void)snprintf(signature.token, sizeof signature.token, "X-Amz-Security-Token: %s",
-                       keys->session_token);
+        (void)TEXT_APPEND(signature.token, "X-Amz-Security-Token: %s", keys->session_token);
     }
     if (is_of_s3(service)) {
         hash_body(request, hex);
-        (void)snprintf(signature.content, sizeof signature.content, "X-Amz-Content-Sha256: %s",
-                       hex);
+        (void)TEXT_APPEND(signature.content, "X-Amz-Content-Sha256: %s", hex);
     }
-    code = collect_headers(request, &signature, host, &headers, error);
+    code = collect_headers(&signing, &signature, error);
     if (code == ERROR_OK &&
-        (!sign_request(request, &address, &headers, keys, &scope, hex) ||
-         !write_authorization(keys, &scope, &headers, hex, signature.authorization,
-                              sizeof signature.authorization))) {
+        (!sign_request(&signing, signing.query, hex) ||
+         !TEXT_APPEND(
+             signature.authorization,
+             "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%s",
+             keys->access_key_id, signing.scope, signing.headers.names, hex))) {
         code = error_set(error, ERROR_INTERNAL, "the request can't be signed");
     }
-    address_finish(&address);
+    finish_signing(&signing);
     if (code == ERROR_OK) {
         *ret_signature = signature;
     }
@@ -334,35 +286,28 @@ enum error_code aws_sign(const struct http_request *request, const struct aws_ke
 
 /* --- the signature in the query ------------------------------------------------------------- */
 
-/* The query but for the signature. */
+/* Appends all parameters of a signed URL except the signature itself. */
 static bool append_signed_query(struct buffer *query, const struct aws_parameter *parameters,
-                                uint32_t parameter_count, const struct aws_keys *keys,
-                                const struct scope *scope, const struct headers *headers,
+                                uint32_t parameter_count, const struct signing *signing,
                                 uint32_t expires_s) {
-    struct aws_parameter all[AWS_PARAMETER_MAX];
-    char credential[AWS_ACCESS_KEY_SIZE + sizeof scope->text], expires[16];
-    struct buffer names;
+    const struct aws_keys *keys = signing->keys;
+    char credential[AWS_ACCESS_KEY_SIZE + sizeof signing->scope], expires[16];
     assert(parameter_count + 6 <= AWS_PARAMETER_MAX);
-    (void)snprintf(credential, sizeof credential, "%s/%s", keys->access_key_id, scope->text);
+    (void)snprintf(credential, sizeof credential, "%s/%s", keys->access_key_id, signing->scope);
     (void)snprintf(expires, sizeof expires, "%" PRIu32, expires_s);
-    buffer_init(&names, 0);
-    append_names(&names, headers);
-    if (names.failed) {
-        buffer_finish(&names);
-        return false;
-    }
-    const struct aws_parameter added[] = {
-        {"X-Amz-Algorithm", "AWS4-HMAC-SHA256"}, {"X-Amz-Credential", credential},
-        {"X-Amz-Date", scope->time_stamp},       {"X-Amz-Expires", expires},
-        {"X-Amz-SignedHeaders", names.data},     {"X-Amz-Security-Token", keys->session_token},
+    struct aws_parameter all[AWS_PARAMETER_MAX] = {
+        {"X-Amz-Algorithm", "AWS4-HMAC-SHA256"},
+        {"X-Amz-Credential", credential},
+        {"X-Amz-Date", signing->time_stamp},
+        {"X-Amz-Expires", expires},
+        {"X-Amz-SignedHeaders", signing->headers.names},
+        {"X-Amz-Security-Token", keys->session_token},
     };
-    uint32_t added_count = keys->session_token[0] == '\0' ? 5 : 6;
-    for (uint32_t i = 0; i < parameter_count + added_count; i++) {
-        all[i] = i < parameter_count ? parameters[i] : added[i - parameter_count];
+    uint32_t count = keys->session_token[0] == '\0' ? 5 : 6;
+    for (uint32_t i = 0; i < parameter_count; i++) {
+        all[count++] = parameters[i];
     }
-    bool ok = aws_append_query(query, all, parameter_count + added_count);
-    buffer_finish(&names);
-    return ok;
+    return aws_append_query(query, all, count);
 }
 
 enum error_code aws_sign_url(const struct http_request *request,
@@ -370,31 +315,24 @@ enum error_code aws_sign_url(const struct http_request *request,
                              const struct aws_keys *keys, const char *service, const char *region,
                              uint64_t wall_ms, uint32_t expires_s, struct buffer *url,
                              struct error *error) {
+    struct signing signing = {
+        .request = request, .keys = keys, .service = service, .region = region};
     struct aws_signature none = {.host = ""};
-    struct headers headers = {.count = 0};
-    struct address address = {.host = NULL};
-    struct scope scope;
-    struct buffer query;
-    char hex[HEX_SIZE], host[HOST_SIZE];
-    enum error_code code = write_scope(service, region, wall_ms, &scope, error);
-    code = code == ERROR_OK ? address_read(request->url, &address, error) : code;
+    struct buffer query = {0};
+    char hex[HEX_SIZE];
+    enum error_code code = begin_signing(&signing, wall_ms, error);
     if (code != ERROR_OK) {
         return code;
     }
-    assert(address.query == NULL);
-    buffer_init(&query, 0);
-    write_host(&address, host);
-    code = collect_headers(request, &none, host, &headers, error);
-    if (code == ERROR_OK) {
-        bool ok = append_signed_query(&query, parameters, parameter_count, keys, &scope, &headers,
-                                      expires_s);
-        struct address whole = {address.host, address.port, address.path, query.data};
-        if (!ok || !sign_request(request, &whole, &headers, keys, &scope, hex) ||
-            !buffer_append_format(url, "%s?%s&X-Amz-Signature=%s", request->url, query.data, hex)) {
-            code = error_set(error, ERROR_INTERNAL, "the URL can't be signed");
-        }
+    assert(signing.query == NULL);
+    code = collect_headers(&signing, &none, error);
+    if (code == ERROR_OK &&
+        (!append_signed_query(&query, parameters, parameter_count, &signing, expires_s) ||
+         !sign_request(&signing, query.data, hex) ||
+         !buffer_append_format(url, "%s?%s&X-Amz-Signature=%s", request->url, query.data, hex))) {
+        code = error_set(error, ERROR_INTERNAL, "the URL can't be signed");
     }
-    address_finish(&address);
+    finish_signing(&signing);
     buffer_forget(&query);
     return code;
 }

@@ -1,3 +1,5 @@
+/* Builds a tree of XML elements with expat, and escapes text for XML requests (aws/xml_document.h).
+ * All names and texts of a document are stored in one buffer, its arena. */
 #include "aws/xml_document.h"
 
 #include <assert.h>
@@ -5,15 +7,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NODE_FIRST_CAPACITY = 64, NODE_NONE = 0 }; /* the root is nobody's child or sibling */
+enum { NODE_FIRST_CAPACITY = 64, NODE_NONE = 0 }; /* node 0, the root, is never a child */
 
 struct reader {
     XML_Parser parser;
     struct xml_document *document;
-    uint32_t open[XML_DEPTH_MAX];       /* the elements around the current place */
-    uint32_t last_child[XML_DEPTH_MAX]; /* of each of them; NODE_NONE: none yet */
+    uint32_t open[XML_DEPTH_MAX];       /* the elements that are open now */
+    uint32_t last_child[XML_DEPTH_MAX]; /* of each open element, or NODE_NONE */
     uint32_t depth;
-    size_t mark; /* arena size behind the last tag: text since then is not yet anyone's */
+    /* The arena's size after the last tag. Text beyond this offset isn't assigned to an element
+     * yet. */
+    size_t mark;
     struct error *error;
     enum error_code code;
 };
@@ -74,7 +78,7 @@ static void XMLCALL on_start(void *context, const XML_Char *name, const XML_Char
     reader->open[reader->depth] = node;
     reader->last_child[reader->depth] = NODE_NONE;
     reader->depth++;
-    document->arena.size_bytes = reader->mark; /* text between elements says nothing */
+    document->arena.size_bytes = reader->mark; /* drop the text between elements */
     document->nodes[node].name = (uint32_t)document->arena.size_bytes;
     buffer_append(&document->arena, name, strlen(name) + 1);
     reader->mark = document->arena.size_bytes;
@@ -121,13 +125,12 @@ enum error_code xml_parse(const char *bytes, size_t size_bytes, struct xml_docum
         return error_set(error, ERROR_LIMIT, "XML reply: larger than %zu bytes", XML_SIZE_MAX);
     }
     struct xml_document document = {0};
-    buffer_init(&document.arena, 2 * XML_SIZE_MAX); /* names take room that end tags took */
+    buffer_init(&document.arena, 2 * XML_SIZE_MAX); /* enough for all names and texts */
     struct reader reader = {.document = &document, .error = error, .code = ERROR_OK};
-    /* The name given here wins over the document's own declaration. */
+    /* This encoding overrides the one that the document declares. */
     reader.parser = XML_ParserCreate("UTF-8");
     if (reader.parser == NULL) {
-        reader.code = error_set(error, ERROR_NO_MEMORY, "XML reply: out of memory");
-        goto cleanup;
+        return error_set(error, ERROR_NO_MEMORY, "XML reply: out of memory");
     }
     XML_SetUserData(reader.parser, &reader);
     XML_SetElementHandler(reader.parser, on_start, on_end);
@@ -148,12 +151,10 @@ enum error_code xml_parse(const char *bytes, size_t size_bytes, struct xml_docum
     if (reader.code == ERROR_OK) {
         assert(document.node_count > 0 && reader.depth == 0);
         *ret_document = document;
-        document = (struct xml_document){0};
+    } else {
+        xml_finish(&document);
     }
-
-cleanup:
     XML_ParserFree(reader.parser);
-    xml_finish(&document);
     return reader.code;
 }
 
@@ -205,30 +206,29 @@ const char *xml_child_text(const struct xml_document *document, const struct xml
     return child == NULL ? NULL : xml_text(document, child);
 }
 
+const char *xml_child_text_or_empty(const struct xml_document *document,
+                                    const struct xml_node *node, const char *name) {
+    const char *text = xml_child_text(document, node, name);
+    return text == NULL ? "" : text;
+}
+
+bool xml_child_equals(const struct xml_document *document, const struct xml_node *node,
+                      const char *name, const char *text) {
+    const char *own = xml_child_text(document, node, name);
+    return own != NULL && strcmp(own, text) == 0;
+}
+
 bool xml_append_escaped(struct buffer *buffer, const char *text) {
+    /* Tabs and line ends are escaped too, because a parser may normalize them otherwise. */
+    static const char *const entities[UINT8_MAX + 1] = {
+        ['&'] = "&amp;",   ['<'] = "&lt;",  ['>'] = "&gt;",   ['"'] = "&quot;",
+        ['\''] = "&apos;", ['\t'] = "&#9;", ['\n'] = "&#10;", ['\r'] = "&#13;",
+    };
     for (const char *p = text; *p != '\0'; p++) {
-        switch (*p) {
-        case '&':
-            buffer_append_text(buffer, "&amp;");
-            break;
-        case '<':
-            buffer_append_text(buffer, "&lt;");
-            break;
-        case '>':
-            buffer_append_text(buffer, "&gt;");
-            break;
-        case '"':
-            buffer_append_text(buffer, "&quot;");
-            break;
-        case '\'':
-            buffer_append_text(buffer, "&apos;");
-            break;
-        case '\t':
-        case '\n':
-        case '\r': /* a reader would turn a bare one into something else */
-            buffer_append_format(buffer, "&#%d;", *p);
-            break;
-        default:
+        const char *entity = entities[(unsigned char)*p];
+        if (entity != NULL) {
+            buffer_append_text(buffer, entity);
+        } else {
             buffer_append(buffer, p, 1);
         }
     }

@@ -51,9 +51,9 @@ SET_MUTANTS = {
     "one-member-config": Mutant(
         "a config that one member has is taken for the replica set's",
         ["one voter changes at a time", "done is done (14)"],
-        [("coordinator/driver/mongo/scan.c", "    bool has_majority = most.have >= mongo_vote_majority(voters);",
+        [("coordinator/driver/mongo/scan_conclusions.c", "    bool has_majority = most.have >= mongo_vote_majority(voters);",
           "    bool has_majority = most.have > 0;"),
-         ("coordinator/driver/mongo/scan.c", "    if (found != NULL && most.safe < mongo_vote_majority(voters)) {",
+         ("coordinator/driver/mongo/scan_conclusions.c", "    if (found != NULL && most.safe < mongo_vote_majority(voters)) {",
           "    if (found != NULL && most.safe > voters) {")],
         world=(13, 100),
         options=("--set",),
@@ -61,7 +61,7 @@ SET_MUTANTS = {
     "older-term-config": Mutant(
         "a config that a majority has is safe whatever newer terms they know of",
         ["done is done (14)"],
-        [("coordinator/driver/mongo/scan.c", "            holders.safe += is_of_its_term(member);\n",
+        [("coordinator/driver/mongo/scan_conclusions.c", "            holders.safe += is_of_its_term(member);\n",
           "            (void)is_of_its_term;\n            holders.safe++;\n")],
         world=(1, 100),
         options=("--staged", "rivals", "--with", "set,steer-config"),

@@ -7,20 +7,27 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/allocate.h"
 #include "aws/credential_source.h"
 
 enum {
-    REREAD_MS = 5 * 60 * 1000, /* keys without an end (files) may have been exchanged */
+    /* Keys that never expire, such as keys in a file, are read again after this time, because
+     * somebody may have replaced them. */
+    REREAD_MS = 5 * 60 * 1000,
     EARLY_MS = 5 * 60 * 1000,
     RETRY_FIRST_MS = 1000,
     RETRY_LAST_MS = 60 * 1000,
-    LIFE_WITHOUT_CLOCK_MS = 15 * 60 * 1000, /* an end that already is in the past, by our clock */
-    FORGET_MS = 24 * 60 * 60 * 1000,        /* not asked for: no longer renewed */
-    ROLE_FETCHER =
-        0, /* the cache as its own user, when it needs the node's keys to assume a role */
+    /* The assumed lifetime of new keys that seem to have expired already, which means that a clock
+     * is wrong. */
+    LIFE_WITHOUT_CLOCK_MS = 15 * 60 * 1000,
+    /* Keys that nobody has requested for this long are no longer renewed. */
+    FORGET_MS = 24 * 60 * 60 * 1000,
+    /* The number under which the cache is its own user, when it needs the node's keys to assume a
+     * role. */
+    ROLE_FETCHER = 0,
 };
 
 struct waiter {
@@ -35,7 +42,7 @@ struct entry {
     struct entry *next;
     char role_arn[256], external_id[CREDENTIALS_EXTERNAL_ID_SIZE];
     struct aws_keys keys;
-    uint32_t distrusted_by; /* the bits of the users whom these keys were refused to */
+    uint32_t distrusted_by; /* the bits (bit_of) of the users to whom AWS refused these keys */
     bool have, fetching;
     bool expires;
     uint64_t expires_at_ms, renew_at_ms; /* CLOCK_BOOTTIME */
@@ -92,7 +99,6 @@ static void entry_store(struct entry *entry, const struct credential_result *res
     struct credentials *owner = entry->owner;
     const struct credential *credential = result->credential;
     uint64_t now = now_ms(owner);
-    uint64_t life_ms = 0;
     entry->keys = credential->keys;
     entry->have = true;
     entry->distrusted_by = 0;
@@ -102,26 +108,25 @@ static void entry_store(struct entry *entry, const struct credential_result *res
         entry->renew_at_ms = now + REREAD_MS;
         return;
     }
-    /* Issuer's end against issuer's clock: our own may be off. */
+    /* Compare the expiry with the issuer's clock if the reply has its time, because this machine's
+     * clock may be wrong. */
     uint64_t issuer_ms =
         result->clock_wall_ms != 0 ? result->clock_wall_ms : clock_wall_ms(owner->options.clock);
-    life_ms = credential->expires_wall_ms > issuer_ms ? credential->expires_wall_ms - issuer_ms
-                                                      : LIFE_WITHOUT_CLOCK_MS;
+    uint64_t life_ms = credential->expires_wall_ms > issuer_ms
+                           ? credential->expires_wall_ms - issuer_ms
+                           : LIFE_WITHOUT_CLOCK_MS;
     entry->expires_at_ms = now + life_ms;
     entry->renew_at_ms = now + credentials_renew_after_ms(life_ms, owner->options.entropy);
 }
 
 static void entry_fail(struct entry *entry, const struct error *error) {
     struct credentials *owner = entry->owner;
-    uint64_t delay_ms = RETRY_FIRST_MS;
-    for (uint32_t i = 0; i < entry->failures && delay_ms < RETRY_LAST_MS; i++) {
-        delay_ms *= 2;
-    }
-    delay_ms = delay_ms > RETRY_LAST_MS ? RETRY_LAST_MS : delay_ms;
+    uint64_t delay_ms = backoff_after_ms(entry->failures, RETRY_FIRST_MS, RETRY_LAST_MS);
     delay_ms = entropy_between(owner->options.entropy, delay_ms / 2, delay_ms);
     entry->retry_at_ms = now_ms(owner) + delay_ms;
     entry->last_error = *error;
-    /* A missing file or STS's refusal says nothing about the target that the keys are for. */
+    /* Make a permanent error retryable. A missing file or a refusal by STS must not look like a
+     * permanent error of the target that the keys are for. */
     if (!error_retryable(error->code) && error->code != ERROR_CANCELLED) {
         entry->last_error.code = ERROR_NO_CREDENTIALS;
     }
@@ -214,11 +219,12 @@ static uint64_t entry_serve(struct entry *entry) {
     bool wanted = entry->waiters != NULL ||
                   ((entry->have || entry->failures > 0) && now < entry->asked_at_ms + FORGET_MS);
     if (wanted && may_fetch && (!has_fresh_keys(entry, now) || now >= entry->renew_at_ms)) {
-        entry_fetch(entry); /* may be over already */
+        entry_fetch(entry); /* the fetch may end inside this call */
     }
     bool fresh = has_fresh_keys(entry, now);
     if (!entry->fetching) {
-        /* After a failed renewal old keys are better than none: the service will tell. */
+        /* If the renewal failed, hand out the old keys anyway. AWS will refuse them if they are no
+         * longer valid. */
         serve_waiters(entry, 0, entry->have ? NULL : stopped ? &cancelled : &entry->last_error);
     } else if (has_valid_keys(entry, now)) {
         serve_waiters(entry, entry->distrusted_by, NULL);
@@ -233,8 +239,6 @@ static uint64_t entry_serve(struct entry *entry) {
 
 static void on_timer_closed(uv_handle_t *handle) {
     struct credentials *credentials = handle->data;
-    void (*on_closed)(void *) = credentials->on_closed;
-    void *context = credentials->close_context;
     struct entry *entry = credentials->entries;
     while (entry != NULL) {
         struct entry *next = entry->next;
@@ -243,15 +247,16 @@ static void on_timer_closed(uv_handle_t *handle) {
         free(entry);
         entry = next;
     }
+    credentials->on_closed(credentials->close_context);
     free(credentials);
-    on_closed(context);
 }
 
 static void on_timer(uv_timer_t *timer) {
     struct credentials *credentials = timer->data;
     uint64_t soonest_ms = UINT64_MAX;
     bool is_fetching = false;
-    /* Entries are only ever added, at the end: safe against callbacks that ask for more. */
+    /* A callback may add entries during this loop. That is safe, because entries are appended and
+     * never removed. */
     for (struct entry *entry = credentials->entries; entry != NULL; entry = entry->next) {
         if (credentials->closing) {
             serve_waiters(entry, 0, &cancelled);
@@ -262,7 +267,7 @@ static void on_timer(uv_timer_t *timer) {
         is_fetching = is_fetching || entry->fetching;
     }
     if (credentials->closing && is_fetching) {
-        return; /* a credential_process ends by itself now, and wakes us */
+        return; /* a killed credential_process will exit soon and restart the timer */
     }
     if (credentials->closing) {
         uv_close((uv_handle_t *)&credentials->timer, on_timer_closed);
@@ -281,7 +286,8 @@ static struct entry *find_entry(struct credentials *credentials, const char *rol
     return entry;
 }
 
-/* The idle role that was asked for longest ago, to be used anew. */
+/* Returns the entry that a new role may take over: the least recently requested role that has no
+ * waiter and no running fetch. Returns NULL if there is none. */
 static struct entry *find_idle_entry(struct credentials *credentials) {
     struct entry *found = NULL;
     struct entry *entry = credentials->entries->next; /* never the node's own identity */
@@ -292,18 +298,6 @@ static struct entry *find_idle_entry(struct credentials *credentials) {
         }
     }
     return found;
-}
-
-static void set_up_entry(struct credentials *credentials, struct entry *entry, const char *role_arn,
-                         const char *external_id) {
-    struct entry *next = entry->next;
-    explicit_bzero(entry, sizeof *entry);
-    entry->next = next;
-    entry->owner = credentials;
-    entry->waiters_end = &entry->waiters;
-    bool ok = TEXT_COPY(entry->role_arn, role_arn) && TEXT_COPY(entry->external_id, external_id);
-    assert(ok); /* a driver_target's are no longer */
-    (void)ok;
 }
 
 static struct entry *add_entry(struct credentials *credentials, const char *role_arn,
@@ -321,7 +315,11 @@ static struct entry *add_entry(struct credentials *credentials, const char *role
         *end = entry;
         credentials->entry_count++;
     }
-    set_up_entry(credentials, entry, role_arn, external_id);
+    struct entry *next = entry->next;
+    explicit_bzero(entry, sizeof *entry); /* an entry that is used again still has keys */
+    *entry = (struct entry){.next = next, .owner = credentials, .waiters_end = &entry->waiters};
+    bool ok = TEXT_COPY(entry->role_arn, role_arn) && TEXT_COPY(entry->external_id, external_id);
+    assert(ok); /* the spec limits both to these sizes */
     return entry;
 }
 

@@ -1,9 +1,10 @@
-/* The shared files of the AWS tools: ~/.aws/credentials and ~/.aws/config.
+/* Parses the files that the AWS tools share: ~/.aws/credentials and ~/.aws/config
+ * (aws/credential.h).
  *
- * botocore reads them by Python's configparser: "=" or ":" behind a key of any case, comments on
- * lines of their own, and a line that is indented further than the setting above it goes on with
- * that setting. What it would take for a broken value is read as it was meant, or refused. */
-#include <assert.h>
+ * botocore reads them with Python's configparser, and this file follows its rules. A key may have
+ * any letter case, and is followed by "=" or ":". Comments have their own lines. A line that is
+ * indented further than the setting above it continues that setting's value. Where configparser
+ * would return a broken value, this file reads what the author meant, or reports an error. */
 #include <limits.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -19,17 +20,18 @@
 #include "aws/credential.h"
 
 enum value_kind {
-    VALUE_WORD,    /* no blank can be part of it */
-    VALUE_TEXT,    /* names and paths: as it stands */
-    VALUE_COMMAND, /* may go on in further lines */
-    VALUE_PRESENCE /* cut: only whether it is there matters */
+    VALUE_WORD,    /* a value without spaces */
+    VALUE_TEXT,    /* a name or path, taken as it is */
+    VALUE_COMMAND, /* may continue on further lines */
+    VALUE_PRESENCE /* may be truncated, because only its presence matters */
 };
 
 static const struct key {
     const char *name;
     size_t offset, size;
     enum value_kind kind;
-    bool of_each_file; /* an aws_keys */
+    /* True if each of the two files has its own copy of this setting (aws_profile.keys). */
+    bool of_each_file;
 } key_table[] = {
 #define MEMBER_SIZE(member) sizeof(((struct aws_profile *)0)->member)
 #define KEY(name, member, kind)                                                                    \
@@ -63,21 +65,24 @@ static const struct key {
 struct reader {
     const char *file_name;
     const char *profile_name;
-    bool wants_defaults; /* [DEFAULT] instead, which configparser adds to every section */
+    /* If true, read the section [DEFAULT] instead of the profile's section. configparser adds its
+     * settings to every section. */
+    bool wants_defaults;
     enum aws_profile_file file;
     struct aws_profile *profile;
-    const struct aws_profile *before;    /* as the other file left it */
-    char section[PROFILE_NAME_SIZE * 2]; /* the last one that was ours, as it is written */
+    const struct aws_profile *before;    /* the profile before this file was read */
+    char section[PROFILE_NAME_SIZE * 2]; /* the profile's latest section name */
     struct error *error;
     unsigned line;
-    bool in_section;    /* in any */
-    bool inside, found; /* in the one that we want */
-    unsigned misnamed;  /* the line of a section that would be ours in the other file */
-    unsigned headless;  /* the line of a setting before any section */
-    /* The setting that a line may go on with. */
+    bool in_section;   /* some section has begun */
+    bool inside;       /* the current section is the wanted section */
+    bool found;        /* the wanted section has been seen */
+    unsigned misnamed; /* the line of a section that nearly names the profile (is_nearly), or 0 */
+    unsigned headless; /* the line of a setting before any section */
+    /* The latest setting, which the next line may continue. */
     bool in_setting, has_value;
     size_t indent;
-    const struct key *key; /* NULL: none that is taken */
+    const struct key *key; /* NULL if the setting's value is not stored */
 };
 
 static char *trim(char *text) {
@@ -89,7 +94,8 @@ static char *trim(char *text) {
     return text;
 }
 
-/* Python takes a no-break space for a blank, too. */
+/* Replaces characters such as a no-break space with plain spaces, because Python treats them as
+ * white space too. */
 static void make_blanks_plain(char *line) {
     char *to = line;
     enum lookalike kind;
@@ -117,14 +123,17 @@ static bool is_profile_section(const char *name, const char *wanted) {
            strcmp(words[0], "profile") == 0 && strcmp(words[1], wanted) == 0;
 }
 
-/* In the other file, or in other letters, it would be ours. */
+/* Returns true if the section's name would name the profile `wanted` in the other of the two files,
+ * or in another letter case. */
 static bool is_nearly(const char *name, const char *wanted) {
     static const char prefix[] = "profile ";
     size_t length = strncasecmp(name, prefix, strlen(prefix)) == 0 ? strlen(prefix) : 0;
     return strcasecmp(name + length, wanted) == 0 || is_profile_section(name, wanted);
 }
 
-/* [default] and [profile default], or a name with and without quotes: botocore takes the last. */
+/* Begins a section of the wanted profile. A file may name the profile in two spellings, such as
+ * [default] and [profile default], or with and without quotes. botocore then uses only the last
+ * section, so the settings of the earlier one are discarded. */
 static void begin_section(struct reader *r, const char *name) {
     if (r->found && !r->wants_defaults && strcmp(r->section, name) != 0) {
         *r->profile = *r->before;
@@ -166,7 +175,8 @@ static char *value_at(const struct reader *r, const struct key *key) {
     return (char *)r->profile + key->offset + of_file;
 }
 
-/* Cuts the line up. NULL: neither "=" nor ":". */
+/* Cuts the line at its first "=" or ":", so that `line` holds only the key. Returns the value, or
+ * NULL if the line has neither sign. */
 static char *split_setting(char *line) {
     char *sign = strpbrk(line, "=:");
     if (sign == NULL) {
@@ -186,7 +196,8 @@ static const struct key *find_key(const char *name) {
     return NULL;
 }
 
-/* People put comments behind keys and quotes around them; the other SDKs let them. */
+/* Removes a trailing comment and surrounding quotes from a value. People write both, because other
+ * AWS SDKs accept them. Fails if the rest has anything but printable ASCII without spaces. */
 static enum error_code unwrap_word(const struct reader *r, const struct key *key, char **word) {
     char *text = *word;
     size_t length = strcspn(text, " \t");
@@ -230,7 +241,7 @@ static enum error_code read_setting(struct reader *r, char *line) {
     r->has_value = value[0] != '\0' && value[0] != '#' && value[0] != ';';
     r->key = NULL;
     if (key == NULL || value_at(r, key)[0] != '\0') {
-        return ERROR_OK; /* the first file, and the first line of a file, win */
+        return ERROR_OK; /* an unknown key, or a value that was set earlier */
     }
     r->key = key;
     if (key->kind == VALUE_PRESENCE) {
@@ -246,7 +257,7 @@ static enum error_code read_setting(struct reader *r, char *line) {
 
 static enum error_code continue_setting(const struct reader *r, const char *line) {
     if (r->key == NULL || r->key->kind == VALUE_PRESENCE) {
-        return ERROR_OK; /* as in "s3 =" and its own settings below it */
+        return ERROR_OK; /* such as the nested settings below "s3 =" */
     }
     if (r->key->kind != VALUE_COMMAND) {
         return error_set(r->error, ERROR_INVALID,
@@ -254,14 +265,12 @@ static enum error_code continue_setting(const struct reader *r, const char *line
                          "indent both alike",
                          r->file_name, r->line, r->key->name);
     }
-    char *command = value_at(r, r->key);
-    size_t length = strlen(command);
-    int added = snprintf(command + length, r->key->size - length, " %s", line);
-    return added < 0 || (size_t)added >= r->key->size - length ? refuse_length(r, r->key)
-                                                               : ERROR_OK;
+    return text_append(value_at(r, r->key), r->key->size, " %s", line) ? ERROR_OK
+                                                                       : refuse_length(r, r->key);
 }
 
-/* "name = value", and no second half of a long token. */
+/* Returns true if the line has the form "name = value". The second half of a long token, which may
+ * end in "=", doesn't count. Inside a command, only a known key counts. */
 static bool looks_like_setting(const struct reader *r, const char *line) {
     size_t length = strspn(line, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
     const char *sign = line + length + strspn(line + length, " \t");
@@ -274,8 +283,9 @@ static bool looks_like_setting(const struct reader *r, const char *line) {
     return !in_command || find_key(name) != NULL;
 }
 
-/* Under a setting that has its value already, another one is no part of it, and neither is a
- * section, however they are indented. */
+/* Returns true if the line continues the value of the previous setting. A section header never
+ * does, however far it is indented. Neither does another setting, if the previous setting has a
+ * value already. */
 static bool goes_on(const struct reader *r, const char *line, size_t indent) {
     return r->in_setting && indent > r->indent && line[0] != '[' &&
            !(r->has_value && looks_like_setting(r, line));
@@ -297,7 +307,9 @@ static enum error_code read_line(struct reader *r, char *line) {
 
 static enum error_code read_lines(struct reader *r, const char *text, size_t size_bytes) {
     enum error_code code = ERROR_OK;
-    char line[AWS_TOKEN_SIZE + 256]; /* a longer one is cut, and still too long for any setting */
+    /* A longer line is truncated. What remains is still too long for any setting, and so is
+     * refused. */
+    char line[AWS_TOKEN_SIZE + 256];
     for (size_t at = 0; at < size_bytes && code == ERROR_OK;) {
         const char *end = memchr(text + at, '\n', size_bytes - at);
         size_t length = end == NULL ? size_bytes - at : (size_t)(end - (text + at));
@@ -353,8 +365,8 @@ enum error_code aws_profile_read(const char *text, size_t size_bytes, enum aws_p
 
 /* --- the files on disk ---------------------------------------------------------------------- */
 
-/* What stands behind "~", "$HOME" or "${HOME}": systemd, for one, hands them on as they are. NULL:
- * the path doesn't begin so. */
+/* If the path begins with "~/", "$HOME/" or "${HOME}/", returns the rest of the path, and otherwise
+ * NULL. systemd, for example, passes these prefixes on without expanding them. */
 static const char *behind_home(const char *path) {
     static const char *const homes[] = {"~/", "$HOME/", "${HOME}/"};
     for (size_t i = 0; i < ARRAY_LENGTH(homes); i++) {
@@ -365,7 +377,8 @@ static const char *behind_home(const char *path) {
     return NULL;
 }
 
-/* "": there is neither a path in the variable nor a home. */
+/* Writes the file's path: the value of the environment variable, or else `name` in the home
+ * directory. Writes "" if the path needs a home directory and there is none. */
 static enum error_code find_path(const char *variable, const char *name, char path[PATH_MAX],
                                  struct error *error) {
     const char *given = getenv(variable);

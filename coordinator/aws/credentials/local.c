@@ -1,3 +1,5 @@
+/* Fetches credentials from a container's credentials service, from an instance's metadata, or from
+ * a credential_process (local.h). source.c chooses among them. */
 #include "local.h"
 
 #include <stdio.h>
@@ -5,13 +7,14 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/shell_words.h"
 #include "base/allocate.h"
 #include "aws/text.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "aws/credential.h"
 
-enum { TIMEOUT_MS = 3000, CONNECT_TIMEOUT_MS = 1000, TOKEN_MAX = 2048 };
+enum { TIMEOUT_MS = 3000, CONNECT_TIMEOUT_MS = 1000, TOKEN_MAX = 2048, WORD_MAX = 64 };
 
 static const char ROLE_PATH[] = "/latest/meta-data/iam/security-credentials/";
 
@@ -19,18 +22,16 @@ struct fetch {
     struct aws_http *http;
     credential_cb on_result;
     void *context;
-    const char *who;
+    char who[96]; /* the source of the credentials, for error messages */
     char url[AWS_URL_SIZE];
-    char header[TOKEN_MAX + 64]; /* with the token; "": none */
+    char header[TOKEN_MAX + 64]; /* the header line with the token, or "" */
 };
 
 static struct fetch *fetch_begin(struct aws_http *http, const char *who, credential_cb on_result,
                                  void *context) {
     struct fetch *fetch = allocate_zeroed(sizeof *fetch);
-    fetch->http = http;
-    fetch->who = who;
-    fetch->on_result = on_result;
-    fetch->context = context;
+    *fetch = (struct fetch){.http = http, .on_result = on_result, .context = context};
+    (void)TEXT_COPY(fetch->who, who);
     return fetch;
 }
 
@@ -45,8 +46,8 @@ static void fetch_fail(struct fetch *fetch, struct error *error) {
     fetch_end(fetch, &(struct credential_result){.error = error});
 }
 
-static void ask(struct fetch *fetch, const char *method, const char *url, const char *header,
-                http_response_cb on_reply) {
+static void send_request(struct fetch *fetch, const char *method, const char *url,
+                         const char *header, http_response_cb on_reply) {
     struct aws_request request = {.http = {.method = method,
                                            .url = url,
                                            .headers = {header[0] == '\0' ? NULL : header},
@@ -97,7 +98,8 @@ static enum error_code find_container_url(char url[AWS_URL_SIZE], struct error *
     if (length >= AWS_URL_SIZE) {
         return error_set(error, ERROR_LIMIT, "AWS_CONTAINER_CREDENTIALS_..._URI is too long");
     }
-    /* A query is fine here, and the check doesn't want one. */
+    /* This URL may have a query, which http_check_url would refuse. So check the URL without its
+     * query. */
     char base[AWS_URL_SIZE];
     (void)snprintf(base, sizeof base, "%.*s", (int)strcspn(url, "?"), url);
     return http_check_url(base, true, error) == ERROR_OK
@@ -137,7 +139,7 @@ void credential_container_fetch(struct aws_http *http, credential_cb on_result, 
         fetch_fail(fetch, &error);
         return;
     }
-    ask(fetch, "GET", fetch->url, fetch->header, on_keys);
+    send_request(fetch, "GET", fetch->url, fetch->header, on_keys);
 }
 
 /* --- an instance's metadata ----------------------------------------------------------------- */
@@ -161,15 +163,14 @@ static bool first_line(const struct http_response *response, char *to, size_t to
 static void get(struct fetch *fetch, const char *path, http_response_cb on_reply) {
     char url[AWS_URL_SIZE + 512];
     (void)snprintf(url, sizeof url, "%s%s", fetch->url, path);
-    ask(fetch, "GET", url, fetch->header, on_reply);
+    send_request(fetch, "GET", url, fetch->header, on_reply);
 }
 
 static void on_role(void *context, const struct http_response *response) {
     struct fetch *fetch = context;
     struct error error = response->error;
     char role[129];
-    struct buffer path;
-    buffer_init(&path, 512);
+    struct buffer path = {.limit_bytes = 512};
     if (error.code == ERROR_OK && response->status == 404) {
         error_set(&error, ERROR_NOT_FOUND, "the instance has no role attached");
     } else if (error.code == ERROR_OK &&
@@ -225,9 +226,7 @@ enum error_code credential_metadata_find(const char *endpoint, const char *mode,
         error_prefix(error, "AWS_EC2_METADATA_SERVICE_ENDPOINT");
         return code;
     }
-    for (size_t length = strlen(url); length > 0 && url[length - 1] == '/'; length--) {
-        url[length - 1] = '\0';
-    }
+    aws_strip_slashes(url);
     memcpy(ret_url, url, sizeof url);
     return ERROR_OK;
 }
@@ -238,5 +237,34 @@ void credential_metadata_fetch(struct aws_http *http, const char *url, credentia
     (void)TEXT_COPY(fetch->url, url);
     char token_url[AWS_URL_SIZE + 32];
     (void)snprintf(token_url, sizeof token_url, "%s/latest/api/token", url);
-    ask(fetch, "PUT", token_url, "X-aws-ec2-metadata-token-ttl-seconds: 300", on_token);
+    send_request(fetch, "PUT", token_url, "X-aws-ec2-metadata-token-ttl-seconds: 300", on_token);
+}
+
+/* --- a credential_process ------------------------------------------------------------------- */
+
+static void on_process_end(void *context, const struct error *error, const char *printed,
+                           size_t printed_bytes) {
+    struct credential credential = {.expires = false};
+    struct error problem = error != NULL ? *error : (struct error){.code = ERROR_OK};
+    if (error != NULL ||
+        credential_read_process(printed, printed_bytes, &credential, &problem) != ERROR_OK) {
+        fetch_fail(context, &problem);
+    } else {
+        fetch_end(context, &(struct credential_result){.credential = &credential});
+    }
+    explicit_bzero(&credential, sizeof credential);
+}
+
+struct credential_program *credential_process_start(uv_loop_t *loop, const char *command,
+                                                    uint32_t timeout_ms, credential_cb on_result,
+                                                    void *context) {
+    struct fetch *fetch = fetch_begin(NULL, "credential_process ", on_result, context);
+    char split[sizeof((struct aws_profile *)0)->credential_process];
+    char *words[WORD_MAX + 1] = {NULL};
+    size_t word_count = 0;
+    bool is_split = TEXT_COPY(split, command) &&
+                    shell_words_split(split, words, WORD_MAX, &word_count) && word_count > 0;
+    (void)TEXT_APPEND(fetch->who, "%.60s", command);
+    return credential_program_start(loop, is_split ? words : NULL, NULL, timeout_ms, on_process_end,
+                                    fetch);
 }

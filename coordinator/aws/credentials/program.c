@@ -1,3 +1,5 @@
+/* Runs a program with libuv, and collects its output within limits of time and size
+ * (aws/credential_program.h). The callback runs when all of the program's handles have closed. */
 #include "aws/credential_program.h"
 
 #include <ctype.h>
@@ -17,7 +19,7 @@ enum { CHUNK_BYTES = 4096, COMPLAINT_MAX_BYTES = 160 };
 
 struct credential_program {
     uv_process_t process;
-    uv_timer_t timer;         /* open until the program has ended and nobody writes any more */
+    uv_timer_t timer; /* stays open until the program has exited and both pipes have closed */
     uv_pipe_t output, errors; /* its standard output and error */
     uint32_t open_handles;
     char chunk[CHUNK_BYTES];
@@ -31,21 +33,17 @@ struct credential_program {
     void *context;
 };
 
-static void judge_end(struct credential_program *p) {
+static void on_handle_closed(uv_handle_t *handle) {
+    struct credential_program *p = handle->data;
+    if (--p->open_handles > 0) {
+        return;
+    }
     if (p->error.code == ERROR_OK && (p->status != 0 || p->signal != 0)) {
         p->complaint[strcspn(p->complaint, "\r\n")] = '\0';
         error_set(&p->error, ERROR_UNAVAILABLE, "it ended with %s %d%s%s",
                   p->signal != 0 ? "signal" : "status", p->signal != 0 ? p->signal : p->status,
                   p->complaint[0] != '\0' ? ": " : "", text_make_line(p->complaint));
     }
-}
-
-static void on_handle_closed(uv_handle_t *handle) {
-    struct credential_program *p = handle->data;
-    if (--p->open_handles > 0) {
-        return;
-    }
-    judge_end(p);
     bool is_good = p->error.code == ERROR_OK;
     p->on_end(p->context, is_good ? NULL : &p->error, is_good ? p->printed : NULL,
               is_good ? p->printed_bytes : 0);
@@ -82,10 +80,10 @@ static void on_program_exit(uv_process_t *process, int64_t status, int signal) {
 
 static void end_early(struct credential_program *p, enum error_code code, const char *why) {
     if (uv_is_closing((uv_handle_t *)&p->timer) || p->error.code != ERROR_OK) {
-        return; /* it is over, or ends already */
+        return; /* the program has ended, or is being killed */
     }
     error_set(&p->error, code, "%s", why);
-    (void)kill(-p->process.pid, SIGKILL); /* it leads a group of its own */
+    (void)kill(-p->process.pid, SIGKILL); /* kills its whole process group */
     close_handle(&p->output);
     close_handle(&p->errors);
     finish_when_over(p);
@@ -101,7 +99,7 @@ static void on_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
     *buffer = uv_buf_init(p->chunk, sizeof p->chunk);
 }
 
-/* Keeps what fits. False: not all of it. */
+/* Appends as many of the bytes as fit within limit_bytes. Returns false if some didn't fit. */
 static bool keep(char *to, size_t *size_bytes, size_t limit_bytes, const char *from, size_t count) {
     size_t room = limit_bytes - *size_bytes;
     size_t kept = count < room ? count : room;
@@ -110,7 +108,8 @@ static bool keep(char *to, size_t *size_bytes, size_t limit_bytes, const char *f
     return kept == count;
 }
 
-/* The complaint begins with its first word: the AWS CLI prints an empty line before an error. */
+/* Stores the start of the program's standard error. Leading white space is skipped, because the AWS
+ * CLI prints an empty line before an error. */
 static void keep_complaint(struct credential_program *p, const char *from, size_t count) {
     while (p->complaint_bytes == 0 && count > 0 && isspace((unsigned char)*from)) {
         from++;
@@ -138,7 +137,8 @@ static int mark_descriptors(void) {
     if (close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC) == 0) {
         return 0;
     }
-    /* Linux before 5.11, or a container's filter that doesn't know the call. */
+    /* close_range is missing: Linux is older than 5.11, or a container's seccomp filter refuses the
+     * call. */
     DIR *directory = opendir("/proc/self/fd");
     if (directory == NULL) {
         return uv_translate_sys_error(errno);
@@ -165,7 +165,7 @@ static int spawn(struct credential_program *p, uv_loop_t *loop, char **words, ch
         .args = words,
         .env = environment,
         .exit_cb = on_program_exit,
-        .flags = UV_PROCESS_DETACHED, /* leads a group, which can be ended as one */
+        .flags = UV_PROCESS_DETACHED, /* starts a process group, to be killed as one */
         .stdio = streams,
         .stdio_count = ARRAY_LENGTH(streams),
     };

@@ -1,3 +1,5 @@
+/* Tries the sources of the node's own credentials in order (aws/credential_source.h), and assumes
+ * the roles that the AWS profiles name. The cache in credentials.c calls this for each renewal. */
 #include "aws/credential_source.h"
 
 #include <assert.h>
@@ -11,7 +13,6 @@
 #include "base/text.h"
 #include "yaml/secret.h"
 #include "local.h"
-#include "process.h"
 
 enum { TOKEN_FILE_MAX_BYTES = 32 * 1024, ROLE_MAX = 5 };
 
@@ -19,9 +20,10 @@ struct fetch {
     struct credential_source *source;
     credential_cb on_result;
     void *context;
-    struct aws_profile profile; /* the one that the environment names */
-    struct aws_profile base;    /* the one whose credentials its role takes */
-    /* Assumed one after the other, the last first, once the credentials below them are there. */
+    struct aws_profile profile; /* the profile that the environment names */
+    struct aws_profile base;    /* the source_profile that is being followed */
+    /* The chain of roles, in the order in which the profiles name them. When the source's
+     * credentials have arrived, the roles are assumed from the last to the first. */
     struct {
         char arn[sizeof((struct aws_profile *)0)->role_arn];
         char external_id[sizeof((struct aws_profile *)0)->external_id];
@@ -30,7 +32,7 @@ struct fetch {
     uint32_t role_count;
 };
 
-/* The first that is set. */
+/* Returns the environment variable's value, or `otherwise` if the variable is unset or empty. */
 static const char *environment(const char *name, const char *otherwise) {
     const char *value = getenv(name);
     return value == NULL || value[0] == '\0' ? otherwise : value;
@@ -52,17 +54,16 @@ static void fetch_fail(struct fetch *fetch, const struct error *error) {
     fetch_end(fetch, &(struct credential_result){.error = error});
 }
 
-/* Credentials have come: those of the next role, or at last the node's own. */
+/* Receives credentials. If roles remain in the chain, uses the credentials to assume the next role.
+ * Otherwise they are the node's own, and the fetch ends. */
 static void on_credentials(void *context, const struct credential_result *result) {
     struct fetch *fetch = context;
-    struct error cancelled;
     if (result->error != NULL || fetch->role_count == 0) {
         fetch_end(fetch, result);
         return;
     }
     if (fetch->source->stopped) {
-        error_set(&cancelled, ERROR_CANCELLED, "cancelled");
-        fetch_fail(fetch, &cancelled);
+        fetch_fail(fetch, &(struct error){ERROR_CANCELLED, "cancelled"});
         return;
     }
     struct sts_regions regions;
@@ -81,7 +82,8 @@ static void take_keys(struct fetch *fetch, const struct aws_keys *keys) {
     explicit_bzero(&credential, sizeof credential);
 }
 
-/* Nothing was set up anywhere, and the last place has nothing either. */
+/* Receives the result of the instance metadata, which is tried if no other source is configured. If
+ * that fails too, the error lists every source that was tried. */
 static void on_last_place(void *context, const struct credential_result *result) {
     struct fetch *fetch = context;
     if (result->error == NULL) {
@@ -97,9 +99,11 @@ static void on_last_place(void *context, const struct credential_result *result)
     fetch_fail(fetch, &error);
 }
 
-/* --- the places: true when one is set up; then the fetch goes on there, or has ended -------- */
+/* --- the sources. Each try_ function returns true if its source is configured. The fetch then
+ * continues with that source, or has already ended. --- */
 
-/* White space around them doesn't count, as in other secrets. */
+/* Reads the keys from the environment. White space around a value is ignored, as for other
+ * secrets. */
 static enum error_code read_environment(struct aws_keys *ret, struct error *error) {
     bool has_old = environment("AWS_SECURITY_TOKEN", "")[0] != '\0';
     const char *token = has_old ? "env:AWS_SECURITY_TOKEN" : "env:AWS_SESSION_TOKEN";
@@ -155,7 +159,8 @@ static void fetch_web_identity(struct fetch *fetch, const char *token_file,
     file_forget(token, size_bytes);
 }
 
-/* The environment speaks for the profile that it names, not for that one's source. */
+/* The environment variables override only the settings of the profile that the environment names,
+ * and not those of a source_profile. */
 static bool try_web_identity(struct fetch *fetch, const struct aws_profile *profile) {
     bool is_named = profile == &fetch->profile;
     const char *token_file = profile->web_identity_token_file;
@@ -219,7 +224,7 @@ static bool try_profile(struct fetch *fetch, const struct aws_profile *profile) 
     if (try_keys(fetch, &profile->keys[AWS_PROFILE_CONFIG])) {
         return true;
     }
-    if (profile->sso_session[0] != '\0') { /* botocore's order has it before the keys */
+    if (profile->sso_session[0] != '\0') { /* botocore tries this before the keys */
         struct error error;
         error_set(&error, ERROR_UNSUPPORTED,
                   "the AWS profile uses single sign-on, for which a person has to log in");
@@ -257,7 +262,8 @@ static bool has_keys(const struct aws_profile *profile) {
            profile->keys[AWS_PROFILE_CONFIG].access_key_id[0] != '\0';
 }
 
-/* The profile's role is to be assumed, once there are credentials for that. */
+/* Adds the profile's role to the chain of roles that are assumed when the source's credentials have
+ * arrived. */
 static enum error_code add_role(struct fetch *fetch, const struct aws_profile *profile,
                                 struct error *error) {
     uint32_t i = fetch->role_count;
@@ -279,7 +285,7 @@ static enum error_code add_role(struct fetch *fetch, const struct aws_profile *p
     return ERROR_OK;
 }
 
-/* credential_source: a place by its name. */
+/* Fetches from the source that a profile's setting credential_source names. */
 static void fetch_named_place(struct fetch *fetch, const char *name) {
     struct error error;
     if (strcasecmp(name, "Ec2InstanceMetadata") == 0) {
@@ -293,7 +299,8 @@ static void fetch_named_place(struct fetch *fetch, const char *name) {
     }
 }
 
-/* From profile to profile, down to the one that has credentials. */
+/* Follows source_profile from one profile to the next, and collects their roles, until a profile
+ * has credentials or names a credential_source. */
 static void fetch_role(struct fetch *fetch) {
     const struct aws_profile *profile = &fetch->profile;
     struct error error;
@@ -383,6 +390,6 @@ void credential_source_fetch(struct credential_source *source, credential_cb on_
 void credential_source_stop(struct credential_source *source) {
     source->stopped = true;
     if (source->process != NULL) {
-        credential_process_stop(source->process);
+        credential_program_stop(source->process);
     }
 }

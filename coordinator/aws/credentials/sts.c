@@ -1,3 +1,5 @@
+/* Calls STS to assume a role (aws/sts.h). If STS fails in one region, the call is repeated in the
+ * next. */
 #include "aws/sts.h"
 
 #include <assert.h>
@@ -19,7 +21,7 @@ static const struct aws_service sts = {.name = "sts", .variable = "STS"};
 struct sts_call {
     struct aws_http *http;
     struct sts_regions regions;
-    uint32_t asked; /* place of the region whose answer is due */
+    uint32_t asked; /* the index in `regions` of the current request */
     bool is_signed;
     struct aws_keys keys;
     struct buffer body;
@@ -71,7 +73,7 @@ static enum error_code find_url(const char *region, char url[AWS_URL_SIZE], stru
 
 static void on_response(void *context, const struct http_response *response);
 
-static void ask(struct sts_call *call) {
+static void send_request(struct sts_call *call) {
     const char *region = call->regions.names[call->asked];
     struct error error;
     if (find_url(region, call->url, &error) != ERROR_OK) {
@@ -96,8 +98,10 @@ static void ask(struct sts_call *call) {
     aws_http_send(call->http, &request, on_response, call);
 }
 
-/* A refusal of the role or of the keys would be the same in every region. An endpoint from the
- * environment is one for all regions, and only refuses a signature for the wrong one. */
+/* Returns true if a failed call should be repeated in the next region. A refusal of the role or of
+ * the keys would be the same in every region, so it isn't repeated. If the environment names one
+ * endpoint for all regions, the call is repeated only after a refused signature, which may mean
+ * that it was signed for the wrong region. */
 static bool may_ask_next(const struct sts_call *call, const struct error *error,
                          const struct aws_error *refused) {
     char url[AWS_URL_SIZE];
@@ -131,7 +135,7 @@ static void on_response(void *context, const struct http_response *response) {
     }
     if (error.code != ERROR_OK && may_ask_next(call, &error, &refused)) {
         call->asked++;
-        ask(call);
+        send_request(call);
         return;
     }
     if (error.code != ERROR_OK) {
@@ -157,7 +161,7 @@ static void post(struct aws_http *http, const struct sts_regions *regions,
     }
     buffer_init(&call->body, (size_t)64 * 1024);
     if (aws_append_query(&call->body, parameters, parameter_count)) {
-        ask(call);
+        send_request(call);
         return;
     }
     const struct error error = {ERROR_LIMIT, "STS: too large a request"};
@@ -174,7 +178,8 @@ void sts_assume_role(struct aws_http *http, const struct sts_regions *regions,
         {"RoleArn", role->role_arn},   {"RoleSessionName", role->session_name},
         {"DurationSeconds", duration}, {"ExternalId", role->external_id},
     };
-    /* ExternalId stands last, so that it can be left out: an empty one is refused. */
+    /* ExternalId is the last parameter so that it can be left out, because STS refuses an empty
+     * value. */
     post(http, regions, keys, parameters, role->external_id[0] == '\0' ? 5 : 6, on_result, context);
 }
 

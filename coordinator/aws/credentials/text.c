@@ -1,7 +1,9 @@
-/* Credentials in replies: JSON of the local services, XML of STS. */
+/* Parses credentials (aws/credential.h) from the JSON of metadata services and of a
+ * credential_process, and from the XML of STS. */
 #include <jansson.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "aws/text.h"
 #include "base/text.h"
 #include "aws/credential.h"
@@ -21,7 +23,7 @@ static enum error_code fill(const char *access_key_id, const char *secret, const
     } else if (expiration != NULL && !aws_parse_time(expiration, &credential.expires_wall_ms)) {
         code = error_set(error, ERROR_PROTOCOL, "credentials with an expiry that is no time");
     }
-    /* A newline in one of them would be a header of its own. */
+    /* The keys go into HTTP headers, where a newline would begin another header. */
     if (code == ERROR_OK && (strpbrk(credential.keys.access_key_id, "\r\n\t ") != NULL ||
                              strpbrk(credential.keys.secret_access_key, "\r\n\t ") != NULL ||
                              strpbrk(credential.keys.session_token, "\r\n\t ") != NULL)) {
@@ -34,53 +36,37 @@ static enum error_code fill(const char *access_key_id, const char *secret, const
     return code;
 }
 
-static json_t *load_object(const char *body, size_t size_bytes, struct error *error) {
-    json_error_t where;
-    json_t *root = json_loadb(body, size_bytes, JSON_REJECT_DUPLICATES, &where);
+/* Reads the output of a credential_process if is_of_process is true. Otherwise reads the reply of a
+ * container's or an instance's metadata service. The two formats differ only in a few members. */
+static enum error_code read_json(const char *body, size_t size_bytes, bool is_of_process,
+                                 struct credential *ret_credential, struct error *error) {
+    json_t *root = json_loadb(body, size_bytes, JSON_REJECT_DUPLICATES, NULL);
+    const char *status = json_string_value(json_object_get(root, "Code"));
+    enum error_code code;
     if (!json_is_object(root)) {
-        json_decref(root);
-        error_set(error, ERROR_PROTOCOL, "a reply that is no JSON object");
-        return NULL;
+        code = error_set(error, ERROR_PROTOCOL, "a reply that is no JSON object");
+    } else if (is_of_process && json_integer_value(json_object_get(root, "Version")) != 1) {
+        code = error_set(error, ERROR_PROTOCOL, "a reply without \"Version\": 1");
+    } else if (!is_of_process && status != NULL && strcmp(status, "Success") != 0) {
+        code = error_set(error, ERROR_UNAVAILABLE, "the service says '%.64s'", status);
+    } else {
+        code =
+            fill(json_member_text(root, "AccessKeyId"), json_member_text(root, "SecretAccessKey"),
+                 json_member_text(root, is_of_process ? "SessionToken" : "Token"),
+                 json_string_value(json_object_get(root, "Expiration")), ret_credential, error);
     }
-    return root;
-}
-
-static enum error_code fill_from_json(const json_t *root, const char *token_name,
-                                      struct credential *ret_credential, struct error *error) {
-    return fill(json_string_value(json_object_get(root, "AccessKeyId")),
-                json_string_value(json_object_get(root, "SecretAccessKey")),
-                json_string_value(json_object_get(root, token_name)),
-                json_string_value(json_object_get(root, "Expiration")), ret_credential, error);
+    json_decref(root);
+    return code;
 }
 
 enum error_code credential_read_process(const char *body, size_t size_bytes,
                                         struct credential *ret_credential, struct error *error) {
-    json_t *root = load_object(body, size_bytes, error);
-    if (root == NULL) {
-        return ERROR_PROTOCOL;
-    }
-    enum error_code code = json_integer_value(json_object_get(root, "Version")) == 1
-                               ? fill_from_json(root, "SessionToken", ret_credential, error)
-                               : error_set(error, ERROR_PROTOCOL, "a reply without \"Version\": 1");
-    json_decref(root);
-    return code;
+    return read_json(body, size_bytes, true, ret_credential, error);
 }
 
 enum error_code credential_read_json(const char *body, size_t size_bytes,
                                      struct credential *ret_credential, struct error *error) {
-    json_t *root = load_object(body, size_bytes, error);
-    if (root == NULL) {
-        return ERROR_PROTOCOL;
-    }
-    const char *status = json_string_value(json_object_get(root, "Code"));
-    enum error_code code;
-    if (status != NULL && strcmp(status, "Success") != 0) {
-        code = error_set(error, ERROR_UNAVAILABLE, "the service says '%.64s'", status);
-    } else {
-        code = fill_from_json(root, "Token", ret_credential, error);
-    }
-    json_decref(root);
-    return code;
+    return read_json(body, size_bytes, false, ret_credential, error);
 }
 
 enum error_code credential_read_sts(const char *body, size_t size_bytes,

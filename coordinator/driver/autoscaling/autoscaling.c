@@ -49,16 +49,10 @@ static void write_group_question(const struct aws_location *location, enum capac
 
 /* --- answers --- */
 
-static const char *text_in(const struct xml_document *xml, const struct xml_node *node,
-                           const char *key) {
-    const char *text = xml_child_text(xml, node, key);
-    return text == NULL ? "" : text;
-}
-
 static enum error_code read_number(const struct xml_document *xml, const struct xml_node *node,
                                    const char *key, uint32_t *ret, struct error *error) {
     uint64_t number;
-    if (!text_to_u64(text_in(xml, node, key), 0, INT64_MAX, &number)) {
+    if (!text_to_u64(xml_child_text_or_empty(xml, node, key), 0, INT64_MAX, &number)) {
         return scaler_lacks_number(key, error);
     }
     *ret = driver_count((int64_t)number);
@@ -72,10 +66,10 @@ static void count_instances(const struct xml_document *xml, const struct xml_nod
                             struct scaler_reading *reading) {
     const struct xml_node *item = xml_first_child(xml, instances);
     for (; item != NULL; item = xml_next(xml, item)) {
-        const char *state = text_in(xml, item, "LifecycleState");
+        const char *state = xml_child_text_or_empty(xml, item, "LifecycleState");
         reading->is_starting = reading->is_starting || text_starts_with(state, "Pending");
         if (text_equal(state, "InService") &&
-            text_equal(text_in(xml, item, "HealthStatus"), "Healthy")) {
+            xml_child_equals(xml, item, "HealthStatus", "Healthy")) {
             uint32_t weight = 1;
             (void)read_number(xml, item, "WeightedCapacity", &weight, NULL);
             reading->ready = driver_count((int64_t)reading->ready + weight);
@@ -87,7 +81,7 @@ static void find_suspensions(const struct xml_document *xml, const struct xml_no
                              struct scaler_reading *reading) {
     const struct xml_node *item = xml_first_child(xml, processes);
     for (; item != NULL; item = xml_next(xml, item)) {
-        const char *name = text_in(xml, item, "ProcessName");
+        const char *name = xml_child_text_or_empty(xml, item, "ProcessName");
         if (text_equal(name, "Launch")) {
             (void)TEXT_COPY(reading->blocked, "the group's process Launch is suspended: resume it");
         } else if (text_equal(name, "AddToLoadBalancer")) {
@@ -117,29 +111,30 @@ static enum error_code read_group(const struct xml_document *xml, const struct x
 static void read_activities(const struct xml_document *xml, const struct xml_node *item,
                             struct scaler_reading *reading) {
     for (; item != NULL; item = xml_next(xml, item)) {
-        const char *status = text_in(xml, item, "StatusCode");
-        if (text_starts_with(text_in(xml, item, "Description"), "Terminating")) {
+        const char *status = xml_child_text_or_empty(xml, item, "StatusCode");
+        if (text_starts_with(xml_child_text_or_empty(xml, item, "Description"), "Terminating")) {
             continue;
         }
         if (!text_equal(status, "Failed") && !text_equal(status, "Cancelled")) {
             reading->is_starting = reading->is_starting || !text_equal(status, "Successful");
         } else if (reading->obstacle[0] == '\0' &&
-                   aws_parse_time(text_in(xml, item, "StartTime"), &reading->obstacle_since_ms)) {
+                   aws_parse_time(xml_child_text_or_empty(xml, item, "StartTime"),
+                                  &reading->obstacle_since_ms)) {
             driver_copy_words(reading->obstacle, sizeof reading->obstacle,
-                              text_in(xml, item, "StatusMessage"));
+                              xml_child_text_or_empty(xml, item, "StatusMessage"));
         }
     }
 }
 
 static void read_refresh(const struct xml_document *xml, const struct xml_node *refresh,
                          struct scaler_reading *reading) {
-    (void)aws_parse_time(text_in(xml, refresh, "StartTime"), &reading->restart_ms);
-    const char *status = text_in(xml, refresh, "Status");
+    (void)aws_parse_time(xml_child_text_or_empty(xml, refresh, "StartTime"), &reading->restart_ms);
+    const char *status = xml_child_text_or_empty(xml, refresh, "Status");
     reading->is_restarted = text_equal(status, "Successful");
     reading->is_undone = text_equal(status, "Failed") || text_starts_with(status, "Cancel") ||
                          text_starts_with(status, "Rollback");
     driver_copy_words(reading->obstacle, sizeof reading->obstacle,
-                      text_in(xml, refresh, "StatusReason"));
+                      xml_child_text_or_empty(xml, refresh, "StatusReason"));
 }
 
 static enum error_code read_group_answer(unsigned question, const char *body, size_t size_bytes,

@@ -36,9 +36,29 @@ void kubernetes_access_get(struct kubernetes_access *access,
                            const struct kubernetes_location *place, bool refused,
                            kubernetes_connection_cb on_connection, void *context);
 
-/* Ends all open calls with ERROR_CANCELLED, frees `access`, and then calls on_closed. */
+/* Ends all open calls with ERROR_CANCELLED, calls on_closed, and frees `access`. */
 void kubernetes_access_close(struct kubernetes_access *access, void (*on_closed)(void *context),
                              void *context);
+
+#define IN_CLUSTER_DIRECTORY "/var/run/secrets/kubernetes.io/serviceaccount"
+
+/* Like kubernetes_access_get, for a pod's own service account. on_connection is always called from
+ * inside this call. `directory` holds `token` and `ca.crt`, which the kubelet rotates. */
+void in_cluster_login(const char *directory, kubernetes_connection_cb on_connection, void *context);
+
+/* --- eks.c --- */
+
+struct eks;
+
+enum error_code eks_create(const struct capacity_options *options, struct eks **ret_eks,
+                           struct error *error);
+
+/* Like kubernetes_access_get, for the case that location->cluster names an EKS cluster. */
+void eks_get(struct eks *eks, const struct kubernetes_location *location, bool refused,
+             kubernetes_connection_cb on_connection, void *context);
+
+/* Like kubernetes_access_close. */
+void eks_close(struct eks *eks, void (*on_closed)(void *context), void *context);
 
 /* --- base64.c --- */
 

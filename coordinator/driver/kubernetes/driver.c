@@ -10,7 +10,6 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "access.h"
 #include "base/text.h"
@@ -94,10 +93,8 @@ static void end_look(struct operation *op, const struct error *error) {
 }
 
 static void end_act(struct operation *op, const struct driver_sent *sent) {
-    driver_send_cb on_sent = op->on_sent;
-    void *context = op->context;
+    op->on_sent(op->context, sent);
     free_operation(op);
-    on_sent(context, sent);
 }
 
 /* Ends a rehearsal of a raise after the dry run of a patch has failed. What was read is still
@@ -143,7 +140,7 @@ static void end_refused(struct operation *op, const struct kubernetes_refusal *r
         end_look(op, &refusal->error);
         return;
     }
-    if (op->step < CHANGE_AUTOSCALER) { /* the act has only read so far, and changed nothing */
+    if (op->step < CHANGE_AUTOSCALER) { /* no patch was sent yet */
         sent.reply = DRIVER_REPLY_NOT_SENT;
         sent.for_good = false;
     } else if (op->has_changed && sent.reply == DRIVER_REPLY_NOT_SENT) {
@@ -448,12 +445,10 @@ static void on_part_closed(void *context) {
     if (--driver->open_parts > 0) {
         return;
     }
-    driver_closed_cb on_closed = driver->on_closed;
-    void *closed_context = driver->closed_context;
-    free(driver);
-    if (on_closed != NULL) {
-        on_closed(closed_context);
+    if (driver->on_closed != NULL) {
+        driver->on_closed(driver->closed_context);
     }
+    free(driver);
 }
 
 /* Closing driver->access and driver->http cancels their open calls, and `closing` keeps new
@@ -468,27 +463,19 @@ static void close_driver(struct driver *base, driver_closed_cb on_closed, void *
     http_client_close(driver->http, on_part_closed, driver);
 }
 
-static void on_unused_closed(void *context) {
-    (void)context;
-}
-
 enum error_code kubernetes_create(const struct capacity_options *options,
                                   struct driver **ret_driver, struct error *error) {
     static const struct capacity_ops capacity = {.look = look_at_workload, .act = act_on_workload};
     static const struct driver_ops ops = {
         .capacity = &capacity, .prepare = prepare_credentials, .close = close_driver};
-    struct kubernetes_driver *driver = calloc(1, sizeof *driver);
-    if (driver == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the driver of Kubernetes");
-    }
+    struct kubernetes_driver *driver = allocate_zeroed(sizeof *driver);
     driver->base.ops = &ops;
     if (http_client_create(options->loop, options->clock, NULL, &driver->http, error) != ERROR_OK) {
         free(driver);
         return error->code;
     }
     if (kubernetes_access_create(options, &driver->access, error) != ERROR_OK) {
-        http_client_close(driver->http, on_unused_closed, NULL);
-        free(driver);
+        http_client_close(driver->http, free, driver);
         return error->code;
     }
     *ret_driver = &driver->base;

@@ -1,6 +1,11 @@
-/* Connections to EKS clusters (eks.h). Each cluster has an entry with its address, which comes from
- * DescribeCluster or from a file, and with the token that was last signed for it. */
-#include "eks.h"
+/* Provides connections to EKS clusters for access.c. Each cluster has an entry with its address,
+ * and with the token that was last signed for it. Tokens are signed locally, without any
+ * request.
+ *
+ * A cluster's address comes from DescribeCluster, and is cached in memory and in a file. The cached
+ * address is used for as long as EKS doesn't answer, as in an outage of its region. The file keeps
+ * the address even if this node restarts during such an outage. */
+#include "access.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -104,17 +109,9 @@ static void load_cluster(struct entry *entry) {
     }
 }
 
-static void log_stale_address(struct entry *entry, const struct error *error) {
-    if (!entry->is_old) {
-        LOG_EVENT(CLUSTER_ADDRESS_OLD, LOG_TEXT("cluster", entry->name.cluster),
-                  LOG_TEXT("region", entry->name.region), LOG_TEXT("why", error->message));
-    }
-    entry->is_old = true;
-}
-
 static void store_cluster(struct entry *entry, const struct eks_cluster *cluster) {
     char path[PATH_SIZE];
-    struct buffer text;
+    struct buffer text = {.limit_bytes = FILE_MAX_BYTES};
     struct error error;
     bool is_known = entry->has_cluster && memcmp(&entry->cluster, cluster, sizeof *cluster) == 0;
     entry->cluster = *cluster;
@@ -123,7 +120,6 @@ static void store_cluster(struct entry *entry, const struct eks_cluster *cluster
     if (is_known) {
         return;
     }
-    buffer_init(&text, FILE_MAX_BYTES);
     write_path(entry, path);
     if (eks_cluster_write(cluster, &text) &&
         file_replace(path, text.data, text.size_bytes, &error) != ERROR_OK) {
@@ -185,8 +181,10 @@ static void finish_describe_cluster(struct entry *entry, const struct error *err
     assert(entry->is_describing);
     entry->is_describing = false;
     entry->refresh_at_ms = now_ms(eks) + (error == NULL ? REFRESH_MS : RETRY_MS);
-    if (error != NULL && entry->has_cluster && !eks->closing) {
-        log_stale_address(entry, error);
+    if (error != NULL && entry->has_cluster && !entry->is_old && !eks->closing) {
+        LOG_EVENT(CLUSTER_ADDRESS_OLD, LOG_TEXT("cluster", entry->name.cluster),
+                  LOG_TEXT("region", entry->name.region), LOG_TEXT("why", error->message));
+        entry->is_old = true;
     }
     resume_waiters(entry, entry->has_cluster ? NULL : error);
 }
@@ -266,7 +264,6 @@ static struct entry *find_entry(struct eks *eks, const struct eks_name *name,
         entry->name = *name;
         (void)TEXT_COPY(entry->role, location->role);
         (void)TEXT_COPY(entry->external_id, location->external_id);
-        buffer_init(&entry->authorization, 0);
         entry->next = eks->entries;
         eks->entries = entry;
         eks->entry_count++;
@@ -330,8 +327,6 @@ enum error_code eks_create(const struct capacity_options *options, struct eks **
 
 static void on_client_closed(void *context) {
     struct eks *eks = context;
-    void (*on_closed)(void *) = eks->on_closed;
-    void *close_context = eks->close_context;
     while (eks->entries != NULL) {
         struct entry *entry = eks->entries;
         eks->entries = entry->next;
@@ -339,8 +334,8 @@ static void on_client_closed(void *context) {
         buffer_forget(&entry->authorization);
         free(entry);
     }
+    eks->on_closed(eks->close_context);
     free(eks);
-    on_closed(close_context);
 }
 
 void eks_close(struct eks *eks, void (*on_closed)(void *context), void *context) {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "aws/text.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "access.h"
@@ -55,8 +56,7 @@ enum error_code eks_name_read(const char *text, const char *region, struct eks_n
 
 static enum error_code read_ca(const json_t *object, struct eks_cluster *cluster,
                                struct error *error) {
-    struct buffer ca;
-    buffer_init(&ca, 0);
+    struct buffer ca = {0};
     const char *encoded = json_member_text(json_object_get(object, "certificateAuthority"), "data");
     bool ok = base64_decode(encoded, &ca) && strstr(ca.data, "-----BEGIN") != NULL &&
               TEXT_COPY(cluster->ca, ca.data);
@@ -86,9 +86,7 @@ static enum error_code read_cluster(const json_t *object, const struct eks_name 
     if (code != ERROR_OK) {
         return error_prefix(error, "the EKS cluster's address");
     }
-    for (size_t end = strlen(endpoint); end > 0 && cluster->endpoint[end - 1] == '/'; end--) {
-        cluster->endpoint[end - 1] = '\0';
-    }
+    aws_strip_slashes(cluster->endpoint);
     /* http_check_url allows http:// only for a loopback address. Such an endpoint has no CA
      * certificate to read. */
     return text_starts_with(endpoint, "http://") ? ERROR_OK : read_ca(object, cluster, error);
@@ -110,8 +108,7 @@ enum error_code eks_cluster_read(const char *json, size_t size_bytes, const stru
 }
 
 bool eks_cluster_write(const struct eks_cluster *cluster, struct buffer *json) {
-    struct buffer ca;
-    buffer_init(&ca, 0);
+    struct buffer ca = {0};
     char *text = NULL;
     if (base64_encode(cluster->ca, BASE64_PLAIN, &ca)) {
         json_t *root =
@@ -140,8 +137,7 @@ enum error_code eks_append_token(const struct eks_name *name, const struct aws_k
     (void)snprintf(base, sizeof base, "https://sts.%s.%s/", name->region, partition->domain);
     (void)snprintf(header, sizeof header, "x-k8s-aws-id: %s", name->cluster);
     struct http_request request = {.method = "GET", .url = base, .headers = {header}};
-    struct buffer url;
-    buffer_init(&url, 0);
+    struct buffer url = {0};
     enum error_code code = aws_sign_url(&request, parameters, ARRAY_LENGTH(parameters), keys, "sts",
                                         name->region, wall_ms, EKS_URL_LIFE_S, &url, error);
     if (code == ERROR_OK && (!buffer_append_text(token, "k8s-aws-v1.") ||

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/json.h"
 #include "base/text.h"
 #include "access.h"
 #include "base/allocate.h"
@@ -73,8 +74,8 @@ static void forget_credential(struct exec_credential *credential) {
 
 /* Returns a copy of the string, or NULL if the string is missing or empty. */
 static char *copy_text(const json_t *object, const char *key) {
-    const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL || text[0] == '\0' ? NULL : strdup(text);
+    const char *text = json_member_text(object, key);
+    return text[0] == '\0' ? NULL : allocate_text(text);
 }
 
 static enum error_code store_credential(struct plugin *plugin, const json_t *status,
@@ -110,10 +111,9 @@ static enum error_code store_credential(struct plugin *plugin, const json_t *sta
 static enum error_code parse_plugin_output(struct plugin *plugin, const char *printed,
                                            size_t size_bytes, struct error *error) {
     json_t *root = json_loadb(printed, size_bytes, 0, NULL);
-    const char *kind = json_string_value(json_object_get(root, "kind"));
     const char *version = json_string_value(json_object_get(root, "apiVersion"));
     enum error_code code;
-    if (kind == NULL || !text_equal(kind, "ExecCredential") || version == NULL) {
+    if (!text_equal(json_member_text(root, "kind"), "ExecCredential") || version == NULL) {
         code = error_set(error, ERROR_PROTOCOL, "it printed no ExecCredential");
     } else if (!text_equal(version, plugin->api_version)) {
         code = error_set(error, ERROR_PROTOCOL,
@@ -142,8 +142,6 @@ static void finish_close(struct exec_plugins *plugins) {
     if (plugins->running_count > 0) {
         return;
     }
-    void (*on_closed)(void *) = plugins->on_closed;
-    void *context = plugins->close_context;
     while (plugins->plugins != NULL) {
         struct plugin *plugin = plugins->plugins;
         plugins->plugins = plugin->next;
@@ -151,8 +149,8 @@ static void finish_close(struct exec_plugins *plugins) {
         buffer_forget(&plugin->run);
         free(plugin);
     }
+    plugins->on_closed(plugins->close_context);
     free(plugins);
-    on_closed(context);
 }
 
 static void on_plugin_exit(void *context, const struct error *failure, const char *printed,
@@ -182,14 +180,14 @@ static void start_plugin(struct plugin *plugin, uint32_t word_count) {
     char *words[KUBECONFIG_EXEC_MAX + 2] = {NULL}, *environment[ENVIRONMENT_MAX + 1] = {NULL};
     char *at = plugin->run.data, *end = at + plugin->run.size_bytes;
     assert(plugin->program == NULL && word_count <= KUBECONFIG_EXEC_MAX + 1);
-    size_t own_count = 0, count = 0;
+    size_t own_count = 0;
     for (uint32_t i = 0; i < word_count; i++, at += strlen(at) + 1) {
         words[i] = at;
     }
     for (; at < end; at += strlen(at) + 1) {
         environment[own_count++] = at;
     }
-    count = own_count;
+    size_t count = own_count;
     for (char **other = environ; *other != NULL && count < ENVIRONMENT_MAX; other++) {
         size_t name_length = strcspn(*other, "=") + 1, i = 0;
         while (i < own_count && strncmp(environment[i], *other, name_length) != 0) {
@@ -207,33 +205,22 @@ static void start_plugin(struct plugin *plugin, uint32_t word_count) {
 
 /* --- what is run ---------------------------------------------------------------------------- */
 
-static void set_text(json_t *object, const char *key, const char *text) {
-    if (text != NULL) {
-        (void)json_object_set_new(object, key, json_string(text));
-    }
-}
-
 /* Appends the variable KUBERNETES_EXEC_INFO, which describes the request to the plugin. */
 static void append_info(struct buffer *run, const struct kubeconfig *config, const char *ca) {
-    json_t *spec = json_pack("{s:b}", "interactive", 0);
+    json_t *cluster = NULL;
     if (config->exec.wants_cluster) {
-        struct buffer encoded;
-        buffer_init(&encoded, 0);
-        json_t *cluster = json_object();
-        set_text(cluster, "server", config->server);
-        set_text(cluster, "tls-server-name", config->server_name);
-        set_text(cluster, "proxy-url", config->proxy);
-        if (config->insecure) {
-            (void)json_object_set_new(cluster, "insecure-skip-tls-verify", json_true());
-        }
-        if (ca != NULL && base64_encode(ca, BASE64_PLAIN, &encoded)) {
-            set_text(cluster, "certificate-authority-data", encoded.data);
-        }
+        struct buffer encoded = {0};
+        bool has_ca = ca != NULL && base64_encode(ca, BASE64_PLAIN, &encoded);
+        /* The formats s* and o* leave a member out if its value is NULL. */
+        cluster = json_pack("{s:s, s:s*, s:s*, s:o*, s:s*}", "server", config->server,
+                            "tls-server-name", config->server_name, "proxy-url", config->proxy,
+                            "insecure-skip-tls-verify", config->insecure ? json_true() : NULL,
+                            "certificate-authority-data", has_ca ? encoded.data : NULL);
         buffer_finish(&encoded);
-        (void)json_object_set_new(spec, "cluster", cluster);
     }
-    json_t *root = json_pack("{s:s, s:s, s:o}", "kind", "ExecCredential", "apiVersion",
-                             config->exec.api_version, "spec", spec);
+    json_t *root =
+        json_pack("{s:s, s:s, s:{s:b, s:o*}}", "kind", "ExecCredential", "apiVersion",
+                  config->exec.api_version, "spec", "interactive", 0, "cluster", cluster);
     char *text = json_dumps(root, JSON_COMPACT | JSON_SORT_KEYS);
     run->failed = run->failed || text == NULL;
     buffer_append_format(run, "KUBERNETES_EXEC_INFO=%s", text == NULL ? "" : text);
@@ -288,10 +275,8 @@ static struct plugin *add_plugin(struct exec_plugins *plugins, const struct kube
 void exec_plugins_get(struct exec_plugins *plugins, const struct kubeconfig *config, const char *ca,
                       const char *directory, bool refused, exec_credential_cb on_credential,
                       void *context) {
-    struct buffer run;
-    struct error error;
+    struct buffer run = {0};
     assert(!plugins->closing);
-    buffer_init(&run, 0);
     append_run(&run, config, ca, directory);
     struct plugin *plugin = run.failed ? NULL : find_plugin(plugins, &run);
     if (plugin == NULL && !run.failed && plugins->plugin_count < PLUGIN_MAX) {
@@ -299,7 +284,7 @@ void exec_plugins_get(struct exec_plugins *plugins, const struct kubeconfig *con
     }
     buffer_forget(&run);
     if (plugin == NULL) {
-        error_set(&error, ERROR_LIMIT, "too many different kubeconfigs with an `exec`");
+        const struct error error = {ERROR_LIMIT, "too many different kubeconfigs with an `exec`"};
         on_credential(context, &error, NULL);
         return;
     }

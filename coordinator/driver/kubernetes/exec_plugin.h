@@ -1,4 +1,4 @@
-/* Runs the program that a kubeconfig names for a user (`exec`), on behalf of login.c. The program
+/* Runs the program that a kubeconfig names for a user (`exec`), on behalf of access.c. The program
  * prints a token or a client certificate, which is cached and renewed shortly before it expires.
  * Kubeconfig contexts whose programs have the same command line and environment share one run and
  * its result. Source: Kubernetes, "client-go credential plugins";
@@ -35,8 +35,8 @@ void exec_plugins_get(struct exec_plugins *plugins, const struct kubeconfig *con
                       const char *directory, bool refused, exec_credential_cb on_credential,
                       void *context);
 
-/* Stops the programs; waiting callers get ERROR_CANCELLED. Then frees `plugins` and calls
- * on_closed, perhaps from inside this call. */
+/* Stops the programs; waiting callers get ERROR_CANCELLED. Then calls on_closed, perhaps from
+ * inside this call, and frees `plugins`. */
 void exec_plugins_close(struct exec_plugins *plugins, void (*on_closed)(void *context),
                         void *context);
 

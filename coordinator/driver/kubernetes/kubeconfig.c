@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "aws/text.h"
 #include "base/guess.h"
 #include "base/text.h"
 #include "http/client.h"
@@ -166,9 +167,7 @@ static void read_server(struct reader *reader, const struct yaml_node *cluster) 
     } else if (http_check_url(config->server, false, &error) != ERROR_OK) {
         record_error(reader, error.code, node, "`server`: %s", error.message);
     }
-    for (size_t end = strlen(config->server); end > 0 && config->server[end - 1] == '/'; end--) {
-        config->server[end - 1] = '\0';
-    }
+    aws_strip_slashes(config->server);
 }
 
 static void read_cluster(struct reader *reader, const struct yaml_node *cluster) {

@@ -1,4 +1,4 @@
-/* Parses a kubeconfig for login.c: the YAML or JSON file that says where clusters are and how a
+/* Parses a kubeconfig for access.c: the YAML or JSON file that says where clusters are and how a
  * user logs in. The file is read as kubectl reads it, and errors name their line. Pure. Source:
  * client-go, tools/clientcmd/api/v1, and validation.go beside it. */
 #ifndef DRIVER_KUBERNETES_KUBECONFIG_H

@@ -6,7 +6,6 @@ driver_sources += files(
   'eks_cluster.c',
   'exec_plugin.c',
   'kubeconfig.c',
-  'login.c',
   'quota.c',
   'refusal.c',
   'want.c',

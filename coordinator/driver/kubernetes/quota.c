@@ -36,10 +36,6 @@ static double read_quantity(const json_t *json) {
     return -1;
 }
 
-static const json_t *part_of(const json_t *json, const char *part, const char *key) {
-    return json_object_get(json_object_get(json, part), key);
-}
-
 /* Returns how much one pod uses of a quota's resource, such as "pods", "cpu", "requests.memory" or
  * "limits.cpu". If a container has no request for the resource, its limit counts as its request. */
 static double use_of_pod(const json_t *object, const char *resource) {

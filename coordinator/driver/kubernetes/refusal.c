@@ -21,8 +21,7 @@ static void read_status(const struct http_response *response, char words[WORDS_S
     json_t *status = json_loadb(response->body, response->body_size_bytes, 0, NULL);
     const char *message = json_string_value(json_object_get(status, "message"));
     *ret_is_invalid = json_object_get(json_object_get(status, "details"), "causes") != NULL;
-    (void)snprintf(words, WORDS_SIZE, "%s", message == NULL ? NO_REASON : message);
-    (void)text_make_line(text_clean(words));
+    driver_copy_words(words, WORDS_SIZE, message == NULL ? NO_REASON : message);
     json_decref(status);
 }
 

@@ -20,8 +20,8 @@
 
 /* --- what was read --- */
 
-static const json_t *part_of(const json_t *json, const char *part, const char *key) {
-    return json_object_get(json_object_get(json, part), key);
+static const char *version_of(const json_t *json) {
+    return json_member_text(json_object_get(json, "metadata"), "resourceVersion");
 }
 
 /* Returns the number at json[part][key]. A missing number counts as 0, because the API server omits
@@ -130,9 +130,9 @@ static void find_obstacle(const json_t *object, const char *written, struct driv
                       json_member_text(obstacle, "message"));
 }
 
-/* Warns of two cases in which added pods wouldn't all become ready. A Deployment with a stuck
- * rollout divides new pods between the old version and the new version, which doesn't come up. A
- * StatefulSet starts no further pod while an earlier pod isn't ready, unless its
+/* Warns of two cases in which added pods wouldn't all become ready. First, a Deployment with a
+ * stuck rollout divides new pods between the old version and the new version, which doesn't come
+ * up. Second, a StatefulSet starts no further pod while an earlier pod isn't ready, unless its
  * podManagementPolicy is Parallel. */
 void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
                                   size_t size) {
@@ -358,8 +358,7 @@ static void describe_reading(const struct kubernetes_reading *reading,
 static bool is_scalable(const json_t *json, const char *number) {
     return json_is_integer(part_of(json, "spec", number)) &&
            json_is_string(part_of(json, "metadata", "name")) &&
-           driver_fence_is_valid(
-               json_member_text(json_object_get(json, "metadata"), "resourceVersion"));
+           driver_fence_is_valid(version_of(json));
 }
 
 enum error_code kubernetes_interpret_reading(const struct kubernetes_reading *reading,
@@ -429,8 +428,7 @@ static void add_mark(struct buffer *patch, const json_t *json, const json_t *ann
     if (driver_fence_is_valid(mark)) {
         add_text(patch, "test", mark_path, mark);
     } else if (annotations == NULL || want->aim != CAPACITY_RAISED) {
-        add_text(patch, "test", "/metadata/resourceVersion",
-                 json_member_text(json_object_get(json, "metadata"), "resourceVersion"));
+        add_text(patch, "test", "/metadata/resourceVersion", version_of(json));
     }
     if (annotations != NULL) {
         add_text(patch, "add", mark_path, want->eid);
@@ -478,8 +476,7 @@ void kubernetes_write_patch(const struct kubernetes_reading *reading,
     add_mark(patch, json, part_of(json, "metadata", "annotations"), "/metadata/annotations", MARK,
              want);
     if (is_to_wake(json, want)) {
-        add_text(patch, "add", WAKE_PATH,
-                 json_member_text(json_object_get(json, "metadata"), "resourceVersion"));
+        add_text(patch, "add", WAKE_PATH, version_of(json));
     }
     if (changes && part == KUBERNETES_OBJECT) {
         add_number(patch, json, "replicas", want->number);

@@ -23,6 +23,11 @@ struct kubernetes_reading {
     const json_t *autoscaler; /* NULL if no autoscaler scales the object */
 };
 
+/* Returns json[part][key], or NULL if that is missing. */
+static inline const json_t *part_of(const json_t *json, const char *part, const char *key) {
+    return json_object_get(json_object_get(json, part), key);
+}
+
 struct kubernetes_want {
     enum capacity_aim aim; /* RAISED, LOWERED, RESTARTED */
     uint32_t number;

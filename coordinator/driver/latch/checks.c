@@ -43,21 +43,14 @@ void latch_wanted(const char *cluster, const struct latch_target *target,
     (void)TEXT_COPY(ret->host, target->bucket.fence_name);
 }
 
-/* Returns true if the setting `element` in a health check's XML has the value `wanted`. If the XML
- * lacks the element, the default value `otherwise` is compared instead. */
-static bool setting_equals(const struct xml_document *document, const struct xml_node *config,
-                           const char *element, const char *wanted, const char *otherwise) {
-    const char *there = xml_child_text(document, config, element);
-    return text_equal(there == NULL ? otherwise : there, wanted);
-}
-
 /* Returns the name of the health check's first setting that differs from what the latch's setup
  * script (script.c) creates, or "" if all settings match. */
 static const char *find_wrong_setting(const struct xml_document *document,
                                       const struct xml_node *config,
                                       const struct latch_wanted *wanted, bool proves) {
     const struct {
-        const char *element, *wanted, *otherwise;
+        const char *element, *wanted;
+        const char *otherwise; /* the default value, if the XML lacks the element */
         bool is_move_only;
     } rows[] = {
         {"Disabled", "false", "false", false},
@@ -68,8 +61,9 @@ static const char *find_wrong_setting(const struct xml_document *document,
         {"Inverted", "true", "false", true},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        const char *there = xml_child_text(document, config, rows[i].element);
         if (!(rows[i].is_move_only && proves) &&
-            !setting_equals(document, config, rows[i].element, rows[i].wanted, rows[i].otherwise)) {
+            !text_equal(there == NULL ? rows[i].otherwise : there, rows[i].wanted)) {
             return rows[i].element;
         }
     }
@@ -113,15 +107,15 @@ enum error_code latch_parse_check_list(const char *body, size_t size_bytes,
     }
     const struct xml_node *root = xml_root(&document);
     const struct xml_node *list = xml_child(&document, root, "HealthChecks");
-    const char *marker = xml_child_text(&document, root, "NextMarker");
-    if (list == NULL || (marker != NULL && strlen(marker) >= LATCH_MARKER_SIZE)) {
+    const char *marker = xml_child_text_or_empty(&document, root, "NextMarker");
+    if (list == NULL || strlen(marker) >= LATCH_MARKER_SIZE) {
         code = error_set(error, ERROR_PROTOCOL, "a reply that is no list of health checks");
     } else {
         const struct xml_node *node = xml_first_child(&document, list);
         for (; node != NULL; node = xml_next(&document, node)) {
             store_listed_check(&document, node, wanted, checks);
         }
-        (void)text_copy(next, LATCH_MARKER_SIZE, marker == NULL ? "" : marker);
+        (void)text_copy(next, LATCH_MARKER_SIZE, marker);
     }
     xml_finish(&document);
     return code;
@@ -167,9 +161,8 @@ struct checks_read {
 };
 
 static void finish_checks_read(struct checks_read *reading, const struct error *error) {
-    struct checks_read ended = *reading;
+    reading->on_read(reading->context, error, error == NULL ? &reading->checks : NULL);
     free(reading);
-    ended.on_read(ended.context, error, error == NULL ? &ended.checks : NULL);
 }
 
 static void on_reply(void *context, const struct aws_reply *reply);
@@ -207,17 +200,14 @@ static void continue_checks_read(struct checks_read *reading) {
         send_request(reading);
         return;
     }
-    struct latch_check *next = reading->current_check == NULL             ? &checks->proof
-                               : reading->current_check == &checks->proof ? &checks->move
-                                                                          : NULL;
-    if (next == &checks->proof && next->id[0] == '\0') {
-        next = &checks->move;
-    }
-    if (next == NULL || next->id[0] == '\0') {
+    if (reading->current_check == NULL && checks->proof.id[0] != '\0') {
+        reading->current_check = &checks->proof;
+    } else if (reading->current_check != &checks->move && checks->move.id[0] != '\0') {
+        reading->current_check = &checks->move;
+    } else {
         finish_checks_read(reading, NULL);
         return;
     }
-    reading->current_check = next;
     send_request(reading);
 }
 

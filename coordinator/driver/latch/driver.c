@@ -40,24 +40,18 @@ struct operation {
 
 static void end_read(struct operation *op, const struct error *error,
                      const struct driver_reading *reading) {
-    driver_read_cb on_read = op->on_read;
-    void *context = op->context;
+    op->on_read(op->context, error, reading);
     free(op);
-    on_read(context, error, reading);
 }
 
 static void end_test(struct operation *op, const struct error *error, const char *denial) {
-    driver_tested_cb on_tested = op->on_tested;
-    void *context = op->context;
+    op->on_tested(op->context, error, denial);
     free(op);
-    on_tested(context, error, denial);
 }
 
 static void end_send(struct operation *op, const struct driver_sent *sent) {
-    driver_send_cb on_sent = op->on_sent;
-    void *context = op->context;
+    op->on_sent(op->context, sent);
     free(op);
-    on_sent(context, sent);
 }
 
 /* Ends an operation of any kind that failed before a PUT was sent. */
@@ -250,7 +244,6 @@ static struct operation *create_operation(struct driver *base, const struct latc
     /* This can't fail, because in a valid spec the bucket's host always contains the region. */
     bool has_region = latch_find_region(target, op->region);
     assert(has_region);
-    (void)has_region;
     return op;
 }
 

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/text.h"
 #include "core/limits.h"
 #include "driver/latch.h"
 
@@ -82,10 +81,8 @@ void latch_desired(const struct latch_target *target, const struct driver_blob *
                    struct driver_blob *ret, char *diff, size_t diff_size) {
     bool evicts = latch_state_evicts(as_read);
     latch_state_write(target->evicts, target->home, "", ret);
-    if (diff_size > 0) {
-        (void)snprintf(diff, diff_size, "%s", "");
-    }
-    if (diff_size > 0 && evicts != target->evicts) {
+    (void)snprintf(diff, diff_size, "%s", "");
+    if (evicts != target->evicts) {
         (void)snprintf(diff, diff_size, "%s%s -> %s%s", evicts ? EVICT : KEEP, target->home,
                        target->evicts ? EVICT : KEEP, target->home);
     }

@@ -45,19 +45,16 @@ static void write_bucket(const struct latch_target *target, const char *region,
 
 static void write_check(const char *cluster, const struct latch_target *target, bool proves,
                         struct buffer *out) {
-    char reference[LATCH_REFERENCE_SIZE];
-    char key[LATCH_KEY_SIZE];
+    struct latch_wanted wanted;
     const char *name = proves ? "proof" : "move";
-    latch_reference(cluster, target, proves, reference);
-    latch_key(cluster, target->service, key);
+    latch_wanted(cluster, target, &wanted);
     buffer_append_format(out,
                          "%s=$(check %s '{\"Type\": \"%s\", \"FullyQualifiedDomainName\": \"%s\", "
-                         "\"Port\": 443,\n \"ResourcePath\": \"/%s\", \"EnableSNI\": true, ",
-                         name, reference, proves ? "HTTPS" : "HTTPS_STR_MATCH",
-                         target->bucket.fence_name, key);
+                         "\"Port\": 443,\n \"ResourcePath\": \"%s\", \"EnableSNI\": true, ",
+                         name, proves ? wanted.proof : wanted.move,
+                         proves ? "HTTPS" : "HTTPS_STR_MATCH", wanted.host, wanted.path);
     if (!proves) {
-        buffer_append_format(out, "\"SearchString\": \"EVICT-%s\", \"Inverted\": true, ",
-                             target->home);
+        buffer_append_format(out, "\"SearchString\": \"%s\", \"Inverted\": true, ", wanted.word);
     }
     buffer_append_format(out, "\"RequestInterval\": %d, \"FailureThreshold\": 3}')\n",
                          proves ? 30 : 10);

@@ -71,8 +71,7 @@ static const char elect_lines[] =
 /* Sets $uri in the script. The spec's URI may name secrets, so this URI has only the hosts, the
  * set's name, and the options needed to find the members. */
 static void write_uri(const struct by_hand *move, const struct mongo_uri *uri) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     buffer_append_text(&text, uri->by_srv ? "mongodb+srv://" : "mongodb://");
     for (uint32_t i = 0; i < uri->seed_count; i++) {
         buffer_append_format(&text, "%s%s", i == 0 ? "" : ",", uri->seeds[i]);

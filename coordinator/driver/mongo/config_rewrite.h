@@ -1,5 +1,5 @@
 /* Helpers that read a replica set's config as BSON, and copy the config with some fields changed.
- * They are defined in set_config.c, and also used by set_config_change.c and force.c. */
+ * They are defined in set_config.c, and also used by set_config_change.c, force.c and scan.c. */
 #ifndef DRIVER_MONGO_CONFIG_REWRITE_H
 #define DRIVER_MONGO_CONFIG_REWRITE_H
 
@@ -19,25 +19,20 @@ struct member_rewrite {
     bool sets_priority, sets_votes, sets_was;
 };
 
-/* The changes that config_write makes while it copies a config. */
+/* The changes that config_rewrite makes while it copies a config. */
 struct rewrite {
-    bool keeps_fence;                     /* if false, the old fence is removed */
-    const char *fence;                    /* the new fence, unless keeps_fence; NULL for no fence */
-    bool keeps_term;                      /* if false, the field `term` is left out */
-    uint64_t version;                     /* 0 keeps the version */
+    bool keeps_fence;  /* if false, the old fence and the field `term` are removed */
+    const char *fence; /* the new fence, unless keeps_fence; NULL for no fence */
+    uint64_t version;  /* 0 keeps the version */
     const struct member_rewrite *members; /* in the config's order; NULL changes no member */
-    /* `others` is a BSON array of further members to append to the config, or NULL.
-     * `others_rewrite` has the changes to those members. */
-    const bson_t *others;
-    const struct member_rewrite *others_rewrite;
+    const bson_t *added;                  /* a further member to append to the config, or NULL */
+    struct member_rewrite added_change;   /* the changes to that member */
 };
 
-/* Appends the changed copy of `config` to `to`. Returns false if the config is malformed or too
- * large. */
-bool config_write(const bson_t *config, const struct rewrite *how, bson_t *to);
-/* Copies the config's bytes into *ret. Returns ERROR_LIMIT if they don't fit. */
-enum error_code config_keep_state(const bson_t *config, struct driver_blob *ret,
-                                  struct error *error);
+/* Stores a copy of `config` with the changes in `how` in *ret. Returns ERROR_CORRUPT if the config
+ * is malformed, and ERROR_LIMIT if the copy doesn't fit. */
+enum error_code config_rewrite(const bson_t *config, const struct rewrite *how,
+                               struct driver_blob *ret, struct error *error);
 /* Sets and returns ERROR_CORRUPT, with the message that the config can't be read. */
 enum error_code config_unreadable_error(struct error *error);
 

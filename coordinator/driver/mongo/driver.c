@@ -25,15 +25,18 @@
 
 /* --- the end of an operation --- */
 
-static void finish_if_closed(struct mongo_driver *driver) {
-    if (driver->closing && driver->open_count == 0) {
-        driver_closed_cb on_closed = driver->on_closed;
-        void *context = driver->closed_context;
-        free(driver);
-        if (on_closed != NULL) {
-            on_closed(context);
+/* Counts one of the driver's timers as closed. After the last one, a closing driver is freed. */
+static void count_closed_timer(struct mongo_driver *driver) {
+    if (--driver->open_count == 0 && driver->closing) {
+        if (driver->on_closed != NULL) {
+            driver->on_closed(driver->closed_context);
         }
+        free(driver);
     }
+}
+
+static void on_kept_links_closed(uv_handle_t *handle) {
+    count_closed_timer(handle->data);
 }
 
 static void on_timer_closed(uv_handle_t *handle) {
@@ -42,8 +45,7 @@ static void on_timer_closed(uv_handle_t *handle) {
     free(op->before);
     free(op->after);
     free(op);
-    driver->open_count--;
-    finish_if_closed(driver);
+    count_closed_timer(driver);
 }
 
 /* Releases the operation's links, and unlinks it from the driver. This must precede the operation's
@@ -80,20 +82,22 @@ void mongo_op_answer_sent(struct mongo_op *op, enum driver_reply reply, bool ret
 
 void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
     struct error error_copy = *error;
-    switch (op->kind) {
-    case OP_READ:
-        release_op(op);
-        op->on_read(op->context, &error_copy, NULL);
-        break;
-    case OP_LOOK:
-        release_op(op);
-        op->on_look(op->context, &error_copy, NULL);
-        break;
-    case OP_SEND:
-    case OP_ACT:
+    if (op->kind == OP_SEND || op->kind == OP_ACT) {
         mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, error_copy.message);
-        break;
+        return;
     }
+    release_op(op);
+    if (op->kind == OP_READ) {
+        op->on_read(op->context, &error_copy, NULL);
+    } else {
+        op->on_look(op->context, &error_copy, NULL);
+    }
+}
+
+void mongo_op_answer_unavailable(struct mongo_op *op, const char *message) {
+    struct error error;
+    (void)error_set(&error, ERROR_UNAVAILABLE, "%s", message);
+    mongo_op_answer_error(op, &error);
 }
 
 void mongo_op_answer_look(struct mongo_op *op, bool holds, const char *words) {
@@ -136,19 +140,7 @@ void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply) {
     }
 }
 
-static struct mongo_link *open_link(const struct mongo_op *op) {
-    return scan_open_link(&op->scan, op->host);
-}
-
-/* The request gets a new link, because an older request may still be stuck in an old connection. */
-bool mongo_op_open_sender(struct mongo_op *op, const char *host) {
-    (void)TEXT_COPY(op->host, host);
-    mongo_link_destroy(op->sender);
-    op->sender = open_link(op);
-    return op->sender != NULL;
-}
-
-static void schedule_listener(struct mongo_op *op, uint32_t wait_ms);
+static void send_listener_hello(uv_timer_t *timer);
 
 /* Handles the reply to a `hello` that checks whether the member which got the operation's request
  * still answers. If `fall` such checks in a row get no answer, the operation stops waiting for the
@@ -171,24 +163,16 @@ static void on_listener_reply(void *context, const struct mongo_reply *reply) {
         mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, message);
         return;
     }
-    schedule_listener(op, waited ? 0 : op->scan.target.timeout_ms);
+    (void)uv_timer_start(&op->timer, send_listener_hello, waited ? 0 : op->scan.target.timeout_ms,
+                         0);
 }
 
 static void send_listener_hello(uv_timer_t *timer) {
     struct mongo_op *op = timer->data;
-    bson_t question = BSON_INITIALIZER;
-    BSON_APPEND_INT32(&question, "hello", 1);
     assert(op->sender != NULL);
-    op->listener = op->listener == NULL ? open_link(op) : op->listener;
-    if (op->listener != NULL) {
-        mongo_link_ask(op->listener, "admin", &question, MONGO_REPEATABLE,
-                       op->scan.target.timeout_ms, on_listener_reply, op);
-    }
-    bson_destroy(&question);
-}
-
-static void schedule_listener(struct mongo_op *op, uint32_t wait_ms) {
-    (void)uv_timer_start(&op->timer, send_listener_hello, wait_ms, 0);
+    op->listener = op->listener == NULL ? scan_open_link(&op->scan, op->host) : op->listener;
+    scan_ask(&op->scan, op->listener, "admin", BCON_NEW("hello", BCON_INT32(1)), on_listener_reply,
+             op);
 }
 
 void mongo_op_stop_listening(struct mongo_op *op) {
@@ -210,15 +194,20 @@ bool mongo_op_ends_too_late(struct mongo_op *op) {
     return true;
 }
 
-void mongo_op_send_once(struct mongo_op *op, const char *database, const bson_t *command,
-                        uint32_t timeout_ms, mongo_reply_cb callback) {
+void mongo_op_send_once(struct mongo_op *op, const char *host, const char *database,
+                        const bson_t *command, uint32_t timeout_ms, mongo_reply_cb callback) {
+    /* The request gets a new link, because an older request may still be stuck in an old
+     * connection. */
+    (void)TEXT_COPY(op->host, host);
+    mongo_link_destroy(op->sender);
+    op->sender = scan_open_link(&op->scan, op->host);
     if (mongo_op_ends_too_late(op)) {
         return;
     }
     /* The member may need a long time to reply, for example because other members hang. So a second
      * link, the listener, keeps checking that the member still answers, and ends the wait if the
      * member itself hangs. */
-    schedule_listener(op, op->scan.target.timeout_ms);
+    (void)uv_timer_start(&op->timer, send_listener_hello, op->scan.target.timeout_ms, 0);
     mongo_link_ask(op->sender, database, command, MONGO_ONCE, timeout_ms, callback, op);
 }
 
@@ -255,23 +244,32 @@ static bool lacks_second_config(const struct mongo_op *op, const struct driver_r
            mongo_config_owes_priority(&reading->state, op->target.hosts[0]);
 }
 
+/* Reads the config from the finished scan. Normally that is the config that a majority of the
+ * voters has. A set that needs a forced config has lost its majority, so in that case the newest
+ * config of any surviving member is read. */
 static enum error_code read_config(const struct mongo_op *op, struct driver_reading *ret,
                                    struct error *error) {
+    bool forces = op->target.change == DRIVER_SET_FORCE;
+    bool committed = true;
     memset(ret, 0, sizeof *ret);
-    const bson_t *config = scan_config(&op->scan, error);
+    const bson_t *config =
+        forces ? scan_newest_config(&op->scan, &committed, error) : scan_config(&op->scan, error);
     if (config == NULL) {
         return error->code;
     }
     const struct scan_member *primary = scan_primary(&op->scan, &ret->database.primary_region);
-    ret->sync = DRIVER_SYNC_INSYNC; /* a majority of the voters has this config */
-    ret->database.write_concern = primary == NULL ? MONGO_CONCERN_UNNEEDED : primary->concern;
-    for (uint32_t i = 0; i < op->scan.set.member_count; i++) {
-        ret->database.has_arbiter =
-            ret->database.has_arbiter || op->scan.set.members[i].config.arbiter;
-    }
+    ret->sync = committed ? DRIVER_SYNC_INSYNC : DRIVER_SYNC_PENDING;
     (void)snprintf(ret->summary, sizeof ret->summary, "%.60s config %" PRIu64 ", primary %.120s",
                    op->scan.set.name, op->scan.set.config.version,
                    primary == NULL ? "none" : primary->host);
+    if (forces) {
+        mongo_op_find_obstacle_to_force(op, ret->obstacle, sizeof ret->obstacle);
+        return mongo_config_split(config, ret, error);
+    }
+    ret->database.write_concern = primary == NULL ? MONGO_CONCERN_UNNEEDED : primary->concern;
+    for (uint32_t i = 0; i < op->scan.set.member_count; i++) {
+        ret->database.has_arbiter |= op->scan.set.members[i].config.arbiter;
+    }
     ret->database.has_primary = primary != NULL;
     if (op->target.change == DRIVER_SET_READMIT) {
         mongo_op_find_obstacle_to_return(op, primary, ret);
@@ -289,8 +287,7 @@ static enum error_code read_config(const struct mongo_op *op, struct driver_read
 static void after_scan_to_read(struct mongo_op *op) {
     struct driver_reading reading;
     struct error error;
-    bool forces = op->target.change == DRIVER_SET_FORCE;
-    if ((forces ? mongo_op_read_survivors : read_config)(op, &reading, &error) != ERROR_OK) {
+    if (read_config(op, &reading, &error) != ERROR_OK) {
         mongo_op_answer_error(op, &error);
         return;
     }
@@ -343,8 +340,7 @@ static void send_config(struct mongo_op *op, const struct driver_blob *state, co
     struct error error;
     bson_t config;
     op->version = forces ? op->target.forced_version : version_to_send(op, state);
-    if (mongo_config_join(state, fence, op->version, &config, &error) != ERROR_OK ||
-        !mongo_op_open_sender(op, host)) {
+    if (mongo_config_join(state, fence, op->version, &config, &error) != ERROR_OK) {
         bson_destroy(&config);
         (void)error_set(&error, ERROR_NO_MEMORY, "the config can't be written");
         mongo_op_answer_error(op, &error);
@@ -355,7 +351,7 @@ static void send_config(struct mongo_op *op, const struct driver_blob *state, co
     if (forces) {
         BSON_APPEND_BOOL(&command, "force", true);
     }
-    mongo_op_send_once(op, "admin", &command, RECONFIG_TIMEOUT_MS, mongo_op_on_command_reply);
+    mongo_op_send_once(op, host, "admin", &command, RECONFIG_TIMEOUT_MS, mongo_op_on_command_reply);
     bson_destroy(&command);
     bson_destroy(&config);
 }
@@ -375,10 +371,9 @@ static void send_second_config(struct mongo_op *op, const struct driver_blob *st
 static void after_scan_to_send(struct mongo_op *op) {
     struct driver_reading reading;
     struct error error;
-    uint32_t region;
     bool forces = op->target.change == DRIVER_SET_FORCE;
-    const struct scan_member *primary = scan_primary(&op->scan, &region);
-    enum error_code code = (forces ? mongo_op_read_survivors : read_config)(op, &reading, &error);
+    const struct scan_member *primary = scan_primary(&op->scan, NULL);
+    enum error_code code = read_config(op, &reading, &error);
     if (code == ERROR_OK && primary == NULL && !forces) {
         mongo_op_thaw_candidate(op);
         return;
@@ -404,21 +399,14 @@ static void after_scan_to_send(struct mongo_op *op) {
 /* --- the beginning of an operation --- */
 
 static void on_scanned(void *context) {
+    static void (*const continuations[])(struct mongo_op * op) = {
+        [OP_READ] = after_scan_to_read,
+        [OP_SEND] = after_scan_to_send,
+        [OP_LOOK] = mongo_op_look,
+        [OP_ACT] = mongo_op_act,
+    };
     struct mongo_op *op = context;
-    switch (op->kind) {
-    case OP_READ:
-        after_scan_to_read(op);
-        break;
-    case OP_SEND:
-        after_scan_to_send(op);
-        break;
-    case OP_LOOK:
-        mongo_op_look(op);
-        break;
-    case OP_ACT:
-        mongo_op_act(op);
-        break;
-    }
+    continuations[op->kind](op);
 }
 
 static void start_scan(uv_timer_t *timer) {
@@ -436,13 +424,12 @@ static void start_scan(uv_timer_t *timer) {
         op->scan.skips_dead = true;
         op->scan.kept = &op->driver->kept;
     }
-    scan_begin(&op->scan, op->driver->options.loop, op->driver->options.clock,
-               op->driver->options.client, &op->target, op->driver->secrets, on_scanned, op);
+    scan_begin(&op->scan, options->clock, options->client, &op->target, op->driver->secrets,
+               on_scanned, op);
 }
 
-/* Creates an operation, which starts in the next iteration of the event loop. The operation's
- * callback must be called, but not from inside this call, so a lack of memory can't be reported. In
- * that case the process aborts, as it does in libuv, and the next leader continues the work. */
+/* Creates an operation. It starts in the next iteration of the event loop, because its callback
+ * must never be called from inside the call that requested the operation. */
 static struct mongo_op *begin_op(struct driver *base, enum op_kind kind,
                                  const struct database_target *target, void *context) {
     struct mongo_driver *driver = (struct mongo_driver *)base;
@@ -510,12 +497,6 @@ static void act_on_set(struct driver *base, const struct database_target *target
     (void)TEXT_COPY(op->eid, eid);
 }
 
-static void on_kept_links_closed(uv_handle_t *handle) {
-    struct mongo_driver *driver = handle->data;
-    driver->open_count--;
-    finish_if_closed(driver);
-}
-
 static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
     struct mongo_driver *driver = (struct mongo_driver *)base;
     const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
@@ -541,10 +522,8 @@ enum error_code mongo_driver_create(const struct mongo_driver_options *options,
     static const struct database_ops database = {.look = look_at_set, .act = act_on_set};
     static const struct driver_ops ops = {
         .read = read_set, .send = send_change, .database = &database, .close = close_driver};
-    struct mongo_driver *driver = calloc(1, sizeof *driver);
-    if (driver == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the driver of replica sets");
-    }
+    struct mongo_driver *driver = allocate_zeroed(sizeof *driver);
+    (void)error;
     driver->base.ops = &ops;
     driver->options = *options;
     (void)TEXT_COPY(driver->cluster, options->cluster);

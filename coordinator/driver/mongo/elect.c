@@ -10,7 +10,6 @@
  *   4. End the new primary's catch-up, if it only waits for dead members.
  *
  * A set without a primary needs only 3 and 4. Between these requests the members are read again. */
-#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -181,12 +180,9 @@ static void ask_candidate(struct mongo_op *op, const char *name) {
     if (mongo_op_ends_too_late(op)) {
         return;
     }
-    bson_t command = BSON_INITIALIZER;
-    BSON_APPEND_INT32(&command, name, 1);
     (void)TEXT_COPY(op->host, op->election.candidate);
-    mongo_link_ask(scan_find(&op->scan, op->host)->link, "admin", &command, MONGO_REPEATABLE,
-                   op->scan.target.timeout_ms, on_request_answered, op);
-    bson_destroy(&command);
+    scan_ask(&op->scan, scan_find(&op->scan, op->host)->link, "admin",
+             BCON_NEW(name, BCON_INT32(1)), on_request_answered, op);
 }
 
 /* Called when the set has a writable primary. Returns false if the election must continue:
@@ -279,12 +275,8 @@ static void step_down(struct mongo_op *op) {
     }
     note_obstacle(op, "%.120s hasn't stepped down", primary);
     op->election.asked_step_down = true;
-    if (mongo_op_open_sender(op, primary)) {
-        mongo_op_send_once(op, "admin", &command, 1000 * wait_s + 3 * op->scan.target.timeout_ms,
-                           on_request_answered);
-    } else {
-        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, "out of memory");
-    }
+    mongo_op_send_once(op, primary, "admin", &command,
+                       1000 * wait_s + 3 * op->scan.target.timeout_ms, on_request_answered);
     bson_destroy(&command);
 }
 

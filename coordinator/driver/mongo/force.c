@@ -32,11 +32,9 @@ static bool member_answers(const struct mongo_op *op, const char *host) {
            set_answer_stranger(&member->answer, op->scan.set.name) == NULL;
 }
 
-/* Writes to `words` why no config may be forced now, or "" if nothing is in the way. */
-static void find_obstacle_to_force(const struct mongo_op *op, char *words, size_t size) {
+void mongo_op_find_obstacle_to_force(const struct mongo_op *op, char *words, size_t size) {
     const struct mongo_config *config = &op->scan.set.config;
-    uint32_t region;
-    const struct scan_member *primary = scan_primary(&op->scan, &region);
+    const struct scan_member *primary = scan_primary(&op->scan, NULL);
     words[0] = '\0';
     if (primary != NULL) {
         (void)snprintf(words, size, "%.120s is primary: no config has to be forced", primary->host);
@@ -59,23 +57,6 @@ static void find_obstacle_to_force(const struct mongo_op *op, char *words, size_
         (void)snprintf(words, size, "%.120s, which is to be asked, doesn't answer",
                        op->target.pinned);
     }
-}
-
-enum error_code mongo_op_read_survivors(const struct mongo_op *op, struct driver_reading *ret,
-                                        struct error *error) {
-    bool committed;
-    memset(ret, 0, sizeof *ret);
-    const bson_t *config = scan_newest_config(&op->scan, &committed, error);
-    if (config == NULL) {
-        return error->code;
-    }
-    const struct scan_member *primary = scan_primary(&op->scan, &ret->database.primary_region);
-    ret->sync = committed ? DRIVER_SYNC_INSYNC : DRIVER_SYNC_PENDING;
-    (void)snprintf(ret->summary, sizeof ret->summary, "%.60s config %" PRIu64 ", primary %.120s",
-                   op->scan.set.name, op->scan.set.config.version,
-                   primary == NULL ? "none" : primary->host);
-    find_obstacle_to_force(op, ret->obstacle, sizeof ret->obstacle);
-    return mongo_config_split(config, ret, error);
 }
 
 /* --- readmission --- */

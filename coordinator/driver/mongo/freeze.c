@@ -33,12 +33,9 @@ static void on_freeze_answered(void *context, const struct mongo_reply *reply) {
 }
 
 void mongo_op_freeze(struct mongo_op *op, const char *host, uint32_t seconds) {
-    bson_t command = BSON_INITIALIZER;
-    BSON_APPEND_INT32(&command, "replSetFreeze", (int32_t)seconds);
     op->open_freezes++;
-    mongo_link_ask(scan_find(&op->scan, host)->link, "admin", &command, MONGO_REPEATABLE,
-                   op->scan.target.timeout_ms, on_freeze_answered, op);
-    bson_destroy(&command);
+    scan_ask(&op->scan, scan_find(&op->scan, host)->link, "admin",
+             BCON_NEW("replSetFreeze", BCON_INT32((int32_t)seconds)), on_freeze_answered, op);
 }
 
 void mongo_op_after_freezes(struct mongo_op *op, void (*next)(struct mongo_op *op)) {
@@ -79,9 +76,7 @@ void mongo_op_thaw_rivals(struct mongo_op *op) {
 }
 
 static void answer_no_primary(struct mongo_op *op) {
-    struct error error;
-    (void)error_set(&error, ERROR_UNAVAILABLE, "the set has no primary to change its config");
-    mongo_op_answer_error(op, &error);
+    mongo_op_answer_unavailable(op, "the set has no primary to change its config");
 }
 
 void mongo_op_thaw_candidate(struct mongo_op *op) {

@@ -7,6 +7,7 @@ driver_sources += files(
   'promote.c',
   'refusal.c',
   'scan.c',
+  'scan_conclusions.c',
   'set_config.c',
   'set_config_change.c',
 )

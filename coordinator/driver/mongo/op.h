@@ -82,17 +82,16 @@ void mongo_op_answer(struct mongo_op *op, struct driver_sent *sent);
 void mongo_op_answer_sent(struct mongo_op *op, enum driver_reply reply, bool retry_later,
                           const char *message);
 void mongo_op_answer_error(struct mongo_op *op, const struct error *error);
+void mongo_op_answer_unavailable(struct mongo_op *op, const char *message);
 void mongo_op_answer_look(struct mongo_op *op, bool holds, const char *words);
 
-/* Opens a new link to `host` for the next mongo_op_send_once. Returns false if memory is short. */
-bool mongo_op_open_sender(struct mongo_op *op, const char *host);
 /* Ends the operation if its deadline leaves no time to send anything. Returns true if the operation
  * has ended. */
 bool mongo_op_ends_too_late(struct mongo_op *op);
-/* Sends the command on op->sender, at most once. If the deadline is too near, this sends nothing
- * and ends the operation instead of calling `callback`. */
-void mongo_op_send_once(struct mongo_op *op, const char *database, const bson_t *command,
-                        uint32_t timeout_ms, mongo_reply_cb callback);
+/* Sends the command to `host` on a new link (op->sender), at most once. If the deadline is too
+ * near, this sends nothing and ends the operation instead of calling `callback`. */
+void mongo_op_send_once(struct mongo_op *op, const char *host, const char *database,
+                        const bson_t *command, uint32_t timeout_ms, mongo_reply_cb callback);
 /* Stops the periodic checks (on op->listener) that the member which got a request still answers.
  * op->timer is then free for other uses. Call this if the operation continues after the reply to
  * mongo_op_send_once. */
@@ -105,10 +104,8 @@ void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply);
 void mongo_refusal_explain(const char *host, const struct mongo_reply *reply,
                            struct driver_sent *ret);
 
-/* force.c: reads the newest config that any member has. If no config may be forced now,
- * ret->obstacle says why. */
-enum error_code mongo_op_read_survivors(const struct mongo_op *op, struct driver_reading *ret,
-                                        struct error *error);
+/* force.c: writes to `words` why no config may be forced now, or "" if nothing is in the way. */
+void mongo_op_find_obstacle_to_force(const struct mongo_op *op, char *words, size_t size);
 /* force.c: if the member op->target.hosts[0] can't be readmitted now, writes the reason to
  * ret->obstacle. `primary` is NULL if the set has no primary. */
 void mongo_op_find_obstacle_to_return(const struct mongo_op *op, const struct scan_member *primary,

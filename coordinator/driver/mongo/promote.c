@@ -12,11 +12,9 @@
 /* Whether, by the members' answers, the writable primary is in the destination. If the service's
  * moves never promote a member (`steer: none`), a primary in any region will do. `words` describes
  * the finding for people. */
-static bool primary_is_there(const struct mongo_op *op, const struct scan_member **ret_primary,
-                             char *words, size_t size) {
+static bool primary_is_there(const struct mongo_op *op, char *words, size_t size) {
     uint32_t region;
     const struct scan_member *primary = scan_primary(&op->scan, &region);
-    *ret_primary = primary;
     if (primary == NULL) {
         (void)snprintf(words, size, "no member is a writable primary (%.120s)",
                        op->scan.trouble[0] == '\0' ? "all answer" : op->scan.trouble);
@@ -72,24 +70,18 @@ static void find_write(struct mongo_op *op, const struct scan_member *primary) {
     char database[DNS_NAME_SIZE];
     char id[NAME_SIZE + EID_SIZE];
     const char *collection;
-    bson_t inner;
-    bson_t question = BSON_INITIALIZER;
+    const char *level = op->target.writes_alone ? "local" : "majority";
     split_collection(op, database, &collection);
     format_write_id(op, id);
-    BSON_APPEND_UTF8(&question, "find", collection);
-    BSON_APPEND_DOCUMENT_BEGIN(&question, "filter", &inner);
-    BSON_APPEND_UTF8(&inner, "_id", id);
-    bson_append_document_end(&question, &inner);
-    BSON_APPEND_INT32(&question, "limit", 1);
-    BSON_APPEND_BOOL(&question, "singleBatch", true);
-    BSON_APPEND_DOCUMENT_BEGIN(&question, "readConcern", &inner);
-    BSON_APPEND_UTF8(&inner, "level", op->target.writes_alone ? "local" : "majority");
-    bson_append_document_end(&question, &inner);
-    BSON_APPEND_INT32(&question, "maxTimeMS", (int32_t)op->scan.target.timeout_ms);
+    bson_t *question =
+        BCON_NEW("find", BCON_UTF8(collection), "filter", "{", "_id", BCON_UTF8(id), "}");
+    BCON_APPEND(question, "limit", BCON_INT32(1), "singleBatch", BCON_BOOL(true));
+    BCON_APPEND(question, "readConcern", "{", "level", BCON_UTF8(level), "}");
+    BCON_APPEND(question, "maxTimeMS", BCON_INT32((int32_t)op->scan.target.timeout_ms));
     (void)TEXT_COPY(op->host, primary->host);
-    mongo_link_ask(primary->link, database, &question, MONGO_REPEATABLE, WRITE_TIMEOUT_MS,
+    mongo_link_ask(primary->link, database, question, MONGO_REPEATABLE, WRITE_TIMEOUT_MS,
                    on_find_write_reply, op);
-    bson_destroy(&question);
+    bson_destroy(question);
 }
 
 /* Whether the members that answered are the "old side": the members that a forced config has left
@@ -116,14 +108,14 @@ static bool is_old_side(const struct mongo_op *op, struct error *error) {
 void mongo_op_look(struct mongo_op *op) {
     char words[256];
     struct error error;
-    const struct scan_member *primary;
+    const struct scan_member *primary = scan_primary(&op->scan, NULL);
     if (is_old_side(op, &error)) {
         /* Report that the aim doesn't hold, rather than an error. A cancelled step needs an answer
          * in order to end. */
         mongo_op_answer_look(op, false, error.message);
         return;
     }
-    bool is_in_destination = primary_is_there(op, &primary, words, sizeof words);
+    bool is_in_destination = primary_is_there(op, words, sizeof words);
     if (!is_in_destination || op->aim == DATABASE_PROMOTED) {
         mongo_op_answer_look(op, is_in_destination, words);
         return;
@@ -154,8 +146,8 @@ static void on_write_reply(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
     const char *trouble = "";
     if (reply->result == MONGO_RESULT_OK && !mongo_read_write(reply->document, &trouble)) {
-        mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false,
-                             trouble); /* `ok: 1` doesn't prove the write */
+        /* A reply with `ok: 1` can still report that the write or its write concern has failed. */
+        mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, trouble);
         return;
     }
     mongo_op_on_command_reply(context, reply);
@@ -166,61 +158,36 @@ static void write_once(struct mongo_op *op) {
     char database[DNS_NAME_SIZE];
     char id[NAME_SIZE + EID_SIZE];
     const char *collection;
-    struct error error;
-    bson_t list;
-    bson_t update;
-    bson_t inner;
-    bson_t set;
-    uint32_t region;
-    const struct scan_member *primary = scan_primary(&op->scan, &region);
+    const struct scan_member *primary = scan_primary(&op->scan, NULL);
     if (op->target.set.write_check[0] == '\0') {
         mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "the primary writes by itself");
         return;
     }
     /* This can happen if two members claim to be primary in the same election term. */
     if (primary == NULL) {
-        (void)error_set(&error, ERROR_UNAVAILABLE, "the set has no single writable primary");
-        mongo_op_answer_error(op, &error);
-        return;
-    }
-    if (!mongo_op_open_sender(op, primary->host)) {
-        (void)error_set(&error, ERROR_NO_MEMORY, "out of memory");
-        mongo_op_answer_error(op, &error);
+        mongo_op_answer_unavailable(op, "the set has no single writable primary");
         return;
     }
     split_collection(op, database, &collection);
     format_write_id(op, id);
-    bson_t command = BSON_INITIALIZER;
-    BSON_APPEND_UTF8(&command, "update", collection);
-    BSON_APPEND_ARRAY_BEGIN(&command, "updates", &list);
-    BSON_APPEND_DOCUMENT_BEGIN(&list, "0", &update);
-    BSON_APPEND_DOCUMENT_BEGIN(&update, "q", &inner);
-    BSON_APPEND_UTF8(&inner, "_id", id);
-    bson_append_document_end(&update, &inner);
-    BSON_APPEND_DOCUMENT_BEGIN(&update, "u", &inner);
-    BSON_APPEND_DOCUMENT_BEGIN(&inner, "$set", &set);
-    BSON_APPEND_UTF8(&set, "eid", op->eid);
-    bson_append_document_end(&inner, &set);
-    bson_append_document_end(&update, &inner);
-    BSON_APPEND_BOOL(&update, "upsert", true);
-    bson_append_document_end(&list, &update);
-    bson_append_array_end(&command, &list);
-    BSON_APPEND_DOCUMENT_BEGIN(&command, "writeConcern", &inner);
-    if (op->target.writes_alone) {
-        BSON_APPEND_INT32(&inner, "w", 1);
-    } else {
-        BSON_APPEND_UTF8(&inner, "w", "majority");
-    }
-    BSON_APPEND_INT32(&inner, "wtimeout", WRITE_TIMEOUT_MS / 2);
-    bson_append_document_end(&command, &inner);
-    mongo_op_send_once(op, database, &command, WRITE_TIMEOUT_MS, on_write_reply);
-    bson_destroy(&command);
+    bson_t *update = BCON_NEW("q", "{", "_id", BCON_UTF8(id), "}");
+    BCON_APPEND(update, "u", "{", "$set", "{", "eid", BCON_UTF8(op->eid), "}", "}");
+    BCON_APPEND(update, "upsert", BCON_BOOL(true));
+    bson_t *concern = op->target.writes_alone ? BCON_NEW("w", BCON_INT32(1))
+                                              : BCON_NEW("w", BCON_UTF8("majority"));
+    BCON_APPEND(concern, "wtimeout", BCON_INT32(WRITE_TIMEOUT_MS / 2));
+    bson_t *command = BCON_NEW("update", BCON_UTF8(collection));
+    BCON_APPEND(command, "updates", "[", BCON_DOCUMENT(update), "]");
+    BCON_APPEND(command, "writeConcern", BCON_DOCUMENT(concern));
+    mongo_op_send_once(op, primary->host, database, command, WRITE_TIMEOUT_MS, on_write_reply);
+    bson_destroy(command);
+    bson_destroy(concern);
+    bson_destroy(update);
 }
 
 static void answer_promoted(struct mongo_op *op) {
     char words[256];
-    const struct scan_member *primary;
-    (void)primary_is_there(op, &primary, words, sizeof words);
+    (void)primary_is_there(op, words, sizeof words);
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, words);
 }
 
@@ -237,20 +204,18 @@ void mongo_op_on_promoted(struct mongo_op *op) {
 void mongo_op_act(struct mongo_op *op) {
     char words[256];
     struct error error;
-    const struct scan_member *primary;
     if (op->aim == DATABASE_UNFROZEN) {
         mongo_op_thaw_rivals(op);
     } else if (is_old_side(op, &error)) {
         mongo_op_answer_error(op, &error);
-    } else if (op->aim == DATABASE_WRITTEN && primary_is_there(op, &primary, words, sizeof words)) {
+    } else if (op->aim == DATABASE_WRITTEN && primary_is_there(op, words, sizeof words)) {
         mongo_op_on_promoted(op);
     } else if (spec_promotes(&op->target.set)) {
         /* This is also reached with the aim DATABASE_WRITTEN, if the primary has left the
          * destination again since the promotion. */
         mongo_op_promote(op);
     } else {
-        (void)error_set(&error, ERROR_UNAVAILABLE,
-                        "the set has no writable primary, and `steer: none` promotes nobody");
-        mongo_op_answer_error(op, &error);
+        mongo_op_answer_unavailable(
+            op, "the set has no writable primary, and `steer: none` promotes nobody");
     }
 }

@@ -2,8 +2,7 @@
  * config and status, and then asks the members that only the newest config names. Every operation
  * of the driver (op.h) begins with a scan.
  *
- * A scan runs on the event loop. Its callback is called once, and never after scan_end. It is
- * called from inside scan_begin only if memory is short. */
+ * A scan runs on the event loop. Its callback is called once, and never after scan_end. */
 #ifndef DRIVER_MONGO_SCAN_H
 #define DRIVER_MONGO_SCAN_H
 
@@ -56,7 +55,6 @@ struct scan_member {
 };
 
 struct mongo_scan {
-    uv_loop_t *loop;
     const struct clock *clock;
     struct mongo_client *client;
     struct mongo_target target;
@@ -86,9 +84,9 @@ struct mongo_scan {
 
 /* Starts a scan. The caller owns `scan`, zeroes it apart from the fields asks_concern, skips_dead,
  * book and kept, and must not move it until scan_end. */
-void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *clock,
-                struct mongo_client *client, const struct database_target *target,
-                const char *secrets, void (*on_done)(void *context), void *context);
+void scan_begin(struct mongo_scan *scan, const struct clock *clock, struct mongo_client *client,
+                const struct database_target *target, const char *secrets,
+                void (*on_done)(void *context), void *context);
 /* Repeats a finished scan on the same connections. Only the members that answered are asked
  * again. */
 void scan_again(struct mongo_scan *scan, void (*on_done)(void *context));
@@ -97,9 +95,20 @@ void scan_again(struct mongo_scan *scan, void (*on_done)(void *context));
 void scan_keep_links(struct mongo_scan *scan);
 /* Frees the scan's members and links. The replies to open requests are dropped. */
 void scan_end(struct mongo_scan *scan);
-/* Opens a link to the member, at the address where this node reaches it. Returns NULL if memory is
- * short. */
+/* Opens a link to the member, at the address where this node reaches it. */
 struct mongo_link *scan_open_link(const struct mongo_scan *scan, const char *host);
+/* Sends `command` on `link` with the scan's timeout, and destroys `command`. The command must be
+ * safe to repeat. */
+void scan_ask(const struct mongo_scan *scan, struct mongo_link *link, const char *database,
+              bson_t *command, mongo_reply_cb callback, void *context);
+
+const struct scan_member *scan_find(const struct mongo_scan *scan, const char *host);
+/* Returns what `observer` knows about `host` from heartbeats, or NULL if its status doesn't list
+ * that host. */
+const struct mongo_status_member *scan_find_heartbeat(const struct scan_member *observer,
+                                                      const char *host);
+
+/* --- scan_conclusions.c --- */
 
 /* Returns the set's committed config. A config is committed if no member has a newer config, and a
  * majority of the voters has this one. From MongoDB 4.4 on, these voters must also know of no
@@ -113,15 +122,14 @@ const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_commit
 /* Whether all writes that the primary knows to be acknowledged are on the disks of a write majority
  * of the newest config. If so, no majority can elect a primary without these writes, even in a
  * config with one voter more or less. From MongoDB 4.4 on, servers check this themselves before
- * they accept a config: see "Oplog Commitment" in the paper that scan.c cites. */
+ * they accept a config: see "Oplog Commitment" in the paper that scan_conclusions.c cites. */
 bool scan_commits_hold(const struct mongo_scan *scan, const struct scan_member *primary);
 /* Whether the primary's commit point (the newest write that a majority has) is from the primary's
  * own election term. A new primary writes an oplog entry in its term at once. So a result of true
  * shows that a majority has that entry, and follows this primary. */
 bool scan_commits_in_its_term(const struct scan_member *primary);
-/* Returns the writable primary with the newest election term, and sets *ret_region to its region.
- * If there is no primary, returns NULL and sets *ret_region to NONE_INDEX. */
+/* Returns the writable primary with the newest election term, or NULL if there is none. Unless
+ * ret_region is NULL, it receives the region of that primary, or NONE_INDEX. */
 const struct scan_member *scan_primary(const struct mongo_scan *scan, uint32_t *ret_region);
-const struct scan_member *scan_find(const struct mongo_scan *scan, const char *host);
 
 #endif

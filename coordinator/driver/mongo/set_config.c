@@ -65,8 +65,11 @@ const char *config_tag(const bson_t *member, const char *name) {
 
 /* --- a member's fields; one of the wrong type counts as missing, as in the set's probes --- */
 
-static bool find_number(const bson_t *member, const char *key, bson_iter_t *ret) {
-    return bson_iter_init_find(ret, member, key) && BSON_ITER_HOLDS_NUMBER(ret);
+/* Returns the member's priority or votes. MongoDB's default for both is 1. */
+static double number_or_default(const bson_t *member, const char *key) {
+    bson_iter_t iter;
+    bool is_there = bson_iter_init_find(&iter, member, key) && BSON_ITER_HOLDS_NUMBER(&iter);
+    return is_there ? bson_iter_as_double(&iter) : 1;
 }
 
 bool config_is_arbiter(const bson_t *member) {
@@ -81,14 +84,12 @@ bool config_is_delay_name(const char *key) {
 }
 
 double config_priority(const bson_t *member) {
-    bson_iter_t iter;
-    double priority = find_number(member, "priority", &iter) ? bson_iter_as_double(&iter) : 1;
+    double priority = number_or_default(member, "priority");
     return isfinite(priority) ? priority : 1;
 }
 
 int32_t config_votes(const bson_t *member) {
-    bson_iter_t iter;
-    double votes = find_number(member, "votes", &iter) ? bson_iter_as_double(&iter) : 1;
+    double votes = number_or_default(member, "votes");
     return votes >= 0 && votes < 1 ? 0 : 1;
 }
 
@@ -135,10 +136,7 @@ static bool write_member(const bson_t *member, const struct rewrite *how,
                                     (change->sets_was && change->was != NULL));
     bool had_priority = false;
     bool had_votes = false;
-    if (!bson_iter_init(&iter, member)) {
-        return false;
-    }
-    bool ok = true;
+    bool ok = bson_iter_init(&iter, member);
     while (ok && bson_iter_next(&iter)) {
         const char *key = bson_iter_key(&iter);
         if (text_equal(key, "tags") && takes_tags) {
@@ -168,39 +166,31 @@ static bool write_member(const bson_t *member, const struct rewrite *how,
     return ok;
 }
 
-/* Appends the members that aren't left out to the array `to`. *count is the array's length so far.
- * `changes` may be NULL. */
-static bool write_members(const bson_t *members, const struct rewrite *how,
-                          const struct member_rewrite *changes, uint32_t *count, bson_t *to) {
-    static const struct member_rewrite nothing;
-    bson_iter_t iter;
-    uint32_t position = 0;
-    bool ok = bson_iter_init(&iter, members);
-    while (ok && bson_iter_next(&iter)) {
-        const struct member_rewrite *change = changes == NULL ? &nothing : &changes[position];
-        bson_t member;
-        bson_t written;
-        char key[12];
-        position++;
-        ok = position <= CONFIG_MEMBER_MAX && config_view_inner(&iter, &member);
-        if (!ok || change->left_out) {
-            continue;
-        }
-        (void)snprintf(key, sizeof key, "%" PRIu32, (*count)++);
-        ok = bson_append_document_begin(to, key, -1, &written);
-        ok = ok && write_member(&member, how, change, &written);
-        ok = bson_append_document_end(to, &written) && ok;
-    }
-    return ok;
+/* Appends a member to the array `to`, and counts it in *count, the array's length. */
+static bool append_member(const bson_t *member, const struct rewrite *how,
+                          const struct member_rewrite *change, uint32_t *count, bson_t *to) {
+    bson_t written;
+    char key[12];
+    (void)snprintf(key, sizeof key, "%" PRIu32, (*count)++);
+    bool ok = bson_append_document_begin(to, key, -1, &written) &&
+              write_member(member, how, change, &written);
+    return bson_append_document_end(to, &written) && ok;
 }
 
-static bool write_all_members(const bson_t *members, const struct rewrite *how, bson_t *to) {
+static bool write_members(const bson_t *members, const struct rewrite *how, bson_t *to) {
+    static const struct member_rewrite nothing;
+    bson_iter_t iter;
     bson_t out;
     uint32_t count = 0;
-    bool ok = BSON_APPEND_ARRAY_BEGIN(to, "members", &out);
-    ok = ok && write_members(members, how, how->members, &count, &out);
-    if (ok && how->others != NULL) {
-        ok = write_members(how->others, how, how->others_rewrite, &count, &out);
+    bool ok = BSON_APPEND_ARRAY_BEGIN(to, "members", &out) && bson_iter_init(&iter, members);
+    for (uint32_t i = 0; ok && bson_iter_next(&iter); i++) {
+        const struct member_rewrite *change = how->members == NULL ? &nothing : &how->members[i];
+        bson_t member;
+        ok = i < CONFIG_MEMBER_MAX && config_view_inner(&iter, &member) &&
+             (change->left_out || append_member(&member, how, change, &count, &out));
+    }
+    if (ok && how->added != NULL) {
+        ok = append_member(how->added, how, &how->added_change, &count, &out);
     }
     return bson_append_array_end(to, &out) && ok && count <= CONFIG_MEMBER_MAX;
 }
@@ -211,19 +201,19 @@ static bool write_version(const bson_iter_t *iter, uint64_t version, bson_t *to)
                : BSON_APPEND_INT32(to, "version", (int32_t)version);
 }
 
-bool config_write(const bson_t *config, const struct rewrite *how, bson_t *to) {
+static bool config_write(const bson_t *config, const struct rewrite *how, bson_t *to) {
     bson_iter_t iter;
     bson_t members;
     bool ok = bson_iter_init(&iter, config);
     while (ok && bson_iter_next(&iter)) {
         const char *key = bson_iter_key(&iter);
-        if (text_equal(key, "term") && !how->keeps_term) {
+        if (text_equal(key, "term") && !how->keeps_fence) {
             continue;
         }
         if (text_equal(key, "version") && how->version != 0) {
             ok = write_version(&iter, how->version, to);
         } else if (text_equal(key, "members")) {
-            ok = view_array(&iter, &members) && write_all_members(&members, how, to);
+            ok = view_array(&iter, &members) && write_members(&members, how, to);
         } else {
             ok = bson_append_iter(to, NULL, -1, &iter);
         }
@@ -231,15 +221,21 @@ bool config_write(const bson_t *config, const struct rewrite *how, bson_t *to) {
     return ok;
 }
 
-enum error_code config_keep_state(const bson_t *config, struct driver_blob *ret,
-                                  struct error *error) {
-    if (config->len > sizeof ret->bytes) {
-        return error_set(error, ERROR_LIMIT, "the replica set's config has %u bytes, at most %zu",
-                         config->len, sizeof ret->bytes);
+enum error_code config_rewrite(const bson_t *config, const struct rewrite *how,
+                               struct driver_blob *ret, struct error *error) {
+    bson_t written = BSON_INITIALIZER;
+    enum error_code code = ERROR_OK;
+    if (!config_write(config, how, &written)) {
+        code = config_unreadable_error(error);
+    } else if (written.len > sizeof ret->bytes) {
+        code = error_set(error, ERROR_LIMIT, "the replica set's config has %u bytes, at most %zu",
+                         written.len, sizeof ret->bytes);
+    } else {
+        ret->size_bytes = written.len;
+        memcpy(ret->bytes, bson_get_data(&written), written.len);
     }
-    ret->size_bytes = config->len;
-    memcpy(ret->bytes, bson_get_data(config), config->len);
-    return ERROR_OK;
+    bson_destroy(&written);
+    return code;
 }
 
 /* --- reading --- */
@@ -279,23 +275,18 @@ enum error_code mongo_config_split(const bson_t *config, struct driver_reading *
                                    struct error *error) {
     const struct rewrite bare = {.keeps_fence = false};
     bson_t members;
-    bson_t state = BSON_INITIALIZER;
     /* Validate the whole document first, because an iterator stops silently where a document is
      * broken. */
     bool is_whole = bson_validate(config, BSON_VALIDATE_NONE, NULL);
     enum error_code code = is_whole && config_view_members(config, &members)
                                ? read_fence(&members, ret, error)
                                : config_unreadable_error(error);
-    if (code == ERROR_OK && !config_write(config, &bare, &state)) {
-        code = config_unreadable_error(error);
-    }
     if (code == ERROR_OK) {
-        code = config_keep_state(&state, &ret->state, error);
+        code = config_rewrite(config, &bare, &ret->state, error);
     }
     if (code == ERROR_OK && mongo_config_version(&ret->state) == 0) {
         code = config_unreadable_error(error);
     }
-    bson_destroy(&state);
     return code;
 }
 

@@ -8,7 +8,6 @@
 #include <assert.h>
 #include <jansson.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "yaml/alias_zone.h"

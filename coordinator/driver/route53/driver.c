@@ -36,14 +36,6 @@ static void schedule_soon(struct route53 *route53) {
 
 /* --- the end of a call ---------------------------------------------------------------------- */
 
-static void call_free(struct route53_call *call) {
-    assert(call->owner->call_count > 0);
-    call->owner->call_count--;
-    route53_reader_destroy(call->reader);
-    buffer_finish(&call->body);
-    free(call);
-}
-
 /* Calls the call's callback, and frees the call. The call must already be out of the queue. */
 static void deliver_result(struct route53_call *call) {
     if (call->kind == CALL_SEND) {
@@ -62,7 +54,11 @@ static void deliver_result(struct route53_call *call) {
         route53_reader_result(call->reader, &reading);
         call->on_read(call->context, NULL, &reading);
     }
-    call_free(call);
+    assert(call->owner->call_count > 0);
+    call->owner->call_count--;
+    route53_reader_destroy(call->reader);
+    buffer_finish(&call->body);
+    free(call);
 }
 
 /* The call's callback doesn't fire here, but in the next run of run_queue(). A callback may modify
@@ -201,8 +197,8 @@ static void run_queue(struct route53 *route53) {
  * inside the function that made the call. */
 static struct route53_call *add_call(struct route53 *route53, enum route53_call_kind kind,
                                      const struct zone_target *target, void *context) {
-    struct route53_call *call = calloc(1, sizeof *call);
-    assert(call != NULL && !route53->closing);
+    struct route53_call *call = allocate_zeroed(sizeof *call);
+    assert(!route53->closing);
     call->owner = route53;
     call->kind = kind;
     call->target = *target;
@@ -275,14 +271,12 @@ static void route53_prepare(struct driver *driver, const struct driver_target *t
 
 static void on_timer_closed(uv_handle_t *handle) {
     struct route53 *route53 = handle->data;
-    driver_closed_cb on_closed = route53->on_closed;
-    void *context = route53->close_context;
     assert(route53->first == NULL);
     zone_lookup_finish(&route53->base.lookup);
-    free(route53);
-    if (on_closed != NULL) {
-        on_closed(context);
+    if (route53->on_closed != NULL) {
+        route53->on_closed(route53->close_context);
     }
+    free(route53);
 }
 
 static void on_client_closed(void *context) {

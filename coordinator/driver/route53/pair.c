@@ -3,7 +3,6 @@
  * admin runs (latch/script.c), because the pairs need a health check that the script creates. */
 #include <jansson.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "record.h"
@@ -18,13 +17,8 @@ static void set_text(json_t *object, const char *key, const char *text) {
 /* Returns a record set as JSON, with its keys in the order of the API's schema, which is also
  * their order in the request. `role` is "PRIMARY", "SECONDARY", or "" for the simple record. */
 static json_t *record_json(const struct zone_record *record, const char *role,
-                           const char *health_check_id) {
+                           const char *identifier, const char *health_check_id) {
     json_t *object = json_object();
-    char identifier[12];
-    text_copy(identifier, sizeof identifier, role);
-    for (char *at = identifier; *at != '\0'; at++) {
-        *at = (char)(*at | 0x20); /* the identifier is the role in lower case, such as "primary" */
-    }
     set_text(object, "Name", record->name);
     set_text(object, "Type", record->type);
     set_text(object, "SetIdentifier", identifier);
@@ -49,19 +43,12 @@ static json_t *record_json(const struct zone_record *record, const char *role,
                                   json_integer((json_int_t)strtoul(record->ttl, NULL, 10)));
         (void)json_object_set_new(object, "ResourceRecords", values);
     }
-    /* The SECONDARY set gets no health check. If such a check failed, Route 53 would go back to
-     * the PRIMARY set. */
-    set_text(object, "HealthCheckId",
-             text_equal(role, "SECONDARY") ? ""
-             : text_equal(role, "PRIMARY") ? health_check_id
-                                           : record->health_check_id);
+    set_text(object, "HealthCheckId", health_check_id);
     return object;
 }
 
 static void add_change(json_t *changes, const char *action, json_t *record) {
-    json_t *change = json_object();
-    (void)json_object_set_new(change, "Action", json_string(action));
-    (void)json_object_set_new(change, "ResourceRecordSet", record);
+    json_t *change = json_pack("{s:s, s:o}", "Action", action, "ResourceRecordSet", record);
     (void)json_array_append_new(changes, change);
 }
 
@@ -76,13 +63,15 @@ enum error_code route53_write_pairs(const struct driver_blob *as_read, const cha
     for (uint32_t i = 0; i < records->count; i++) {
         const struct zone_record *record = &records->items[i];
         if (record->failover[0] == '\0') {
-            add_change(changes, "DELETE", record_json(record, "", ""));
-            add_change(changes, "CREATE", record_json(record, "PRIMARY", health_check_id));
-            add_change(changes, "CREATE", record_json(record, "SECONDARY", ""));
+            add_change(changes, "DELETE", record_json(record, "", "", record->health_check_id));
+            add_change(changes, "CREATE",
+                       record_json(record, "PRIMARY", "primary", health_check_id));
+            /* The SECONDARY set gets no health check. If such a check failed, Route 53 would go
+             * back to the PRIMARY set. */
+            add_change(changes, "CREATE", record_json(record, "SECONDARY", "secondary", ""));
         }
     }
-    json_t *batch = json_object();
-    (void)json_object_set_new(batch, "Changes", changes);
+    json_t *batch = json_pack("{s:o}", "Changes", changes);
     char *text = json_dumps(batch, JSON_INDENT(1) | JSON_PRESERVE_ORDER);
     code = text != NULL && buffer_append_text(ret_json, text)
                ? ERROR_OK

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "aws/text.h"
+#include "base/allocate.h"
 #include "base/text.h"
 
 /* A reader looks for at most one DNS name for each record, plus the fence's name. */
@@ -22,8 +22,9 @@ struct wanted_name {
 };
 
 struct wanted_record {
-    uint32_t name; /* index in the reader's `names` */
-    bool found;    /* this pass has found the record */
+    const struct driver_record_key *key; /* in the target's `records` */
+    uint32_t name;                       /* index in the reader's `names` */
+    bool found;                          /* this pass has found the record */
     struct zone_record record;
     /* `is_half` is true if the record is simple in the spec, but a failover pair in the zone.
      * `record` then holds one set of the pair. `has_second` is true once `second` holds the other
@@ -36,14 +37,6 @@ struct wanted_record {
     /* For the message about a missing record: another record set that this pass found with the
      * record's name, such as "a weighted record, set blue". "" if it found none. */
     char instead[96];
-};
-
-struct snapshot {
-    bool fence_present;
-    char fence[DRIVER_FENCE_MAX];
-    char fence_form[DRIVER_FENCE_FORM_MAX];
-    struct driver_blob state;
-    char obstacle[256];
 };
 
 struct route53_reader {
@@ -65,17 +58,8 @@ struct route53_reader {
     /* `pages` counts the parts of the listing that this pass has used, and `passes` counts the
      * finished passes. */
     uint32_t pages, passes;
-    struct snapshot now, before;
-    char summary[256];
+    struct driver_reading now, before; /* the snapshots of this pass and of the previous pass */
 };
-
-static const char *wanted_type(const struct route53_reader *reader, uint32_t i) {
-    return reader->target->records[i].type;
-}
-
-static const char *wanted_identifier(const struct route53_reader *reader, uint32_t i) {
-    return reader->target->records[i].set_identifier;
-}
 
 /* Compares two DNS names in roughly the order in which Route 53 lists them, which is by their
  * labels from right to left. The order needn't be exact. It only chooses the name at which a query
@@ -94,6 +78,15 @@ static int compare_names(const char *a, const char *b) {
     return left == right ? 0 : left < right ? -1 : 1;
 }
 
+/* Returns the index of a canonical DNS name in reader->names, or name_count if it isn't there. */
+static uint32_t index_of_name(const struct route53_reader *reader, const char *canonical) {
+    uint32_t i = 0;
+    while (i < reader->name_count && strcmp(reader->names[i].text, canonical) != 0) {
+        i++;
+    }
+    return i;
+}
+
 static enum error_code add_name(struct route53_reader *reader, const char *name,
                                 uint32_t *ret_index, struct error *error) {
     char canonical[ZONE_NAME_SIZE];
@@ -101,39 +94,32 @@ static enum error_code add_name(struct route53_reader *reader, const char *name,
     if (code != ERROR_OK) {
         return code;
     }
-    uint32_t at = 0;
-    while (at < reader->name_count && strcmp(reader->names[at].text, canonical) != 0) {
-        at++;
+    *ret_index = index_of_name(reader, canonical);
+    if (*ret_index == reader->name_count) {
+        memcpy(reader->names[reader->name_count++].text, canonical, sizeof canonical);
     }
-    if (at == reader->name_count) {
-        memcpy(reader->names[at].text, canonical, sizeof canonical);
-        reader->name_count++;
-    }
-    *ret_index = at;
     return ERROR_OK;
 }
 
 static enum error_code add_record(struct route53_reader *reader, struct error *error) {
     assert(reader->record_count < DRIVER_RECORD_MAX);
-    uint32_t i = reader->record_count;
+    const struct driver_record_key *key = &reader->target->records[reader->record_count];
     uint32_t at = 0;
-    enum error_code code = add_name(reader, reader->target->records[i].name, &at, error);
+    enum error_code code = add_name(reader, key->name, &at, error);
     if (code != ERROR_OK) {
         return code;
     }
-    bool twice = at == reader->fence_name && zone_type_blocks_fence(wanted_type(reader, i));
-    for (uint32_t j = 0; j < i; j++) {
-        twice = twice || (reader->records[j].name == at &&
-                          strcmp(wanted_type(reader, j), wanted_type(reader, i)) == 0 &&
-                          strcmp(wanted_identifier(reader, j), wanted_identifier(reader, i)) == 0);
+    bool twice = at == reader->fence_name && zone_type_blocks_fence(key->type);
+    for (uint32_t i = 0; i < reader->record_count; i++) {
+        const struct wanted_record *other = &reader->records[i];
+        twice = twice || (other->name == at && text_equal(other->key->type, key->type) &&
+                          text_equal(other->key->set_identifier, key->set_identifier));
     }
     if (twice) {
         return error_set(error, ERROR_INVALID, "record %.150s %s %.50s is named twice",
-                         reader->names[at].text, wanted_type(reader, i),
-                         wanted_identifier(reader, i));
+                         reader->names[at].text, key->type, key->set_identifier);
     }
-    reader->records[i].name = at;
-    reader->record_count++;
+    reader->records[reader->record_count++] = (struct wanted_record){.key = key, .name = at};
     return ERROR_OK;
 }
 
@@ -142,16 +128,10 @@ enum error_code route53_reader_create(const struct zone_target *target,
     if (target->record_count > DRIVER_RECORD_MAX) {
         return error_set(error, ERROR_LIMIT, "more than %d records", DRIVER_RECORD_MAX);
     }
-    struct route53_reader *reader = calloc(1, sizeof *reader);
-    if (reader == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
+    struct route53_reader *reader = allocate_zeroed(sizeof *reader);
     reader->target = target;
     reader->fences = zone_records_create();
-    enum error_code code =
-        reader->fences == NULL
-            ? error_set(error, ERROR_NO_MEMORY, "out of memory")
-            : add_name(reader, target->spec.fence_name, &reader->fence_name, error);
+    enum error_code code = add_name(reader, target->spec.fence_name, &reader->fence_name, error);
     for (uint32_t i = 0; i < target->record_count && code == ERROR_OK; i++) {
         code = add_record(reader, error);
     }
@@ -164,29 +144,14 @@ enum error_code route53_reader_create(const struct zone_target *target,
 }
 
 static void drop_record(struct wanted_record *wanted) {
-    wanted->ttl_is_shared = false;
-    wanted->traffic_is_shared = false;
-    wanted->instead[0] = '\0';
-    if (wanted->found) {
-        zone_record_finish(&wanted->record);
-        wanted->found = false;
-    }
-    if (wanted->has_second) {
-        zone_record_finish(&wanted->second);
-        wanted->has_second = false;
-    }
-    wanted->is_half = false;
-}
-
-static void drop_fences(struct route53_reader *reader) {
-    while (reader->fences->count > 0) {
-        zone_record_finish(&reader->fences->items[--reader->fences->count]);
-    }
+    zone_record_finish(&wanted->record);
+    zone_record_finish(&wanted->second);
+    *wanted = (struct wanted_record){.key = wanted->key, .name = wanted->name};
 }
 
 static void drop_records(struct route53_reader *reader, uint32_t name) {
-    if (name == reader->fence_name) {
-        drop_fences(reader);
+    while (name == reader->fence_name && reader->fences->count > 0) {
+        zone_record_finish(&reader->fences->items[--reader->fences->count]);
     }
     for (uint32_t i = 0; i < reader->record_count; i++) {
         if (reader->records[i].name == name) {
@@ -285,15 +250,6 @@ static const struct routing *find_routing(const struct route53_listing_part *pag
     return &simple;
 }
 
-static enum error_code refuse_routing(struct route53_reader *reader, uint32_t name,
-                                      const char *type, const struct routing *routing) {
-    (void)error_set(&reader->refused, ERROR_UNSUPPORTED,
-                    "record %.120s %.8s is %s record, which is not supported: make it a simple, "
-                    "weighted or failover one",
-                    reader->names[name].text, type, routing->kind);
-    return ERROR_OK;
-}
-
 /* Describes in wanted->instead a record set that has the wanted record's name, but isn't that
  * record. If the wanted record turns out to be missing, the error message says what is there
  * instead. */
@@ -330,27 +286,33 @@ static enum error_code store_set(struct route53_reader *reader,
                                  const struct xml_node *set, uint32_t name, struct error *error) {
     assert(name < reader->name_count);
     const char *type = xml_child_text(&page->document, set, "Type");
-    const char *identifier = xml_child_text(&page->document, set, "SetIdentifier");
-    if (name == reader->fence_name && type != NULL && zone_type_blocks_fence(type)) {
+    const char *identifier = xml_child_text_or_empty(&page->document, set, "SetIdentifier");
+    if (type == NULL) {
+        return ERROR_OK;
+    }
+    if (name == reader->fence_name && zone_type_blocks_fence(type)) {
         return store_fence_set(reader, page, set, error);
     }
-    identifier = identifier == NULL ? "" : identifier;
     const struct routing *routing = find_routing(page, set);
     for (uint32_t i = 0; i < reader->record_count; i++) {
         struct wanted_record *wanted = &reader->records[i];
-        if (wanted->name != name || type == NULL) {
+        if (wanted->name != name) {
             continue;
         }
-        bool of_type = strcmp(wanted_type(reader, i), type) == 0;
+        bool of_type = strcmp(wanted->key->type, type) == 0;
         if (of_type && !routing->supported) {
-            return refuse_routing(reader, name, type, routing);
+            (void)error_set(&reader->refused, ERROR_UNSUPPORTED,
+                            "record %.120s %.8s is %s record, which is not supported: make it a "
+                            "simple, weighted or failover one",
+                            reader->names[name].text, type, routing->kind);
+            return ERROR_OK;
         }
-        if (of_type && wanted_identifier(reader, i)[0] == '\0' &&
+        if (of_type && wanted->key->set_identifier[0] == '\0' &&
             xml_child(&page->document, set, "Failover") != NULL) {
             note_other_set(wanted, type, routing, identifier);
             return store_pair_set(reader, page, set, wanted, error);
         }
-        if (!of_type || strcmp(wanted_identifier(reader, i), identifier) != 0) {
+        if (!of_type || strcmp(wanted->key->set_identifier, identifier) != 0) {
             if (of_type || strcmp(type, "CNAME") == 0) {
                 note_other_set(wanted, type, routing, identifier);
             }
@@ -365,11 +327,9 @@ static enum error_code store_set(struct route53_reader *reader,
     const char *weight = xml_child_text(&page->document, set, "Weight");
     for (uint32_t i = 0; i < reader->record_count; i++) {
         struct wanted_record *wanted = &reader->records[i];
-        if (wanted->name == name && type != NULL && strcmp(wanted_type(reader, i), type) == 0 &&
-            identifier[0] != '\0') {
+        if (wanted->name == name && strcmp(wanted->key->type, type) == 0 && identifier[0] != '\0') {
             wanted->ttl_is_shared = true;
-            wanted->traffic_is_shared =
-                wanted->traffic_is_shared || (weight != NULL && strcmp(weight, "0") != 0);
+            wanted->traffic_is_shared |= weight != NULL && strcmp(weight, "0") != 0;
         }
     }
     return ERROR_OK;
@@ -412,23 +372,15 @@ static enum coverage find_coverage(const struct route53_reader *reader, uint32_t
     return listed || asked || whole_zone ? COVERS_ALL : COVERS_NOTHING;
 }
 
-/* Finds the index of the set's name in reader->names. The index is name_count if the name isn't
- * wanted. */
-static enum error_code find_name(const struct route53_reader *reader,
-                                 const struct route53_listing_part *page,
-                                 const struct xml_node *set, uint32_t *ret_name,
-                                 struct error *error) {
-    const char *name = xml_child_text(&page->document, set, "Name");
+/* Returns the index of the set's name in reader->names. The result is name_count if the name isn't
+ * wanted, and NONE_INDEX if the set has no valid name. */
+static uint32_t find_name(const struct route53_reader *reader,
+                          const struct route53_listing_part *page, const struct xml_node *set) {
+    const char *name = xml_child_text_or_empty(&page->document, set, "Name");
     char canonical[ZONE_NAME_SIZE];
-    if (name == NULL || zone_name_canonicalize(name, canonical, NULL) != ERROR_OK) {
-        return error_set(error, ERROR_PROTOCOL, "a record set without a name");
-    }
-    uint32_t i = 0;
-    while (i < reader->name_count && strcmp(reader->names[i].text, canonical) != 0) {
-        i++;
-    }
-    *ret_name = i;
-    return ERROR_OK;
+    return zone_name_canonicalize(name, canonical, NULL) == ERROR_OK
+               ? index_of_name(reader, canonical)
+               : NONE_INDEX;
 }
 
 static enum error_code find_coverages(const struct route53_reader *reader,
@@ -438,10 +390,9 @@ static enum error_code find_coverages(const struct route53_reader *reader,
     bool listed[NAME_COUNT_MAX + 1] = {false};
     const struct xml_node *set = xml_first_child(&page->document, page->sets);
     for (; set != NULL; set = xml_next(&page->document, set)) {
-        uint32_t name = 0;
-        enum error_code code = find_name(reader, page, set, &name, error);
-        if (code != ERROR_OK) {
-            return code;
+        uint32_t name = find_name(reader, page, set);
+        if (name == NONE_INDEX) {
+            return error_set(error, ERROR_PROTOCOL, "a record set without a name");
         }
         listed[name] = true;
     }
@@ -455,19 +406,16 @@ static enum error_code store_sets(struct route53_reader *reader,
                                   const struct route53_listing_part *page,
                                   const enum coverage coverages[NAME_COUNT_MAX],
                                   struct error *error) {
+    enum error_code code = ERROR_OK;
     const struct xml_node *set = xml_first_child(&page->document, page->sets);
-    for (; set != NULL; set = xml_next(&page->document, set)) {
-        uint32_t name = 0;
-        enum error_code code = find_name(reader, page, set, &name, error);
-        if (code == ERROR_OK && name < reader->name_count && !reader->names[name].done &&
+    for (; set != NULL && code == ERROR_OK; set = xml_next(&page->document, set)) {
+        uint32_t name = find_name(reader, page, set);
+        if (name < reader->name_count && !reader->names[name].done &&
             coverages[name] != COVERS_NOTHING) {
             code = store_set(reader, page, set, name, error);
         }
-        if (code != ERROR_OK) {
-            return code;
-        }
     }
-    return ERROR_OK;
+    return code;
 }
 
 /* Prepares to store the record sets of one part of the listing. For each unfinished DNS name that
@@ -512,13 +460,12 @@ static void mark_done(struct route53_reader *reader, const struct route53_listin
     }
 }
 
-static void describe_missing(struct route53_reader *reader, uint32_t i) {
-    const struct wanted_record *wanted = &reader->records[i];
-    const char *identifier = wanted_identifier(reader, i);
+static void describe_missing(struct route53_reader *reader, const struct wanted_record *wanted) {
+    const char *identifier = wanted->key->set_identifier;
     bool is_other = wanted->instead[0] != '\0';
     (void)error_set(
         &reader->refused, ERROR_NOT_FOUND, "record %.120s %s%s%.40s is not in zone %.40s%s%s: %s",
-        reader->names[wanted->name].text, wanted_type(reader, i), identifier[0] == '\0' ? "" : " ",
+        reader->names[wanted->name].text, wanted->key->type, identifier[0] == '\0' ? "" : " ",
         identifier, reader->target->spec.id, is_other ? ", where there is " : "", wanted->instead,
         is_other ? "make the spec and the zone agree" : "create it there");
 }
@@ -526,7 +473,7 @@ static void describe_missing(struct route53_reader *reader, uint32_t i) {
 /* Puts the fence that this pass found into the snapshot reader->now. This is done even if a problem
  * with the records, such as a missing record, prevents changes. */
 static enum error_code take_fence_snapshot(struct route53_reader *reader, struct error *error) {
-    struct snapshot *now = &reader->now;
+    struct driver_reading *now = &reader->now;
     struct error refused = {ERROR_OK, ""};
     now->fence_present = reader->fences->count > 0;
     if (now->fence_present &&
@@ -538,34 +485,31 @@ static enum error_code take_fence_snapshot(struct route53_reader *reader, struct
                                            : ERROR_OK;
 }
 
+/* Adds a record set to `records`, and describes it in `summary`. The copy is shallow, so the set's
+ * values still belong to the reader. */
 static enum error_code keep_record(const struct zone_record *record, struct zone_records *records,
                                    struct buffer *summary, struct error *error) {
     if (records->count == DRIVER_RECORD_MAX) {
         return error_set(error, ERROR_LIMIT, "more than %d record sets", DRIVER_RECORD_MAX);
     }
-    enum error_code code = zone_record_copy(record, &records->items[records->count], error);
-    if (code == ERROR_OK) {
-        buffer_append_text(summary, records->count == 0 ? "" : ", ");
-        records->count++;
-        zone_record_describe(record, summary);
-    }
-    return code;
+    buffer_append_text(summary, records->count == 0 ? "" : ", ");
+    zone_record_describe(record, summary);
+    records->items[records->count++] = *record;
+    return ERROR_OK;
 }
 
 static enum error_code take_snapshot(struct route53_reader *reader, struct error *error) {
     memset(&reader->now, 0, sizeof reader->now);
     struct zone_records *records = zone_records_create();
-    if (records == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
     enum error_code code = take_fence_snapshot(reader, error);
-    struct buffer summary;
-    buffer_init(&summary, 0);
+    struct buffer summary = {0};
     for (uint32_t i = 0; i < reader->record_count && code == ERROR_OK; i++) {
         const struct wanted_record *wanted = &reader->records[i];
+        reader->now.zone.ttl_is_shared |= (uint32_t)wanted->ttl_is_shared << i;
+        reader->now.zone.traffic_is_shared |= (uint32_t)wanted->traffic_is_shared << i;
         if (!wanted->found || wanted->is_half != wanted->has_second) {
             if (reader->refused.code == ERROR_OK) {
-                describe_missing(reader, i);
+                describe_missing(reader, wanted);
             }
             continue;
         }
@@ -580,15 +524,15 @@ static enum error_code take_snapshot(struct route53_reader *reader, struct error
     }
     (void)snprintf(reader->now.obstacle, sizeof reader->now.obstacle, "%s",
                    reader->refused.code == ERROR_OK ? "" : reader->refused.message);
-    (void)snprintf(reader->summary, sizeof reader->summary, "%s",
+    (void)snprintf(reader->now.summary, sizeof reader->now.summary, "%s",
                    summary.data == NULL ? "" : summary.data);
-    (void)text_clean(reader->summary);
+    (void)text_clean(reader->now.summary);
     buffer_finish(&summary);
-    zone_records_destroy(records);
+    free(records); /* without their values, which the reader still owns */
     return code;
 }
 
-static bool is_same_snapshot(const struct snapshot *a, const struct snapshot *b) {
+static bool is_same_snapshot(const struct driver_reading *a, const struct driver_reading *b) {
     return a->fence_present == b->fence_present && strcmp(a->fence_form, b->fence_form) == 0 &&
            strcmp(a->obstacle, b->obstacle) == 0 && a->state.size_bytes == b->state.size_bytes &&
            memcmp(a->state.bytes, b->state.bytes, a->state.size_bytes) == 0;
@@ -599,11 +543,8 @@ static void begin_pass(struct route53_reader *reader) {
     reader->continued = false;
     for (uint32_t i = 0; i < reader->name_count; i++) {
         reader->names[i].done = false;
+        drop_records(reader, i);
     }
-    for (uint32_t i = 0; i < reader->record_count; i++) {
-        drop_record(&reader->records[i]);
-    }
-    drop_fences(reader);
     reader->refused = (struct error){ERROR_OK, ""};
 }
 
@@ -669,16 +610,7 @@ enum error_code route53_reader_take(struct route53_reader *reader,
 }
 
 void route53_reader_result(const struct route53_reader *reader, struct driver_reading *reading) {
-    reading->fence_present = reader->now.fence_present;
-    memcpy(reading->fence, reader->now.fence, sizeof reading->fence);
-    memcpy(reading->fence_form, reader->now.fence_form, sizeof reading->fence_form);
-    memcpy(reading->obstacle, reader->now.obstacle, sizeof reading->obstacle);
-    reading->state = reader->now.state;
-    reading->zone.ttl_is_shared = 0;
-    reading->zone.traffic_is_shared = 0;
-    for (uint32_t i = 0; i < reader->record_count; i++) {
-        reading->zone.ttl_is_shared |= (uint32_t)reader->records[i].ttl_is_shared << i;
-        reading->zone.traffic_is_shared |= (uint32_t)reader->records[i].traffic_is_shared << i;
-    }
-    memcpy(reading->summary, reader->summary, sizeof reading->summary);
+    enum driver_sync sync = reading->sync;
+    *reading = reader->now;
+    reading->sync = sync;
 }

@@ -145,7 +145,6 @@ static void on_get_reply(void *context, const struct aws_reply *reply) {
         give_up_read(call, reply);
         return;
     }
-    buffer_init(&call->body, 0);
     if (!buffer_append(&call->body, reply->http->body, reply->http->body_size_bytes) ||
         call->body.data == NULL) {
         error_set(&error, ERROR_UNAVAILABLE, "Route 53: a reply that is empty, or too long");

@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/allocate.h"
 #include "base/text.h"
@@ -29,11 +28,8 @@
 static void store_name_servers(const struct route53_listing_part *page, struct zone_servers *zone) {
     const struct xml_document *document = &page->document;
     const struct xml_node *set = xml_first_child(document, page->sets);
-    for (; set != NULL; set = xml_next(document, set)) {
-        const char *type = xml_child_text(document, set, "Type");
-        if (type != NULL && text_equal(type, "NS")) {
-            break;
-        }
+    while (set != NULL && !xml_child_equals(document, set, "Type", "NS")) {
+        set = xml_next(document, set);
     }
     const struct xml_node *value =
         xml_first_child(document, xml_child(document, set, "ResourceRecords"));
@@ -146,12 +142,6 @@ static void request_health_check(struct check_reading *reading, const char *suff
     route53_get(reading->route53, &reading->zone, path, on_got, reading);
 }
 
-static bool is_setting_true(const struct xml_document *document, const struct xml_node *config,
-                            const char *name) {
-    const char *text = xml_child_text(document, config, name);
-    return text != NULL && text_equal(text, "true");
-}
-
 /* Handles the reply to GetHealthCheck. Route 53 treats a disabled check as healthy. Only HTTP,
  * HTTPS and TCP checks have checkers whose status can be read. */
 static void on_settings(void *context, const struct error *error, const struct buffer *body) {
@@ -166,10 +156,10 @@ static void on_settings(void *context, const struct error *error, const struct b
     const struct xml_node *config = xml_child(
         &document, xml_child(&document, xml_root(&document), "HealthCheck"), "HealthCheckConfig");
     const char *type = xml_child_text(&document, config, "Type");
-    reading->is_inverted = is_setting_true(&document, config, "Inverted");
+    reading->is_inverted = xml_child_equals(&document, config, "Inverted", "true");
     if (type == NULL) {
         finish_check_read(reading, SET_CHECK_UNREAD, "can't be read: the reply has no settings");
-    } else if (is_setting_true(&document, config, "Disabled")) {
+    } else if (xml_child_equals(&document, config, "Disabled", "true")) {
         finish_with_health(reading, true, "disabled");
     } else if (text_starts_with(type, "HTTP") || text_equal(type, "TCP")) {
         request_health_check(reading, "/status", on_status);
@@ -183,10 +173,8 @@ static void on_settings(void *context, const struct error *error, const struct b
 static void read_check(struct driver *driver, const struct zone_target *zone, const char *check_id,
                        zone_check_cb on_read, void *context) {
     struct check_reading *reading = allocate_zeroed(sizeof *reading);
-    reading->route53 = (struct route53 *)driver;
-    reading->on_read = on_read;
-    reading->context = context;
-    reading->zone = *zone;
+    *reading = (struct check_reading){
+        .route53 = (struct route53 *)driver, .on_read = on_read, .context = context, .zone = *zone};
     (void)TEXT_COPY(reading->id, check_id);
     request_health_check(reading, "", on_settings);
 }

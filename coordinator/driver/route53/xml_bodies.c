@@ -3,7 +3,6 @@
  * themselves. */
 #include "xml_bodies.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "aws/text.h"
@@ -151,15 +150,13 @@ enum error_code route53_write_change(const struct zone_target *target,
                                      const struct driver_change *change, struct buffer *ret_body,
                                      struct error *error) {
     struct zone_records *before = NULL, *after = NULL;
-    struct buffer body;
-    buffer_init(&body, ROUTE53_REQUEST_SIZE_MAX);
+    struct buffer body = {.limit_bytes = ROUTE53_REQUEST_SIZE_MAX};
     enum error_code code = load_states(target, change, &before, &after, error);
-    if (code != ERROR_OK) {
-        goto cleanup;
-    }
-    if (strlen(change->comment) > ROUTE53_COMMENT_MAX ||
-        !text_is_utf8(change->comment, strlen(change->comment))) {
+    if (code == ERROR_OK && (strlen(change->comment) > ROUTE53_COMMENT_MAX ||
+                             !text_is_utf8(change->comment, strlen(change->comment)))) {
         code = error_set(error, ERROR_INVALID, "a comment over %d characters", ROUTE53_COMMENT_MAX);
+    }
+    if (code != ERROR_OK) {
         goto cleanup;
     }
     buffer_append_format(&body,
@@ -181,15 +178,13 @@ enum error_code route53_write_change(const struct zone_target *target,
     buffer_append_text(&body, "</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>");
     if (body.out_of_memory) {
         code = error_set(error, ERROR_NO_MEMORY, "out of memory");
-        goto cleanup;
-    }
-    if (body.failed) {
+    } else if (body.failed) {
         code = error_set(error, ERROR_LIMIT, "a change of more than %zu bytes",
                          ROUTE53_REQUEST_SIZE_MAX);
-        goto cleanup;
+    } else {
+        *ret_body = body;
+        buffer_init(&body, 0);
     }
-    *ret_body = body;
-    buffer_init(&body, 0);
 
 cleanup:
     buffer_finish(&body);
@@ -207,27 +202,19 @@ enum error_code route53_read_change_info(const char *body, size_t size_bytes,
         return code;
     }
     const struct xml_node *node = xml_child(&document, xml_root(&document), "ChangeInfo");
-    const char *id = xml_child_text(&document, node, "Id");
-    const char *status = xml_child_text(&document, node, "Status");
-    const char *comment = xml_child_text(&document, node, "Comment");
-    struct route53_change_info info = {.id = ""};
-    if (id != NULL && text_starts_with(id, "/change/")) {
-        id += strlen("/change/");
-    }
-    if (id == NULL || !aws_is_id(id, sizeof info.id - 1) || status == NULL ||
-        (strcmp(status, "PENDING") != 0 && strcmp(status, "INSYNC") != 0)) {
-        code = error_set(error, ERROR_PROTOCOL, "a reply without a ChangeInfo");
-        goto cleanup;
-    }
-    TEXT_COPY(info.id, id);
-    info.insync = strcmp(status, "INSYNC") == 0;
-    if (comment != NULL) {
+    const char *id = xml_child_text_or_empty(&document, node, "Id");
+    struct route53_change_info info = {.insync =
+                                           xml_child_equals(&document, node, "Status", "INSYNC")};
+    id += text_starts_with(id, "/change/") ? strlen("/change/") : 0;
+    if (aws_is_id(id, sizeof info.id - 1) &&
+        (info.insync || xml_child_equals(&document, node, "Status", "PENDING"))) {
+        (void)TEXT_COPY(info.id, id);
         /* The change's comment is only for people, so it is dropped if it is too long. */
-        (void)TEXT_COPY(info.comment, comment);
+        (void)TEXT_COPY(info.comment, xml_child_text_or_empty(&document, node, "Comment"));
+        *ret_info = info;
+    } else {
+        code = error_set(error, ERROR_PROTOCOL, "a reply without a ChangeInfo");
     }
-    *ret_info = info;
-
-cleanup:
     xml_finish(&document);
     return code;
 }
@@ -236,9 +223,9 @@ static enum error_code read_next(struct route53_listing_part *page, struct error
     const struct xml_node *root = xml_root(&page->document);
     const char *name = xml_child_text(&page->document, root, "NextRecordName");
     const char *type = xml_child_text(&page->document, root, "NextRecordType");
-    const char *identifier = xml_child_text(&page->document, root, "NextRecordIdentifier");
+    const char *identifier = xml_child_text_or_empty(&page->document, root, "NextRecordIdentifier");
     if (name == NULL || type == NULL || !TEXT_COPY(page->next_type, type) ||
-        !TEXT_COPY(page->next_identifier, identifier == NULL ? "" : identifier)) {
+        !TEXT_COPY(page->next_identifier, identifier)) {
         return error_set(error, ERROR_PROTOCOL, "a truncated page that doesn't say what is next");
     }
     return zone_name_canonicalize(name, page->next_name, error);
@@ -254,12 +241,11 @@ enum error_code route53_read_listing_part(const char *body, size_t size_bytes,
     }
     const struct xml_node *root = xml_root(&page.document);
     page.sets = xml_child(&page.document, root, "ResourceRecordSets");
-    const char *truncated = xml_child_text(&page.document, root, "IsTruncated");
+    page.truncated = xml_child_equals(&page.document, root, "IsTruncated", "true");
     if (!xml_is(&page.document, root, "ListResourceRecordSetsResponse") || page.sets == NULL ||
-        truncated == NULL || (strcmp(truncated, "true") != 0 && strcmp(truncated, "false") != 0)) {
+        (!page.truncated && !xml_child_equals(&page.document, root, "IsTruncated", "false"))) {
         code = error_set(error, ERROR_PROTOCOL, "a reply that is no list of records");
-    } else if (strcmp(truncated, "true") == 0) {
-        page.truncated = true;
+    } else if (page.truncated) {
         code = read_next(&page, error);
     }
     if (code == ERROR_OK) {

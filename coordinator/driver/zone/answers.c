@@ -7,6 +7,7 @@
 
 #include <arpa/inet.h>
 #include <assert.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -111,17 +112,23 @@ bool zone_can_query(struct driver *driver, const struct zone_target *zone,
     return !found->is_private && found->count > 0;
 }
 
-static void finish_asking(struct zone_answer_query *asking, enum answers_result result,
-                          const char *what) {
+/* Ends the query. The formatted text continues a sentence that begins with the record's name and
+ * type. */
+__attribute__((format(printf, 3, 4))) static void finish_asking(struct zone_answer_query *asking,
+                                                                enum answers_result result,
+                                                                const char *format, ...) {
     struct dns_answers answers = {.result = result,
                                   .may_be_cached = asking->lookup.address[0] != '\0'};
-    zone_answered_cb on_answered = asking->on_answered;
-    void *context = asking->context;
+    char what[REASON_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(what, sizeof what, format, arguments);
+    va_end(arguments);
     (void)snprintf(answers.words, sizeof answers.words, "%.80s %s %.160s", asking->record.name,
                    asking->record.type, what);
     (void)text_clean(answers.words);
+    asking->on_answered(asking->context, &answers);
     free(asking);
-    on_answered(context, &answers);
 }
 
 /* --- matching the answer with a region --- */
@@ -160,19 +167,17 @@ static void count_values(struct zone_answer_query *asking) {
 static void finish_with_best_region(struct zone_answer_query *asking) {
     assert(asking->active < REGION_MAX);
     uint32_t best = asking->active;
-    char what[REASON_SIZE];
     for (uint32_t r = 0; r < REGION_MAX; r++) {
         best = asking->matches[r] > asking->matches[best] ? r : best;
     }
     if (asking->matches[best] == 0) {
-        (void)snprintf(what, sizeof what, "leads to %.80s, which belongs to no region of the spec",
-                       asking->answer.items[0]);
-        finish_asking(asking, ANSWERS_UNVERIFIED, what);
+        finish_asking(asking, ANSWERS_UNVERIFIED,
+                      "leads to %.80s, which belongs to no region of the spec",
+                      asking->answer.items[0]);
         return;
     }
-    (void)snprintf(what, sizeof what, "leads to %s (%.80s)", asking->regions[best],
-                   asking->answer.items[0]);
-    finish_asking(asking, best == asking->active ? ANSWERS_RIGHT : ANSWERS_ELSEWHERE, what);
+    finish_asking(asking, best == asking->active ? ANSWERS_RIGHT : ANSWERS_ELSEWHERE,
+                  "leads to %s (%.80s)", asking->regions[best], asking->answer.items[0]);
 }
 
 static void resolve_next_alias(struct zone_answer_query *asking);
@@ -180,14 +185,12 @@ static void resolve_next_alias(struct zone_answer_query *asking);
 static void on_alias_resolved(void *context, const struct error *error,
                               const struct name_values *values) {
     struct zone_answer_query *asking = context;
-    char what[REASON_SIZE];
     /* Give up if the lookup of the active region's alias target has failed. If the query went on,
      * an address that the active region shares with another region would count only for that other
      * region, and the record would seem to lead there. */
     if (error != NULL && error->code != ERROR_NOT_FOUND && asking->region == asking->active) {
-        (void)snprintf(what, sizeof what, "is an alias whose target can't be looked up: %.100s",
-                       error->message);
-        finish_asking(asking, ANSWERS_UNVERIFIED, what);
+        finish_asking(asking, ANSWERS_UNVERIFIED,
+                      "is an alias whose target can't be looked up: %.100s", error->message);
         return;
     }
     for (uint32_t i = 0; error == NULL && i < values->count; i++) {
@@ -221,13 +224,12 @@ static void resolve_next_alias(struct zone_answer_query *asking) {
 static void try_server(struct zone_answer_query *asking);
 
 static void retry_query(struct zone_answer_query *asking, const struct error *error) {
-    char what[REASON_SIZE];
     if (++asking->tries < TRY_MAX) {
         try_server(asking);
         return;
     }
-    (void)snprintf(what, sizeof what, "gets no answer from a name server: %.100s", error->message);
-    finish_asking(asking, ANSWERS_UNVERIFIED, what);
+    finish_asking(asking, ANSWERS_UNVERIFIED, "gets no answer from a name server: %.100s",
+                  error->message);
 }
 
 static void on_answer(void *context, const struct error *error, const struct name_values *values) {

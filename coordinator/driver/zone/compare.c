@@ -60,26 +60,14 @@ void zone_name_records(const struct state *state, uint32_t service, uint32_t zon
     }
 }
 
-static enum zone_action action_of_kind(enum record_kind kind) {
-    switch (kind) {
-    case RECORD_ALIAS:
-        return ZONE_ALIAS;
-    case RECORD_CNAME:
-        return ZONE_CNAME;
-    default:
-        return ZONE_VALUES;
-    }
-}
+static const enum zone_action action_of_kind[RECORD_KIND_COUNT] = {
+    [RECORD_ALIAS] = ZONE_ALIAS, [RECORD_CNAME] = ZONE_CNAME, [RECORD_VALUES] = ZONE_VALUES};
 
 static enum zone_action action_of(const struct spec_record *record) {
-    switch (record->routing) {
-    case ROUTING_WEIGHTED:
-        return ZONE_WEIGHTED;
-    case ROUTING_FAILOVER:
-        return ZONE_FAILOVER;
-    default:
-        return action_of_kind(record->kind);
+    if (record->routing == ROUTING_SIMPLE) {
+        return action_of_kind[record->kind];
     }
+    return record->routing == ROUTING_WEIGHTED ? ZONE_WEIGHTED : ZONE_FAILOVER;
 }
 
 static const struct spec_service *spec_of(const struct zone_view *view) {
@@ -181,15 +169,10 @@ static enum error_code records_desired(const struct zone_view *view, uint32_t re
                                               ret, whole_diff, error);
     if (code == ERROR_OK && diff_size > 0) {
         (void)snprintf(diff, diff_size, "%s", whole_diff);
-        for (char *at = diff; *at != '\0'; at++) {
-            if (*at == '\n') {
-                /* Noctua's history of events needs the diff on one line, so replace each line break
-                 * with a semicolon, and drop the last one. */
-                *at = at[1] == '\0' ? (char)'\0' : (char)';';
-            }
-            if (*at == '\0') {
-                break;
-            }
+        /* Noctua's history of events needs the diff on one line, so replace each line break with a
+         * semicolon, and drop the last one. */
+        for (char *at = strchr(diff, '\n'); at != NULL; at = strchr(at, '\n')) {
+            *at = at[1] == '\0' ? (char)'\0' : (char)';';
         }
     }
     return code;
@@ -259,7 +242,7 @@ static uint32_t find_set_with_wrong_value(const struct zone_view *view) {
         /* Compare the set's value as if it were a simple record of its own region. */
         if (sets[i].region != NONE_INDEX) {
             const struct spec_record_value *wanted = &sets[i].record->value[sets[i].region];
-            values[i].action = action_of_kind(sets[i].record->kind);
+            values[i].action = action_of_kind[sets[i].record->kind];
             (void)TEXT_COPY(values[i].text, wanted->text);
             (void)TEXT_COPY(values[i].zone_id, wanted->zone_id);
         }

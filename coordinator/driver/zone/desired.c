@@ -3,7 +3,6 @@
  * compare.c supplies the wanted values from the spec. See driver/zone_records.h. */
 #include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "aws/text.h"
@@ -24,8 +23,8 @@ struct plan {
     const struct zone_target *target;
     const struct zone_value *values;
     struct zone_records *before, *after;
-    uint32_t
-        position[DRIVER_RECORD_MAX]; /* the index of target->records[i] in `before` and `after` */
+    /* position[i] is the index of target->records[i] in `before` and `after`. */
+    uint32_t position[DRIVER_RECORD_MAX];
     /* If target->records[i] is a simple record that is a failover pair in the zone, second[i] is
      * the index of the pair's SECONDARY set in `before` and `after`. Otherwise it is NONE_INDEX. */
     uint32_t second[DRIVER_RECORD_MAX];
@@ -317,10 +316,7 @@ static void append_diff(const struct plan *plan, uint32_t position, struct buffe
     assert(position < plan->before->count && position < plan->after->count);
     const struct zone_record *was = &plan->before->items[position];
     const struct zone_record *is = &plan->after->items[position];
-    struct buffer before, after, changes;
-    buffer_init(&before, 0);
-    buffer_init(&after, 0);
-    buffer_init(&changes, 0);
+    struct buffer before = {0}, after = {0}, changes = {0};
     zone_record_describe_value(was, &before);
     zone_record_describe_value(is, &after);
     append_change(&changes, "weight ", was->weight, is->weight);
@@ -337,18 +333,6 @@ static void append_diff(const struct plan *plan, uint32_t position, struct buffe
     buffer_finish(&before);
     buffer_finish(&after);
     buffer_finish(&changes);
-}
-
-static enum error_code copy_records(struct plan *plan) {
-    for (; plan->after->count < plan->before->count; plan->after->count++) {
-        enum error_code code =
-            zone_record_copy(&plan->before->items[plan->after->count],
-                             &plan->after->items[plan->after->count], plan->error);
-        if (code != ERROR_OK) {
-            return code;
-        }
-    }
-    return ERROR_OK;
 }
 
 static void finish_plan(struct plan *plan) {
@@ -370,11 +354,10 @@ static enum error_code make_plan(struct plan *plan, const struct driver_blob *as
         return code;
     }
     plan->after = zone_records_create();
-    if (plan->after == NULL) {
-        return error_set(plan->error, ERROR_NO_MEMORY, "out of memory");
+    for (uint32_t i = 0; i < plan->before->count; i++) {
+        plan->after->items[plan->after->count++] = zone_record_copy(&plan->before->items[i]);
     }
     code = match_records(plan);
-    code = code == ERROR_OK ? copy_records(plan) : code;
     for (uint32_t i = 0; i < target->record_count && code == ERROR_OK; i++) {
         code = set_record_and_secondary(plan, i);
     }
@@ -390,9 +373,8 @@ enum error_code zone_desired_state(const struct zone_target *target,
     enum error_code code = make_plan(&plan, as_read, value_count);
     code = code == ERROR_OK ? check_primaries(&plan) : code;
     if (code == ERROR_OK) {
-        struct buffer text;
+        struct buffer text = {0};
         assert(plan.before != NULL && plan.after != NULL);
-        buffer_init(&text, 0);
         for (uint32_t i = 0; i < plan.before->count; i++) {
             append_diff(&plan, i, &text);
         }
@@ -415,9 +397,8 @@ enum error_code zone_differing(const struct zone_target *target, const struct dr
     enum error_code code = make_plan(&plan, as_read, value_count);
     uint32_t records = 0;
     for (uint32_t i = 0; i < target->record_count && code == ERROR_OK; i++) {
-        struct buffer text;
+        struct buffer text = {0};
         assert(plan.before != NULL && plan.after != NULL);
-        buffer_init(&text, 0);
         append_diff(&plan, plan.position[i], &text);
         if (plan.second[i] != NONE_INDEX) {
             append_diff(&plan, plan.second[i], &text);

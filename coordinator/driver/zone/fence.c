@@ -23,11 +23,7 @@ enum error_code zone_fence_make(const char *fence_name, const char *fence,
         return code;
     }
     char value[DRIVER_FENCE_MAX + 2];
-    value[0] = '"';
-    size_t length = strlen(fence);
-    memcpy(value + 1, fence, length);
-    value[length + 1] = '"';
-    value[length + 2] = '\0';
+    (void)snprintf(value, sizeof value, "\"%s\"", fence);
     code = zone_record_set_values(&record, value, error);
     if (code != ERROR_OK) {
         zone_record_finish(&record);
@@ -114,7 +110,6 @@ enum error_code zone_fence_read(struct zone_records *sets, char ret_fence[DRIVER
     if (code != ERROR_OK) {
         return code;
     }
-    buffer_init(&reading.all, 0);
     for (uint32_t i = 0; i < sets->count; i++) {
         collect_fence_values(&sets->items[i], &reading);
     }

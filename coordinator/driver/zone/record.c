@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 
 /* An XML element of a record set that holds plain text, and the member of struct zone_record that
@@ -43,14 +44,6 @@ static const struct field field_table[] = {
     FIELD("AliasTarget", "EvaluateTargetHealth", alias_health),
     FIELD(NULL, "HealthCheckId", health_check_id),
 };
-
-static char *field_text(struct zone_record *record, const struct field *field) {
-    return (char *)record + field->offset;
-}
-
-static const char *field_text_const(const struct zone_record *record, const struct field *field) {
-    return (const char *)record + field->offset;
-}
 
 /* A DNS name that is being built. The buffer has a fixed size, so that no allocation can fail. */
 struct name_writer {
@@ -105,16 +98,13 @@ void zone_record_finish(struct zone_record *record) {
     record->value_count = 0;
 }
 
-enum error_code zone_record_copy(const struct zone_record *from, struct zone_record *to,
-                                 struct error *error) {
-    *to = *from;
-    buffer_init(&to->values, from->values.limit_bytes);
-    if (from->values.size_bytes > 0 &&
-        !buffer_append(&to->values, from->values.data, from->values.size_bytes)) {
-        buffer_finish(&to->values);
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
+struct zone_record zone_record_copy(const struct zone_record *from) {
+    struct zone_record copy = *from;
+    if (from->values.data != NULL) {
+        copy.values.data = allocate_zeroed(from->values.capacity_bytes);
+        memcpy(copy.values.data, from->values.data, from->values.size_bytes);
     }
-    return ERROR_OK;
+    return copy;
 }
 
 const char *zone_record_value(const struct zone_record *record, const char *value) {
@@ -140,8 +130,7 @@ static enum error_code sort_values(struct zone_record *record, bool drop_duplica
     }
     assert(count == record->value_count);
     qsort(value_texts, count, sizeof value_texts[0], compare_texts);
-    struct buffer sorted;
-    buffer_init(&sorted, record->values.limit_bytes);
+    struct buffer sorted = {.limit_bytes = record->values.limit_bytes};
     for (uint32_t i = 0; i < count; i++) {
         if (drop_duplicates && i > 0 && strcmp(value_texts[i], value_texts[i - 1]) == 0) {
             record->value_count--;
@@ -177,9 +166,8 @@ static enum error_code add_value(struct zone_record *record, const char *value, 
 
 enum error_code zone_record_set_values(struct zone_record *record, const char *text,
                                        struct error *error) {
-    buffer_finish(&record->values);
+    zone_record_finish(record);
     buffer_init(&record->values, DRIVER_STATE_MAX);
-    record->value_count = 0;
     while (*text != '\0') {
         size_t length = strcspn(text, "\n");
         if (length > 0) {
@@ -201,8 +189,8 @@ static enum error_code read_values(const struct xml_document *document, const st
                                    struct zone_record *record, struct error *error) {
     const struct xml_node *item = xml_first_child(document, node);
     for (; item != NULL; item = xml_next(document, item)) {
-        const char *value = xml_child_text(document, item, "Value");
-        if (!xml_is(document, item, "ResourceRecord") || value == NULL || value[0] == '\0') {
+        const char *value = xml_child_text_or_empty(document, item, "Value");
+        if (!xml_is(document, item, "ResourceRecord") || value[0] == '\0') {
             return error_set(error, ERROR_PROTOCOL, "a record without a value");
         }
         enum error_code code = add_value(record, value, strlen(value), error);
@@ -234,14 +222,14 @@ static bool is_group(const char *element) {
 static enum error_code read_fields(const struct xml_document *document,
                                    const struct xml_node *parent, const char *group,
                                    struct zone_record *record, struct error *error) {
+    enum error_code code = ERROR_OK;
     const struct xml_node *child = xml_first_child(document, parent);
-    for (; child != NULL; child = xml_next(document, child)) {
+    for (; child != NULL && code == ERROR_OK; child = xml_next(document, child)) {
         const char *element = xml_name(document, child);
         const char *text = xml_text(document, child);
-        enum error_code code = ERROR_OK;
         const struct field *field = find_field(group, element);
         if (field != NULL) {
-            if (!text_copy(field_text(record, field), field->size, text)) {
+            if (!text_copy((char *)record + field->offset, field->size, text)) {
                 code = error_set(error, ERROR_LIMIT, "%s is too long", element);
             }
         } else if (group == NULL && strcmp(element, "ResourceRecords") == 0) {
@@ -252,31 +240,23 @@ static enum error_code read_fields(const struct xml_document *document,
             code = error_set(error, ERROR_UNSUPPORTED, "it has a %s, which can't be kept by a move",
                              element);
         }
-        if (code != ERROR_OK) {
-            return code;
-        }
     }
-    return ERROR_OK;
+    return code;
 }
 
 enum error_code zone_record_read(const struct xml_document *document, const struct xml_node *node,
                                  struct zone_record *ret_record, struct error *error) {
-    struct zone_record record = {.name = ""};
-    buffer_init(&record.values, DRIVER_STATE_MAX);
-    enum error_code code = ERROR_OK;
     if (!xml_is(document, node, "ResourceRecordSet")) {
-        code = error_set(error, ERROR_PROTOCOL, "not a ResourceRecordSet");
-        goto cleanup;
+        return error_set(error, ERROR_PROTOCOL, "not a ResourceRecordSet");
     }
-    code = read_fields(document, node, NULL, &record, error);
+    struct zone_record record = {.values.limit_bytes = DRIVER_STATE_MAX};
+    enum error_code code = read_fields(document, node, NULL, &record, error);
     if (code == ERROR_OK && (record.name[0] == '\0' || record.type[0] == '\0')) {
         code = error_set(error, ERROR_PROTOCOL, "a record set without name or type");
     }
     if (code == ERROR_OK && (record.value_count > 0) == (record.alias_zone[0] != '\0')) {
         code = error_set(error, ERROR_UNSUPPORTED, "neither values nor an alias, or both");
     }
-
-cleanup:
     if (code == ERROR_OK) {
         *ret_record = record;
     } else {
@@ -308,16 +288,17 @@ bool zone_record_write(const struct zone_record *record, struct buffer *buffer) 
     const char *group = NULL; /* the enclosing element that is open now, if any */
     for (size_t i = 0; i < ARRAY_LENGTH(field_table); i++) {
         const struct field *field = &field_table[i];
+        const char *text = (const char *)record + field->offset;
         if (group != NULL && (field->parent == NULL || strcmp(field->parent, group) != 0)) {
             buffer_append_format(buffer, "</%s>", group);
             group = NULL;
         }
-        if (field_text_const(record, field)[0] != '\0') {
+        if (text[0] != '\0') {
             if (field->parent != NULL && group == NULL) {
                 group = field->parent;
                 buffer_append_format(buffer, "<%s>", group);
             }
-            xml_append_element(buffer, field->element, field_text_const(record, field));
+            xml_append_element(buffer, field->element, text);
         }
         if (strcmp(field->element, "TTL") == 0) {
             write_values(record, buffer);

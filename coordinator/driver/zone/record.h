@@ -63,9 +63,8 @@ enum error_code zone_name_canonicalize(const char *text, char to[ZONE_NAME_SIZE]
                                        struct error *error);
 
 void zone_record_finish(struct zone_record *record);
-/* Makes a deep copy, without freeing the old content of `to`. Fails with ERROR_NO_MEMORY. */
-enum error_code zone_record_copy(const struct zone_record *from, struct zone_record *to,
-                                 struct error *error);
+/* Returns a deep copy. The caller must call zone_record_finish on the copy. */
+struct zone_record zone_record_copy(const struct zone_record *from);
 /* Replaces the record's values with the lines of `text`, skipping empty and repeated lines.
  * Fails with ERROR_INVALID if no value is left. */
 enum error_code zone_record_set_values(struct zone_record *record, const char *text,

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text.h"
+#include "base/allocate.h"
 #include "record.h"
 
 static const char STATE_ROOT[] = "ResourceRecordSets";
 
 struct zone_records *zone_records_create(void) {
-    return calloc(1, sizeof(struct zone_records));
+    return allocate_zeroed(sizeof(struct zone_records));
 }
 
 void zone_records_destroy(struct zone_records *records) {
@@ -34,11 +34,8 @@ static int compare_records(const void *a, const void *b) {
 enum error_code zone_records_to_blob(struct zone_records *records, struct driver_blob *ret_blob,
                                      struct error *error) {
     assert(records->count <= DRIVER_RECORD_MAX);
-    if (records->count > 1) {
-        qsort(records->items, records->count, sizeof records->items[0], compare_records);
-    }
-    struct buffer bytes;
-    buffer_init(&bytes, DRIVER_STATE_MAX);
+    qsort(records->items, records->count, sizeof records->items[0], compare_records);
+    struct buffer bytes = {.limit_bytes = DRIVER_STATE_MAX};
     buffer_append_format(&bytes, "<%s>", STATE_ROOT);
     for (uint32_t i = 0; i < records->count; i++) {
         zone_record_write(&records->items[i], &bytes);
@@ -82,21 +79,15 @@ enum error_code zone_records_from_blob(const struct driver_blob *blob,
     if (blob->size_bytes > DRIVER_STATE_MAX) {
         return error_set(error, ERROR_CORRUPT, "a state of %u bytes", blob->size_bytes);
     }
-    struct zone_records *records = NULL;
     struct xml_document document = {0};
     enum error_code code = xml_parse((const char *)blob->bytes, blob->size_bytes, &document, error);
     if (code == ERROR_NO_MEMORY) {
-        goto cleanup;
+        return code;
     }
-    if (code != ERROR_OK || !xml_is(&document, xml_root(&document), STATE_ROOT)) {
-        code = error_set(error, ERROR_CORRUPT, "a state that is no list of records");
-        goto cleanup;
-    }
-    records = zone_records_create();
-    code = records == NULL ? error_set(error, ERROR_NO_MEMORY, "out of memory")
-                           : read_items(&document, records, error);
-
-cleanup:
+    struct zone_records *records = zone_records_create();
+    code = code == ERROR_OK && xml_is(&document, xml_root(&document), STATE_ROOT)
+               ? read_items(&document, records, error)
+               : error_set(error, ERROR_CORRUPT, "a state that is no list of records");
     xml_finish(&document);
     if (code == ERROR_OK) {
         *ret_records = records;

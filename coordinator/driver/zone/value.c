@@ -3,7 +3,6 @@
  * on this to leave a record alone if it is already right. Source: Route 53 developer guide,
  * "Supported DNS record types" and "DNS domain name format". */
 #include <arpa/inet.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -87,23 +86,28 @@ static void append_normalized(const char *type, const char *value, struct buffer
     }
 }
 
+/* Replaces the record's values with `lines`, and frees `lines`. */
+static enum error_code take_lines(struct zone_record *record, struct buffer *lines,
+                                  struct error *error) {
+    enum error_code code =
+        lines->failed
+            ? error_set(error, ERROR_NO_MEMORY, "out of memory")
+            : zone_record_set_values(record, lines->data == NULL ? "" : lines->data, error);
+    buffer_finish(lines);
+    return code;
+}
+
 /* Stores the record's normalized values, without duplicates, in *ret_normalized. The caller must
  * call zone_record_finish on that record, also after a failure. */
 static enum error_code normalize_values(const struct zone_record *record,
                                         struct zone_record *ret_normalized, struct error *error) {
-    struct buffer lines;
-    buffer_init(&lines, 0);
+    struct buffer lines = {0};
     for (const char *v = zone_record_value(record, NULL); v != NULL;
          v = zone_record_value(record, v)) {
         append_normalized(record->type, v, &lines);
         buffer_append_text(&lines, "\n");
     }
-    enum error_code code =
-        lines.failed
-            ? error_set(error, ERROR_NO_MEMORY, "out of memory")
-            : zone_record_set_values(ret_normalized, lines.data == NULL ? "" : lines.data, error);
-    buffer_finish(&lines);
-    return code;
+    return take_lines(ret_normalized, &lines, error);
 }
 
 static bool has_same_values(const struct zone_record *a, const struct zone_record *b) {
@@ -122,19 +126,14 @@ static void move_values(struct zone_record *to, struct zone_record *from) {
 
 static enum error_code read_wanted(const char *text, struct zone_record *wanted,
                                    struct error *error) {
-    struct buffer lines;
-    buffer_init(&lines, 0);
+    struct buffer lines = {0};
     while (*text != '\0') {
         size_t length = strcspn(text, "\n");
         append_wanted(wanted->type, text, length, &lines);
         buffer_append_text(&lines, "\n");
         text += length + (text[length] == '\n');
     }
-    enum error_code code =
-        lines.failed ? error_set(error, ERROR_NO_MEMORY, "out of memory")
-                     : zone_record_set_values(wanted, lines.data == NULL ? "" : lines.data, error);
-    buffer_finish(&lines);
-    return code;
+    return take_lines(wanted, &lines, error);
 }
 
 enum error_code zone_record_update_values(struct zone_record *record, const char *text,

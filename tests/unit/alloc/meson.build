@@ -65,6 +65,7 @@ if get_option('b_sanitize') == 'none'
     'driver': {
       'sources': [],
       'link_with': driver_scene,
+      'link_args': '-Wl,--wrap=allocate_zeroed',
       'dependencies': [driver_test_deps, expat_dep],
     },
     'api': {

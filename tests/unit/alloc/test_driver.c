@@ -24,6 +24,11 @@ static struct driver_blob before, after;
 static struct driver_reading reading;
 static char diff[ZONE_DIFF_MAX];
 
+void *__wrap_allocate_zeroed(size_t size_bytes);
+void *__wrap_allocate_zeroed(size_t size_bytes) {
+    return spared_allocate(size_bytes);
+}
+
 static bool is_memory(enum error_code code, const struct error *error) {
     if (code != ERROR_OK && code != ERROR_NO_MEMORY) {
         fail_msg("%s", error->message);

@@ -8,7 +8,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "credentials/process.h"
+#include "credentials/local.h"
 #include "../../support/refuse_call.h"
 #include "stub_server.h"
 
@@ -44,10 +44,10 @@ static void on_result(void *context, const struct credential_result *result) {
     }
 }
 
-static struct credential_process *start(const char *command, uint32_t timeout_ms) {
+static struct credential_program *start(const char *command, uint32_t timeout_ms) {
     test.done = false;
     test.inside = true;
-    struct credential_process *process =
+    struct credential_program *process =
         credential_process_start(&test.loop, command, timeout_ms, on_result, NULL);
     test.inside = false;
     return process;
@@ -168,12 +168,12 @@ TEST(test_without_close_range, set_up, tear_down) {
 }
 
 TEST(test_stop, set_up, tear_down) {
-    struct credential_process *process = start("sleep 1000", LONG_MS);
-    credential_process_stop(process);
+    struct credential_program *process = start("sleep 1000", LONG_MS);
+    credential_program_stop(process);
     run_until(&test.loop, &test.done);
     assert_int_equal(test.error.code, ERROR_CANCELLED);
     process = start("/nonexistent/x", LONG_MS);
-    credential_process_stop(process);
+    credential_program_stop(process);
     run_until(&test.loop, &test.done);
     assert_int_equal(test.error.code, ERROR_UNAVAILABLE);
     uv_run(&test.loop, UV_RUN_DEFAULT);

@@ -193,7 +193,7 @@ int64_t found(struct error *ret_why) {
     struct database_target target = {.set = {.timeout_ms = 1000}};
     bool is_done = false;
     bson_iter_t iter;
-    scan_begin(&scan, NULL, &clock_system, &played, &target, "", on_done, &is_done);
+    scan_begin(&scan, &clock_system, &played, &target, "", on_done, &is_done);
     assert_true(is_done);
     const bson_t *config = scan_config(&scan, ret_why);
     int64_t version = config != NULL && bson_iter_init_find(&iter, config, "version")

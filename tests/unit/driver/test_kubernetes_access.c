@@ -10,7 +10,6 @@
 #include "access.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "login.h"
 #include "kubeconfig.h"
 #include "stub_server.h"
 #include "node_session.h"

@@ -10,7 +10,7 @@ TEST(test_without_dns_the_roster_names_the_members) {
     play(2, 3, 2);
     played.has_no_dns = true;
     assert_int_equal(found(&why), 0);
-    scan_begin(&scan, NULL, &clock_system, &played, &target, "", on_done, &is_done);
+    scan_begin(&scan, &clock_system, &played, &target, "", on_done, &is_done);
     played.has_no_dns = false;
     assert_true(is_done);
     assert_non_null(scan_config(&scan, &why));

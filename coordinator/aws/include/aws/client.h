@@ -26,8 +26,8 @@ struct aws_client;
 enum error_code aws_session_create(const struct credentials_options *options,
                                    struct aws_session **ret_session, struct error *error);
 
-/* The creator makes no further clients. The session closes itself on the loop as soon as all of
- * its clients have begun to close. */
+/* The session's creator calls this when it will create no further clients. The session then closes
+ * itself on the loop, as soon as all of its clients have begun to close. */
 void aws_session_release(struct aws_session *session);
 
 /* The partition that this node belongs to (credential_find_region). */
@@ -35,8 +35,8 @@ const struct aws_partition *aws_session_partition(const struct aws_session *sess
 
 struct aws_client *aws_client_create(struct aws_session *session);
 
-/* Ends the client's calls as cancelled, then frees the client and calls on_closed (may be NULL)
- * from the loop. A call that waits for keys ends when they arrive or when the session closes. */
+/* Ends the client's calls as cancelled, then calls on_closed (may be NULL) from the loop, and frees
+ * the client. A call that waits for keys ends when they arrive or when the session closes. */
 void aws_client_close(struct aws_client *client, void (*on_closed)(void *context), void *context);
 
 /* --- calls --- */
@@ -44,7 +44,8 @@ void aws_client_close(struct aws_client *client, void (*on_closed)(void *context
 #define AWS_CALL_HEADER_MAX 3
 #define AWS_FORM_HEADER "Content-Type: application/x-www-form-urlencoded"
 
-/* The texts that it points to must stay valid until the call has ended. */
+/* The description of one request. The texts that it points to must stay valid until the call has
+ * ended. */
 struct aws_call_request {
     const struct aws_service *service;
     const char *region;               /* not needed for Route 53 */
@@ -54,8 +55,10 @@ struct aws_call_request {
     struct buffer body;
     const char *headers[AWS_CALL_HEADER_MAX];
     uint32_t timeout_ms, connect_timeout_ms;
-    bool effect;                   /* it changes something, and is sent at most once, unless: */
-    bool is_safe_to_repeat;        /* it may be sent again after AWS has refused the keys */
+    /* The request changes something, so it is sent at most once, unless is_safe_to_repeat is
+     * set. */
+    bool effect;
+    bool is_safe_to_repeat; /* The request may be sent again after AWS has refused the keys. */
     uint64_t deadline_boottime_ms; /* no byte leaves after this time; 0: no deadline */
 };
 

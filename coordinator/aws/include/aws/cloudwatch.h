@@ -22,20 +22,21 @@ enum cloudwatch_answer {
     CLOUDWATCH_ANSWER_COUNT
 };
 
-/* What a reply says of the alarm of that name. Pure. */
+/* Returns the state of the alarm `name` from CloudWatch's reply, or the reason why the reply
+ * doesn't show that state. Pure. */
 enum cloudwatch_answer cloudwatch_read(long status, const char *body, size_t size_bytes,
                                        const char *name);
 
 struct cloudwatch_question {
     struct source_alarm alarm;
     char role[ARN_SIZE], external_id[EXTERNAL_ID_SIZE]; /* "": the node's own identity */
-    uint32_t timeout_ms;                                /* of the request, once there are keys */
+    uint32_t timeout_ms; /* counts from when the credentials have arrived */
 };
 
 typedef void (*cloudwatch_cb)(void *context, enum cloudwatch_answer answer);
 
-/* Copies the question. on_answer fires exactly once, never from inside the call; with NO_ANSWER
- * when the client closes. */
+/* Asks for the alarm's state. `question` is copied. on_answer is called exactly once, and never
+ * from inside this call. If the client closes first, the answer is CLOUDWATCH_NO_ANSWER. */
 void cloudwatch_ask(struct aws_client *client, const struct cloudwatch_question *question,
                     cloudwatch_cb on_answer, void *context);
 

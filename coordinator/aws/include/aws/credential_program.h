@@ -1,7 +1,8 @@
-/* A program that prints a secret: a profile's credential_process, a kubeconfig's `exec`.
+/* Runs a program that prints a secret, such as an AWS profile's credential_process or a
+ * kubeconfig's `exec`.
  *
- * It is started by its words and without a shell, gets no descriptor of this process and no
- * terminal, and is ended with whatever it started once it takes too long or prints too much. */
+ * The program is started without a shell. It inherits no file descriptor and no terminal. If it
+ * takes too long or prints too much, it is killed together with its process group. */
 #ifndef AWS_CREDENTIAL_PROGRAM_H
 #define AWS_CREDENTIAL_PROGRAM_H
 
@@ -15,19 +16,21 @@
 
 struct credential_program;
 
-/* error: NULL when it ended well; printed: NULL otherwise. Neither outlives the call. Fires exactly
- * once, never from inside credential_program_start; the process is gone then. */
+/* Receives the program's output. On success `error` is NULL, and on failure `printed` is NULL.
+ * Neither outlives the call. The callback is called exactly once, after the process has exited, and
+ * never from inside credential_program_start. */
 typedef void (*credential_program_cb)(void *context, const struct error *error, const char *printed,
                                       size_t printed_bytes);
 
-/* words: the program, found by PATH, and its arguments, then NULL; NULL: a command line that has
- * none, which ends as INVALID. environment: "NAME=VALUE", then NULL; NULL: this process' own. Both
- * are copied. */
+/* Starts a program. `words` is its name, which is looked up in PATH, then its arguments, then NULL.
+ * Pass NULL for a command line that couldn't be split into words; on_end then gets ERROR_INVALID.
+ * `environment` is a list of "NAME=VALUE" that ends with NULL, or NULL for this process's own
+ * environment. Both lists are copied. */
 struct credential_program *credential_program_start(uv_loop_t *loop, char **words,
                                                     char **environment, uint32_t timeout_ms,
                                                     credential_program_cb on_end, void *context);
 
-/* Ends it: on_end fires soon, with CANCELLED. */
+/* Kills the program. on_end is called soon afterwards, with ERROR_CANCELLED. */
 void credential_program_stop(struct credential_program *program);
 
 #endif

@@ -1,7 +1,7 @@
-/* The credentials in memory: the node's own identity and the roles that it assumes. Fetched when
- * first asked for, then renewed by themselves well before they end (a new leader must not depend on
- * STS in the middle of an outage), and the last good ones are kept for as long as a renewal fails.
- * Never logged. */
+/* The cache of AWS credentials, for the node's own identity and for the roles that it assumes.
+ * Credentials are fetched when they are first requested. The cache then renews them well before
+ * they expire, so that a new leader doesn't depend on STS in the middle of an outage. While
+ * renewals fail, the last good credentials are kept. They are never logged. */
 #ifndef AWS_CREDENTIALS_H
 #define AWS_CREDENTIALS_H
 
@@ -12,7 +12,9 @@
 #include "base/entropy.h"
 #include "base/error.h"
 
-#define CREDENTIALS_ROLE_MAX 1024 /* kept; beyond it the one that was idle longest goes */
+/* The number of roles that are cached. Beyond it, a new role replaces the idle role that was
+ * requested least recently. */
+#define CREDENTIALS_ROLE_MAX 1024
 #define CREDENTIALS_EXTERNAL_ID_SIZE 128
 
 struct credentials;
@@ -27,8 +29,8 @@ struct credentials_options {
 
 struct credentials *credentials_create(const struct credentials_options *options);
 
-/* error is NULL and keys are given, or the other way round. Neither outlives the call.
- * Every error but ERROR_CANCELLED can pass (error_retryable). */
+/* On success `error` is NULL, and on failure `keys` is NULL. Neither outlives the call. Every error
+ * except ERROR_CANCELLED is temporary (error_retryable). */
 typedef void (*credentials_cb)(void *context, const struct error *error,
                                const struct aws_keys *keys);
 
@@ -43,14 +45,16 @@ void credentials_get(struct credentials *credentials, unsigned user, const char 
 void credentials_distrust(struct credentials *credentials, unsigned user, const char *role_arn,
                           const char *external_id);
 
-/* Closing takes two steps around the end of `http`: after stop nothing new is fetched; close, once
- * http is closed, ends the waiting ones as CANCELLED, fires on_closed and frees. */
+/* Closing takes two steps. Call credentials_stop before closing options->http; the cache then
+ * starts no new fetch. Call credentials_close when options->http has closed. Callers that still
+ * wait get ERROR_CANCELLED. Then on_closed is called, and the cache is freed. */
 void credentials_stop(struct credentials *credentials);
 void credentials_close(struct credentials *credentials, void (*on_closed)(void *context),
                        void *context);
 
-/* When to renew: at three quarters of the life or five minutes before the end, whichever is first;
- * a tenth earlier at random, so that nodes don't ask together. Pure. */
+/* Returns how long after their issue to renew credentials that are valid for life_ms. That is after
+ * three quarters of this time, or five minutes before its end, whichever comes first. Up to a tenth
+ * is subtracted at random, so that the nodes don't all ask at once. Pure. */
 uint64_t credentials_renew_after_ms(uint64_t life_ms, const struct entropy *entropy);
 
 #endif

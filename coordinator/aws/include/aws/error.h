@@ -1,4 +1,4 @@
-/* What an AWS service's negative reply means. One table: code -> class. Pure.
+/* Parses the error replies of AWS's services, and sorts their error codes into classes. Pure.
  * Source: Route 53 and STS API references, "Errors" and "Common errors". */
 #ifndef AWS_ERROR_H
 #define AWS_ERROR_H
@@ -9,37 +9,40 @@
 #include "base/error.h"
 
 enum aws_error_class {
-    AWS_ERROR_THROTTLED,   /* too many requests: later */
-    AWS_ERROR_BUSY,        /* an earlier change of the same thing isn't complete: later */
+    AWS_ERROR_THROTTLED,   /* too many requests; try again later */
+    AWS_ERROR_BUSY,        /* an earlier change is still in progress; try again later */
     AWS_ERROR_SKEWED,      /* this machine's clock is off */
-    AWS_ERROR_SIGNATURE,   /* another secret, or the clock */
+    AWS_ERROR_SIGNATURE,   /* the secret key or this machine's clock is wrong */
     AWS_ERROR_CREDENTIALS, /* expired or unknown keys: fresh ones may help */
     AWS_ERROR_DENIED,      /* good keys, but not allowed */
     AWS_ERROR_NOT_FOUND,
     AWS_ERROR_CONFLICT, /* the condition of a change doesn't hold */
     AWS_ERROR_INVALID,  /* the request can't ever work */
-    AWS_ERROR_SERVER,   /* 5xx: may have happened or not */
-    AWS_ERROR_STRANGE,  /* no reply of AWS: a redirect, a proxy's page */
+    AWS_ERROR_SERVER,   /* 5xx; the request may or may not have taken effect */
+    AWS_ERROR_STRANGE,  /* not an error of AWS, but a redirect or a proxy's reply */
     AWS_ERROR_CLASS_COUNT
 };
 
 struct aws_error {
     enum aws_error_class class;
     char code[64];     /* "InvalidChangeBatch"; "" when the reply names none */
-    char message[256]; /* the service's words; of InvalidChangeBatch the first two */
+    char message[256]; /* the service's message; for InvalidChangeBatch, its first two */
 };
 
-/* status: of HTTP, not 2xx. body: whatever came with it. */
+/* Parses and classifies an error reply in XML. `status` is the HTTP status, and isn't 2xx. `body`
+ * may be anything. */
 void aws_error_read(long status, const char *body, size_t size_bytes, struct aws_error *ret_error);
-/* The same of a service that talks JSON, as EKS. For any other a JSON reply is a proxy's. */
+/* Like aws_error_read, for a service that answers in JSON, such as EKS. Don't use this for other
+ * services: a JSON reply to their requests comes from a proxy. */
 void aws_error_read_json(long status, const char *body, size_t size_bytes,
                          struct aws_error *ret_error);
 
-/* For callers above: UNAVAILABLE (worth a retry), DENIED, NOT_FOUND, CONFLICT, INVALID, PROTOCOL.
- */
+/* Returns Noctua's error code for a class. ERROR_UNAVAILABLE is the only result that is worth a
+ * retry. */
 enum error_code aws_error_code(enum aws_error_class class);
 
-/* Refused for what the request says: the same again would be refused again. */
+/* Returns true if the request was refused because of its content, so that a retry would be refused
+ * too. */
 bool aws_error_is_of_content(enum aws_error_class class);
 
 #endif

@@ -1,11 +1,11 @@
-/* Requests to AWS's APIs: signed, and dated by AWS's clock once this machine's has proved to be
- * off.
+/* Signs and sends requests to AWS's APIs. A signature includes the time, so this code also corrects
+ * for a wrong local clock.
  *
- * When a signature is refused and the reply's Date is far from the date that was signed, the
- * service has shown its clock. From then on every request is dated by it, carried forward on
- * CLOCK_BOOTTIME, so that a later jump of the machine's clock doesn't matter. The refused request
- * is sent once more at once, unless it is an effect: what its refusal means is for the caller to
- * read at the target. Source: botocore's and the Go SDK's handling of clock skew. */
+ * If AWS refuses a signature, and the reply's Date header is far from the signed time, all later
+ * requests are dated by AWS's clock. That time is advanced with CLOCK_BOOTTIME, so a later jump of
+ * the machine's clock doesn't matter. The refused request is sent once more at once, unless it
+ * changes something (`effect`). In that case the caller must read the target to learn the outcome.
+ * Source: botocore's and the Go SDK's handling of clock skew. */
 #ifndef AWS_HTTP_H
 #define AWS_HTTP_H
 
@@ -16,10 +16,12 @@
 #include "base/error.h"
 #include "http/client.h"
 
-/* Nearer than this the clock isn't why (services allow 5 minutes and more). */
+/* If the clocks differ by less than this, the clock isn't the cause of a refusal. AWS's services
+ * allow a difference of 5 minutes or more. */
 #define AWS_CLOCK_SKEW_MIN_MS (UINT64_C(60) * 1000)
-/* Further off than this the machine must be put right: a request that is dated by a wrong Date
- * could still land so long afterwards. */
+/* If the clocks differ by more than this, the reply's Date isn't used, and an operator must set the
+ * machine's clock. If that Date were wrong, a request signed with it could still be accepted this
+ * long after it was sent. */
 #define AWS_CLOCK_SKEW_MAX_MS (UINT64_C(24) * 3600 * 1000)
 
 struct aws_request {
@@ -30,7 +32,7 @@ struct aws_request {
 
 struct aws_http;
 
-/* CA certificates: the system's, or AWS_CA_BUNDLE. */
+/* The CA certificates come from AWS_CA_BUNDLE, or else from the system. */
 enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
                                 struct aws_http **ret_http, struct error *error);
 
@@ -38,11 +40,12 @@ enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
  * only one refusal. `owner` must not begin to close before `http` does. */
 void aws_http_share_clock(struct aws_http *http, struct aws_http *owner);
 
-/* Copies what it needs of the request. As http_client_send. */
+/* Like http_client_send, but signs the request if it has keys. The request is copied. */
 void aws_http_send(struct aws_http *http, const struct aws_request *request,
                    http_response_cb on_response, void *context);
 
-/* AWS's time, as far as it is known: for what is signed here and sent by others. */
+/* Returns the best estimate of AWS's time. Use it to date a signature for a request that another
+ * program sends. */
 uint64_t aws_http_wall_ms(const struct aws_http *http);
 
 /* As http_client_close. */

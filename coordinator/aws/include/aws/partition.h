@@ -1,5 +1,6 @@
-/* AWS's partitions: clouds apart, each with its own regions, accounts, domain and Route 53. Pure.
- * Source: partitions.json and endpoints.json of the AWS SDKs. */
+/* AWS's partitions, such as the standard partition, China and GovCloud. Each has its own regions,
+ * accounts, domain and Route 53. Pure. Source: partitions.json and endpoints.json of the AWS
+ * SDKs. */
 #ifndef AWS_PARTITION_H
 #define AWS_PARTITION_H
 
@@ -7,14 +8,15 @@
 
 struct aws_partition {
     const char *domain;         /* of regional endpoints: SERVICE.REGION.domain */
-    const char *route53_url;    /* one for all its regions */
-    const char *route53_region; /* that requests to it are signed for */
-    const char
-        *spare_regions[2]; /* that every account has: asked when another region's STS fails */
-    const char *name;      /* in ARNs */
+    const char *route53_url;    /* the same for all regions of the partition */
+    const char *route53_region; /* the region for which requests to Route 53 are signed */
+    /* Regions that every account has. Their STS is called if another region's STS fails. */
+    const char *spare_regions[2];
+    const char *name; /* in ARNs */
 };
 
-/* By a region's name. NULL: no region of AWS's has such a name, as in "hetzner-fsn-1". */
+/* Returns the partition of a region. Returns NULL if the name doesn't have the form of an AWS
+ * region, like "hetzner-fsn-1". */
 const struct aws_partition *aws_partition_find(const char *region);
 
 #endif

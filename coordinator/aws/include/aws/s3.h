@@ -6,9 +6,9 @@
 #include "aws/s3_listing.h"
 #include "core/spec.h"
 
-/* error is NULL and the listing is whole, or listing is NULL. Neither outlives the call.
- * wall_ms: S3's time at the last page, so that no clock of a node makes a backup late;
- * 0: the reply had no date. */
+/* On success `error` is NULL and the listing is complete. On failure `listing` is NULL. Neither
+ * outlives the call. wall_ms is S3's time in the last reply, or 0 if that reply had no date. Judge
+ * a backup's age by this time, so that a node's wrong clock can't make the backup seem late. */
 typedef void (*s3_list_cb)(void *context, const struct error *error,
                            const struct s3_listing *listing, uint64_t wall_ms);
 

@@ -17,21 +17,22 @@ struct s3_object {
     uint64_t modified_wall_ms, size_bytes;
 };
 
-/* All zero before the first page. */
+/* The result of a listing. It must be zeroed before the first page is added. */
 struct s3_listing {
-    uint64_t count;                         /* of the objects that count */
+    uint64_t count;                         /* how many objects had the suffix and were no folder */
     struct s3_object newest[S3_NEWEST_MAX]; /* the newest first; at most `count` */
     uint32_t page_count;
-    char key[S3_KEY_SIZE];     /* of newest[0], fit to be shown */
-    char token[S3_TOKEN_SIZE]; /* asks for the next page; "": that was the last */
+    char key[S3_KEY_SIZE];     /* the key of newest[0], cleaned up for display */
+    char token[S3_TOKEN_SIZE]; /* requests the next page; "" after the last page */
 };
 
-/* Adds the body of a reply with status 200. Folders, and keys that don't end in `suffix`, don't
- * count. After an error the listing is of no use. */
+/* Adds one page, the body of a reply with status 200, to the listing. Folders, and keys that don't
+ * end in `suffix`, are skipped. After an error the listing must not be used. */
 enum error_code s3_listing_add_page(struct s3_listing *listing, const char *suffix,
                                     const char *body, size_t size_bytes, struct error *error);
 
-/* The median size of the kept objects before the newest; 0: there are none. */
+/* Returns the median size of the objects in listing->newest other than the very newest, or 0 if
+ * there are none. */
 uint64_t s3_listing_usual_size_bytes(const struct s3_listing *listing);
 
 #endif

@@ -10,14 +10,16 @@
 #define STS_DURATION_S 3600
 #define STS_REGION_MAX 3
 
-/* The regions whose STS is asked, each when the one before it hangs or fails. */
+/* The regions whose STS is called. If the call in one region fails or times out, the next region is
+ * tried. */
 struct sts_regions {
     uint32_t count;
     char names[STS_REGION_MAX][AWS_REGION_SIZE];
 };
 
-/* First the node's own region, which lives as long as the node does, if it is in the partition of
- * `configured` (credential_find_region); then `configured`, and the partition's spare regions. */
+/* Chooses the regions for calls to STS. The node's own region comes first if it is in the partition
+ * of `configured` (see credential_find_region), because that region is likely to be up while the
+ * node is. Then come `configured` and the partition's spare regions. */
 void sts_choose_regions(const char *own, const char *configured, struct sts_regions *ret);
 
 struct sts_role {
@@ -26,8 +28,9 @@ struct sts_role {
     const char *session_name; /* [A-Za-z0-9+=,.@_-], 2 to 64 */
 };
 
-/* error: NULL when it went well. clock_wall_ms: the server's clock at its reply, 0 when it gave
- * none. keys_refused: the keys of the caller, not the role, are the problem. */
+/* The result of fetching credentials. On success `error` is NULL. clock_wall_ms is the server's
+ * time in its reply, or 0 if the reply had none. keys_refused is true if STS refused the caller's
+ * own keys, and not the role. */
 struct credential_result {
     const struct error *error;
     const struct credential *credential;
@@ -35,10 +38,12 @@ struct credential_result {
     bool keys_refused;
 };
 
-/* Fires exactly once. Only what lies below says whether from inside the call. */
+/* This callback is called exactly once. Each function that takes it says whether that may happen
+ * inside the call. */
 typedef void (*credential_cb)(void *context, const struct credential_result *result);
 
-/* Everything is copied. on_result may fire from inside the call when the request can't be made. */
+/* The arguments are copied. If the request can't be built, on_result is called from inside the
+ * call. */
 void sts_assume_role(struct aws_http *http, const struct sts_regions *regions,
                      const struct aws_keys *keys, const struct sts_role *role,
                      credential_cb on_result, void *context);

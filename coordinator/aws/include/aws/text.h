@@ -1,8 +1,8 @@
-/* The text forms that AWS's HTTP APIs need: strictly encoded and sorted queries, forms, and time
- * stamps. Pure.
- * Source: AWS General Reference, "Signature Version 4", canonical request. libcurl signs a query as
- * it stands, so it has to be canonical already: every byte but [A-Za-z0-9-._~] as %XX, sorted, and
- * `name=` where a value is empty. */
+/* The text forms that AWS's HTTP APIs need: queries, forms and time stamps. Pure.
+ *
+ * aws/sign.h signs a query as it stands, so the query must already be canonical: every byte except
+ * [A-Za-z0-9-._~] is written as %XX, the parameters are sorted, and an empty value is written as
+ * `name=`. Source: AWS General Reference, "Signature Version 4", canonical request. */
 #ifndef AWS_TEXT_H
 #define AWS_TEXT_H
 
@@ -19,15 +19,21 @@ struct aws_parameter {
 
 bool aws_append_encoded(struct buffer *buffer, const char *text);
 
-/* "a=1&b=2": sorted by encoded name, then value; without a question mark. At most
- * AWS_PARAMETER_MAX (asserted). Also a form body. */
+/* Appends a canonical query such as "a=1&b=2", without a question mark. The parameters are sorted
+ * by encoded name and then by value. There may be at most AWS_PARAMETER_MAX. The same text serves
+ * as the body of a form. */
 bool aws_append_query(struct buffer *buffer, const struct aws_parameter *parameters,
                       uint32_t parameter_count);
 
-/* "2026-11-23T21:03:00Z", also with a fraction of seconds, or another zone as in "+02:00". */
+/* Parses a time such as "2026-11-23T21:03:00Z". The time may have a fraction of a second, which is
+ * dropped, and an offset such as "+02:00" instead of the Z. */
 bool aws_parse_time(const char *text, uint64_t *ret_wall_ms);
 
-/* An id that becomes a part of a path: 1 to max characters of [A-Za-z0-9]. */
+/* Removes all slashes from the end of a URL, in place. */
+void aws_strip_slashes(char *url);
+
+/* Returns true if the text has 1 to `max` characters, all from [A-Za-z0-9]. Such an ID is safe in a
+ * URL's path. */
 bool aws_is_id(const char *text, uint32_t max);
 
 #endif

@@ -1,6 +1,6 @@
-/* A small XML document in memory, for replies of web services: elements and their text; attributes,
- * comments and namespaces are dropped. Whatever a peer sends is bounded (size, depth, count), and a
- * document type (and so any entity of its own) is refused. */
+/* Parses the XML replies of web services into a tree of elements and their texts. Attributes,
+ * comments and namespaces are dropped. A document's size, depth and number of elements are limited.
+ * A document type declaration is refused, so a document can't define entities. */
 #ifndef AWS_XML_DOCUMENT_H
 #define AWS_XML_DOCUMENT_H
 
@@ -16,7 +16,7 @@
 #define XML_NODE_MAX 65536
 
 struct xml_node {
-    uint32_t name, text; /* places in the document's arena */
+    uint32_t name, text; /* offsets in the document's arena */
     uint32_t first_child, next;
 };
 
@@ -26,8 +26,8 @@ struct xml_document {
     struct buffer arena;
 };
 
-/* ret_document is to be finished by the caller; nothing to finish when it fails. PROTOCOL: not
- * well-formed; LIMIT: over one of the limits above. */
+/* After a success, the caller must call xml_finish. Fails with ERROR_PROTOCOL if the XML isn't
+ * well-formed, and with ERROR_LIMIT if it exceeds one of the limits above. */
 enum error_code xml_parse(const char *bytes, size_t size_bytes, struct xml_document *ret_document,
                           struct error *error);
 void xml_finish(struct xml_document *document);
@@ -36,20 +36,26 @@ const struct xml_node *xml_root(const struct xml_document *document);
 bool xml_is(const struct xml_document *document, const struct xml_node *node, const char *name);
 const char *xml_name(const struct xml_document *document, const struct xml_node *node);
 
-/* The text of an element without children; "" for one that has some. */
+/* Returns the element's text, or "" if the element has children. */
 const char *xml_text(const struct xml_document *document, const struct xml_node *node);
 
-/* NULL when there is none (also for a NULL node). */
+/* These three return NULL if there is no such element, or if `node` is NULL. */
 const struct xml_node *xml_first_child(const struct xml_document *document,
                                        const struct xml_node *node);
 const struct xml_node *xml_next(const struct xml_document *document, const struct xml_node *node);
 const struct xml_node *xml_child(const struct xml_document *document, const struct xml_node *node,
                                  const char *name);
-/* xml_text of that child; NULL when there is none. */
+/* Returns the text of the child `name`, or NULL if there is no such child. */
 const char *xml_child_text(const struct xml_document *document, const struct xml_node *node,
                            const char *name);
+/* Like xml_child_text, but returns "" if there is no such child. */
+const char *xml_child_text_or_empty(const struct xml_document *document,
+                                    const struct xml_node *node, const char *name);
+/* Returns true if the node has the child `name`, and that child has exactly this text. */
+bool xml_child_equals(const struct xml_document *document, const struct xml_node *node,
+                      const char *name, const char *text);
 
-/* text with the five special characters, tab and newlines escaped. */
+/* Appends `text`, with XML's five special characters, tabs and line ends escaped. */
 bool xml_append_escaped(struct buffer *buffer, const char *text);
 /* <name>text</name> */
 bool xml_append_element(struct buffer *buffer, const char *name, const char *text);

@@ -162,7 +162,7 @@ struct driver_ops {
     void (*prepare)(struct driver *driver, const struct driver_target *target);
     /* Closes the driver; no other operation may follow. The callbacks of unfinished operations fire
      * first. Each gets ERROR_CANCELLED or, for a change, a reply that says what is known about that
-     * change. The driver has been freed when on_closed fires. on_closed may be NULL. */
+     * change. After on_closed, nothing of the driver is used any more. on_closed may be NULL. */
     void (*close)(struct driver *driver, driver_closed_cb on_closed, void *context);
     /* The further operations of one family of targets. Only the pointer for the driver's own family
      * is set, and the others are NULL. In the latch's driver all three are NULL. */

@@ -65,7 +65,7 @@ struct mongo_driver_options {
     void *context;
 };
 
-/* Creates the driver. Fails only with ERROR_NO_MEMORY. */
+/* Creates the driver. This never fails; the signature is that of the other drivers. */
 enum error_code mongo_driver_create(const struct mongo_driver_options *options,
                                     struct driver **ret_driver, struct error *error);
 

@@ -17,7 +17,9 @@ struct driver_record_key {
 /* The records of one service in one zone. */
 struct zone_target {
     char service[NAME_SIZE];
-    struct spec_zone spec; /* the zone's settings, taken from the spec or from a debt */
+    /* The zone's settings. They come from the spec, or from a debt (a step that was given up, but
+     * whose request may still take effect). */
+    struct spec_zone spec;
     uint32_t record_count; /* 0 if only the fence is read or changed */
     struct driver_record_key records[DRIVER_RECORD_MAX];
 };

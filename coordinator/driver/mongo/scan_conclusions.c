@@ -1,0 +1,218 @@
+/* Decides from the answers of a finished scan (scan.h) which config of the replica set is
+ * committed, which member is primary, and whether a majority has the primary's writes. scan.c
+ * collects the answers. */
+#include "scan.h"
+
+#include "base/text.h"
+#include "core/mongo_count.h"
+
+static bool has_config(const struct scan_member *member, const struct mongo_config *config) {
+    return member != NULL && member->config != NULL &&
+           member->answer.config.version == config->version &&
+           member->answer.config.term == config->term &&
+           text_equal(member->answer.config.set_name, config->set_name);
+}
+
+/* Whether the member knows of no MongoDB election term newer than the term of its config.
+ *
+ * From MongoDB 4.4 on, a new primary rewrites its config with its own term, and the config with the
+ * higher term wins, whatever the versions are. So a member protects a config from being lost only
+ * if the config's term is still the newest term that the member knows. A member that knows of a
+ * newer term may have voted for a primary without the config, and received the config afterwards.
+ * See Schultz et al. 2021, "Design and Analysis of a Logless Dynamic Reconfiguration Protocol",
+ * which requires a quorum of members that both have the config and are in its term. If a config has
+ * no term, only versions decide. */
+static bool is_of_its_term(const struct scan_member *member) {
+    const struct set_answer *answer = &member->answer;
+    bool knows_term = answer->status_result == MONGO_RESULT_OK && answer->status.term != 0;
+    return answer->config.term == 0 || (knows_term && answer->status.term <= answer->config.term);
+}
+
+/* Whether another member confirms that `member` has the newest config. This is needed for a member
+ * that stores no users, so that Noctua can't log in there: it reveals neither its config nor its
+ * election term. But its heartbeats to the other members carry both, and a member that hears of a
+ * newer term adopts that term. So a member that has the newest config, and knows of no newer term,
+ * can vouch for `member`. The primary does the same when it calls a config committed. */
+static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_member *member) {
+    const struct mongo_config *newest = &scan->set.config;
+    if (member == NULL || !member->answer.is_anonymous ||
+        member->answer.hello.config_version != newest->version) {
+        return false;
+    }
+    for (const struct scan_member *observer = scan->members; observer != NULL;
+         observer = observer->next) {
+        const struct mongo_status_member *heartbeat = scan_find_heartbeat(observer, member->host);
+        if (heartbeat != NULL && heartbeat->config_version == newest->version &&
+            heartbeat->config_term == newest->term && has_config(observer, newest) &&
+            is_of_its_term(observer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct holders {
+    /* `have` counts the voters that have the config. `safe` counts those of them that know of no
+     * election term newer than the config's. */
+    uint32_t have, safe;
+    uint32_t others; /* voters with a different config of the same version and term */
+};
+
+/* Counts the voters of the newest config that have exactly `config`. Before MongoDB 4.4, two
+ * different configs can have the same version: a primary may have accepted a config that never
+ * reached another member. */
+static struct holders count_voters(const struct mongo_scan *scan, const bson_t *config) {
+    const struct mongo_config *newest = &scan->set.config;
+    struct holders holders = {0};
+    uint32_t vouched = 0;
+    for (uint32_t i = 0; i < newest->member_count; i++) {
+        const struct scan_member *member = scan_find(scan, newest->members[i].host);
+        vouched += newest->members[i].votes && is_vouched_for(scan, member);
+        if (!newest->members[i].votes || !has_config(member, newest)) {
+            continue;
+        }
+        if (bson_equal(member->config, config)) {
+            holders.have++;
+            holders.safe += is_of_its_term(member);
+        } else {
+            holders.others++;
+        }
+    }
+    /* Other members vouch only for a config's version and term. So the voters that were vouched for
+     * count only if no different config has the same version and term. */
+    if (holders.others == 0) {
+        holders.have += vouched;
+        holders.safe += vouched;
+    }
+    return holders;
+}
+
+/* Sets the error for a scan in which no server has returned the set's config. */
+static void explain_unknown(const struct mongo_scan *scan, struct error *error) {
+    const char *stranger = NULL;
+    const char *host = "";
+    for (const struct scan_member *member = scan->members; member != NULL; member = member->next) {
+        stranger = set_answer_stranger(&member->answer, scan->set.name);
+        host = member->host;
+        if (stranger == NULL) {
+            break;
+        }
+    }
+    if (stranger != NULL) {
+        (void)error_set(error, ERROR_INVALID, "%.120s %s", host, mongo_non_member_text(stranger));
+    } else {
+        (void)error_set(error, ERROR_UNAVAILABLE, "no member tells the set's config (%s)",
+                        scan->trouble[0] == '\0' ? "not of this set" : scan->trouble);
+    }
+}
+
+/* Among the configs with the newest version and term, returns the config that the most voters have.
+ * Returns NULL and sets `error` if no voter has returned such a config. */
+static const bson_t *find_config(const struct mongo_scan *scan, struct holders *ret_most,
+                                 uint32_t *ret_voters, struct error *error) {
+    const struct mongo_config *newest = &scan->set.config;
+    const bson_t *found = NULL;
+    *ret_voters = 0;
+    *ret_most = (struct holders){0};
+    if (!scan->set.is_known) {
+        explain_unknown(scan, error);
+        return NULL;
+    }
+    for (uint32_t i = 0; i < newest->member_count; i++) {
+        const struct scan_member *member = scan_find(scan, newest->members[i].host);
+        struct holders same = {0};
+        if (has_config(member, newest)) {
+            same = count_voters(scan, member->config);
+        }
+        *ret_voters += newest->members[i].votes;
+        found = same.have > ret_most->have ? member->config : found;
+        *ret_most = same.have > ret_most->have ? same : *ret_most;
+    }
+    if (found == NULL) {
+        (void)error_set(error, ERROR_UNAVAILABLE, "no voter tells config %llu (%.100s)",
+                        (unsigned long long)newest->version, scan->trouble);
+    }
+    return found;
+}
+
+const bson_t *scan_config(const struct mongo_scan *scan, struct error *error) {
+    const struct mongo_config *newest = &scan->set.config;
+    struct holders most;
+    uint32_t voters;
+    const bson_t *found = find_config(scan, &most, &voters, error);
+    bool has_majority = most.have >= mongo_vote_majority(voters);
+    if (found != NULL && !has_majority && most.others > 0) {
+        (void)error_set(error, ERROR_UNAVAILABLE,
+                        "members have two configs of version %llu, and no majority has either: at "
+                        "the primary that is to stay, rs.reconfig(rs.conf()) makes one newer",
+                        (unsigned long long)newest->version);
+        return NULL;
+    }
+    if (found != NULL && !has_majority) {
+        (void)error_set(error, ERROR_UNAVAILABLE,
+                        "config %llu was read from %u of %u voters: a majority is needed (%.100s)",
+                        (unsigned long long)newest->version, most.have, voters,
+                        scan->trouble[0] == '\0' ? "not all have it yet" : scan->trouble);
+        return NULL;
+    }
+    if (found != NULL && most.safe < mongo_vote_majority(voters)) {
+        (void)error_set(error, ERROR_UNAVAILABLE,
+                        "config %llu of term %llu can still be lost: members know of a newer term, "
+                        "whose primary hasn't taken it over",
+                        (unsigned long long)newest->version, (unsigned long long)newest->term);
+        return NULL;
+    }
+    return found;
+}
+
+const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_committed,
+                                 struct error *error) {
+    struct holders most;
+    uint32_t voters;
+    const bson_t *found = find_config(scan, &most, &voters, error);
+    *ret_committed = found != NULL && most.safe >= mongo_vote_majority(voters);
+    return found;
+}
+
+/* Whether `host` has on disk all writes up to the primary's commit point (the newest write that a
+ * majority has). Two sources can show this, and either is enough: the member's own status, and what
+ * the primary's status says about the member. The second source dates from the same moment as the
+ * commit point. The member's own status may have been read earlier, and then it is behind the
+ * commit point whenever the application writes. */
+static bool has_on_disk(const struct mongo_scan *scan, const struct scan_member *primary,
+                        const char *host) {
+    const struct mongo_optime *committed = &primary->answer.status.committed;
+    const struct scan_member *member = scan_find(scan, host);
+    const struct mongo_status_member *heartbeat = scan_find_heartbeat(primary, host);
+    return member != NULL && member->answer.status_result == MONGO_RESULT_OK &&
+           (mongo_optime_compare(&member->answer.status.durable, committed) >= 0 ||
+            (heartbeat != NULL && mongo_optime_compare(&heartbeat->durable, committed) >= 0));
+}
+
+bool scan_commits_hold(const struct mongo_scan *scan, const struct scan_member *primary) {
+    const struct mongo_config *newest = &scan->set.config;
+    uint32_t voters = 0;
+    uint32_t data_voters = 0;
+    uint32_t have = 0;
+    for (uint32_t i = 0; i < newest->member_count; i++) {
+        bool has_data = newest->members[i].votes && !newest->members[i].arbiter;
+        voters += newest->members[i].votes;
+        data_voters += has_data;
+        have += has_data && has_on_disk(scan, primary, newest->members[i].host);
+    }
+    return primary->answer.status.committed.seconds != 0 &&
+           have >= mongo_write_majority(voters, data_voters);
+}
+
+bool scan_commits_in_its_term(const struct scan_member *primary) {
+    const struct mongo_status *status = &primary->answer.status;
+    return status->term != 0 && status->committed.term == status->term;
+}
+
+const struct scan_member *scan_primary(const struct mongo_scan *scan, uint32_t *ret_region) {
+    uint32_t primary = replica_set_primary(&scan->set, scan->start_ms);
+    if (ret_region != NULL) {
+        *ret_region = primary == NONE_INDEX ? NONE_INDEX : scan->set.members[primary].region;
+    }
+    return primary == NONE_INDEX ? NULL : scan_find(scan, scan->set.members[primary].config.host);
+}
