@@ -66,11 +66,7 @@ static bool read_status(struct run *run, int *ret_exit) {
     }
     json_decref(run->status);
     run->status = status;
-    if (!evacuation_take_status(&run->evacuation, status)) {
-        (void)fprintf(stderr, "noctuactl: out of memory\n");
-        *ret_exit = EXIT_INTERNAL;
-        return false;
-    }
+    evacuation_take_status(&run->evacuation, status);
     note_standing(run);
     return true;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "views.h"
 #include "commands.h"
@@ -151,19 +152,6 @@ static bool is_open(const json_t *move) {
     return move != NULL && !text_equal(field_text(move, "phase"), "ended");
 }
 
-/* NULL: no memory. */
-static struct evacuee *add(struct evacuation *evacuation) {
-    size_t size = (evacuation->count + 1) * sizeof *evacuation->evacuees;
-    struct evacuee *grown = realloc(evacuation->evacuees, size);
-    if (grown == NULL) {
-        return NULL;
-    }
-    uint32_t place = evacuation->count++;
-    evacuation->evacuees = grown;
-    grown[place] = (struct evacuee){.state = EVACUEE_WAITS, .told = EVACUEE_WAITS, .place = place};
-    return &grown[place];
-}
-
 /* Shortest RTO first, and those of the same as in the spec. */
 static int compare(const void *left, const void *right) {
     const struct evacuee *a = left;
@@ -183,10 +171,15 @@ static struct evacuee *find(const struct evacuation *evacuation, const char *nam
 
 static struct evacuee *add_row(struct evacuation *evacuation, const json_t *row) {
     const char *name = field_text(row, "name");
-    struct evacuee *evacuee = add(evacuation);
-    if (evacuee == NULL) {
-        return NULL;
+    struct evacuee *grown = allocate_zeroed((evacuation->count + 1) * sizeof *grown);
+    for (uint32_t i = 0; i < evacuation->count; i++) {
+        grown[i] = evacuation->evacuees[i];
     }
+    free(evacuation->evacuees);
+    evacuation->evacuees = grown;
+    uint32_t place = evacuation->count++;
+    struct evacuee *evacuee = &grown[place];
+    *evacuee = (struct evacuee){.state = EVACUEE_WAITS, .told = EVACUEE_WAITS, .place = place};
     evacuee->rto_ms = field_is_null(row, "rto_ms") ? UINT64_MAX : field_u64(row, "rto_ms");
     (void)TEXT_COPY(evacuee->name, name);
     if (evacuation->is_listed) {
@@ -299,22 +292,17 @@ static void take_row(const struct evacuation *evacuation, struct evacuee *evacue
     }
 }
 
-bool evacuation_take_status(struct evacuation *evacuation, const json_t *status) {
+void evacuation_take_status(struct evacuation *evacuation, const json_t *status) {
     const json_t *services = json_object_get(status, "services");
     const json_t *regions = json_object_get(status, "regions");
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *row = json_array_get(services, i);
         struct evacuee *evacuee = find(evacuation, field_text(row, "name"));
         bool is_there = text_equal(field_text(row, "active"), evacuation->region);
-        if (evacuee == NULL && !is_there && !has_users(evacuation, row) &&
-            !is_open(move_out(evacuation, row))) {
-            continue;
+        if (evacuee != NULL || is_there || has_users(evacuation, row) ||
+            is_open(move_out(evacuation, row))) {
+            take_row(evacuation, evacuee == NULL ? add_row(evacuation, row) : evacuee, row, status);
         }
-        evacuee = evacuee == NULL ? add_row(evacuation, row) : evacuee;
-        if (evacuee == NULL) {
-            return false;
-        }
-        take_row(evacuation, evacuee, row, status);
     }
     for (size_t i = 0; i < json_array_size(regions); i++) {
         const json_t *region = json_array_get(regions, i);
@@ -326,7 +314,6 @@ bool evacuation_take_status(struct evacuation *evacuation, const json_t *status)
         qsort(evacuation->evacuees, evacuation->count, sizeof *evacuation->evacuees, compare);
     }
     evacuation->is_listed = true;
-    return true;
 }
 
 /* --- how far it is --- */

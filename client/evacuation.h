@@ -51,7 +51,7 @@ void evacuation_init(struct evacuation *evacuation, const char *region);
 void evacuation_finish(struct evacuation *evacuation);
 
 /* Takes in the document `status`. The first one lists the services. False: no memory for all. */
-bool evacuation_take_status(struct evacuation *evacuation, const json_t *status);
+void evacuation_take_status(struct evacuation *evacuation, const json_t *status);
 
 /* What the group says of a service's move, before it begins (dry_run) or when it should. `status`
  * is for what holds it. */

@@ -1,6 +1,8 @@
 /* Proposes the log entry ATTEMPT for a step. Once that entry is applied, sends the step's request
- * once, provided that this node still leads in the same Raft term (see attempt.h). */
-#include "attempt.h"
+ * once, provided that this node still leads in the same Raft term (see steps.h). Every
+ * attempt to change a target goes through this file, so the log knows of every request that may
+ * take effect. See Invariant 11 (docs/internals/protocol.md). */
+#include "steps.h"
 
 #include <stdio.h>
 #include <string.h>

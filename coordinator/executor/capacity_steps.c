@@ -1,22 +1,21 @@
-/* Scales a service's replicas up and down, and waits for them (see capacity_steps.h). Nothing here
+/* Scales a service's replicas up and down, and waits for them (see steps.h). Nothing here
  * delays a failover for longer than the spec allows: if the replicas can't be scaled up, the step
  * records why, and the users are moved anyway.
  *
  * The exception is a cold standby (a region scaled to zero replicas). It must also pass its checks,
  * and the move waits for it even when the API that scales it doesn't answer. */
-#include "capacity_steps.h"
+#include "steps.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
+#include "base/backoff.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/move.h"
 #include "core/steady.h"
-#include "attempt.h"
 #include "target.h"
 #include "test_point.h"
 
@@ -57,10 +56,13 @@
 /* How long the step `lower` waits for a read of the target to show the lower number of replicas. */
 #define LOWER_SHOWS_MS 60000
 
-static const struct spec_capacity *capacity_of(const struct task *task, uint32_t service) {
-    assert(task_step(task, service)->zone >= TARGET_NUMBER_OF_CAPACITY);
-    uint32_t capacity = task_step(task, service)->zone - TARGET_NUMBER_OF_CAPACITY;
-    return &executor_state(task->executor)->spec.services[service].capacity[capacity];
+/* Returns the capacity that the execution's step with index i scales. */
+static const struct spec_capacity *capacity_of(const struct task *task, uint32_t service,
+                                               uint32_t i) {
+    const struct state *state = executor_state(task->executor);
+    uint32_t target = state->services[service].execution.steps[i].zone;
+    assert(target >= TARGET_NUMBER_OF_CAPACITY);
+    return &state->spec.services[service].capacity[target - TARGET_NUMBER_OF_CAPACITY];
 }
 
 /* Returns how long this leader has worked on the step. The first call starts the stopwatch. */
@@ -99,19 +101,15 @@ static void give_up_step(struct task *task, uint32_t service, const char *why) {
     task_propose_outcome(task, service, sent ? STEP_UNKNOWN : STEP_REFUSED, why);
 }
 
-/* Returns the pause after a failed request to scale: 2 s, 4 s, 8 s and so on, up to
- * FAILED_AGAIN_MS. The pause isn't reset just because a read of the target succeeds, since that
- * doesn't show that the next request to scale will succeed. */
-static uint64_t failed_again_ms(const struct task *task) {
-    return task->refusals < 5 ? UINT64_C(1000) << task->refusals : FAILED_AGAIN_MS;
-}
-
 /* Handles a target that is set to fewer replicas than the step asked for. Either the step's request
  * hasn't taken effect yet, or somebody has set the number of replicas back down. */
 static void raise_again(struct task *task, uint32_t service, const struct capacity_seen *seen) {
     const struct step *step = task_step(task, service);
     uint64_t since_ms = executor_now(task->executor) - task->acted_ms;
-    if (task->refusals > 0 && since_ms < failed_again_ms(task)) {
+    /* After a failed request, pause for 2 s, 4 s, 8 s and so on. A successful read of the target
+     * doesn't reset the pause, because it doesn't show that the next request to scale will succeed.
+     */
+    if (task->refusals > 0 && since_ms < backoff_after_ms(task->refusals, 1000, FAILED_AGAIN_MS)) {
         /* Keep reading during the pause, because somebody may add the replicas by hand. */
         schedule_next_read(task);
         return;
@@ -169,7 +167,8 @@ static void continue_scaling_up(struct task *task, uint32_t service,
     } else if (seen->holds && seen->copies.ready >= step->number) {
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, words);
-    } else if (tried_ms(task) > capacity_of(task, service)->ready_within_ms + RAISE_FOR_MS) {
+    } else if (tried_ms(task) >
+               capacity_of(task, service, task->step)->ready_within_ms + RAISE_FOR_MS) {
         give_up_step(task, service, task->refusals > 0 ? task->trouble : words);
     } else if (seen->holds) {
         (void)TEXT_COPY(task->trouble, words);
@@ -211,7 +210,8 @@ static void on_capacity_read(void *context, const struct error *error,
     if (error != NULL) {
         bool silent = error_retryable(error->code) || error->code == ERROR_PROTOCOL;
         uint64_t limit_ms =
-            lowers ? LOWER_SHOWS_MS : capacity_of(task, service)->ready_within_ms + RAISE_FOR_MS;
+            lowers ? LOWER_SHOWS_MS
+                   : capacity_of(task, service, task->step)->ready_within_ms + RAISE_FOR_MS;
         task->is_refused = !silent;
         if (tried_ms(task) > limit_ms) {
             give_up_step(task, service, error->message);
@@ -250,13 +250,11 @@ static enum capacity_aim capacity_aim_of(const struct step *step) {
 }
 
 void task_look_at_capacity(struct task *task, uint32_t service) {
-    const struct state *state = executor_state(task->executor);
     struct driver_target target;
     char eid[EID_SIZE];
     (void)tried_ms(task);
     task_begin(task);
-    (void)target_of_step(state, service, task->step, &target);
-    step_eid(state, service, task->step, eid);
+    (void)task_target(task, service, &target, eid);
     capacity_look(task_driver(task, service), &target.capacity,
                   capacity_aim_of(task_step(task, service)), eid, on_capacity_read, task);
 }
@@ -283,12 +281,10 @@ static void on_capacity_changed(void *context, const struct driver_sent *sent) {
 }
 
 void task_change_capacity(struct task *task, uint32_t service) {
-    const struct state *state = executor_state(task->executor);
     struct driver_target target;
     char eid[EID_SIZE];
     task->acted_ms = executor_now(task->executor);
-    (void)target_of_step(state, service, task->step, &target);
-    step_eid(state, service, task->step, eid);
+    (void)task_target(task, service, &target, eid);
     TEST_POINT("before-send");
     capacity_act(task_driver(task, service), &target.capacity,
                  capacity_aim_of(task_step(task, service)), eid,
@@ -376,8 +372,7 @@ static enum supply supply_of(const struct task *waiting, uint32_t service, uint3
     const struct state *state = executor_state(waiting->executor);
     const struct execution *execution = &state->services[service].execution;
     const struct step *step = &execution->steps[i];
-    const struct spec_capacity *spec =
-        &state->spec.services[service].capacity[step->zone - TARGET_NUMBER_OF_CAPACITY];
+    const struct spec_capacity *spec = capacity_of(waiting, service, i);
     bool prepares = execution->kind == EXECUTION_SWITCHOVER;
     uint32_t need = prepares ? step->number : capacity_enough(spec, step->number);
     const struct task *task = task_beside(waiting, i);
@@ -408,21 +403,15 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
     const struct state *state = executor_state(waiting->executor);
     const struct step *step = &state->services[service].execution.steps[i];
     const struct task *task = task_beside(waiting, i);
-    const char *name =
-        state->spec.services[service].capacity[step->zone - TARGET_NUMBER_OF_CAPACITY].name;
-    size_t used = strlen(text);
+    char copies[REASON_SIZE];
+    const char *why = step_is_ended(step->phase) ? step->detail : task != NULL ? task->trouble : "";
     if (task != NULL && task->heard_ms != 0) {
-        char copies[REASON_SIZE];
         describe_copies(&task->copies, step->number, copies, sizeof copies);
-        (void)snprintf(text + used, size - used, "%s%s: %.100s", used == 0 ? "" : "; ", name,
-                       copies);
-    } else {
-        const char *why = step_is_ended(step->phase) ? step->detail
-                          : task != NULL             ? task->trouble
-                                                     : "";
-        (void)snprintf(text + used, size - used, "%s%s: %.100s", used == 0 ? "" : "; ", name,
-                       why[0] == '\0' ? "no answer yet" : why);
+        why = copies;
     }
+    (void)text_append(text, size, "%s%s: %.100s", text[0] == '\0' ? "" : "; ",
+                      capacity_of(waiting, service, i)->name,
+                      why[0] == '\0' ? "no answer yet" : why);
 }
 
 /* Called when the move has stopped waiting for more replicas. Ends the step `capacity` as done,
@@ -460,9 +449,7 @@ void task_await_capacity(struct task *task, uint32_t service) {
             continue;
         }
         enum supply supply = supply_of(task, service, i, waited_ms);
-        uint32_t capacity = execution->steps[i].zone - TARGET_NUMBER_OF_CAPACITY;
-        late =
-            late && waited_ms >= state->spec.services[service].capacity[capacity].ready_within_ms;
+        late = late && waited_ms >= capacity_of(task, service, i)->ready_within_ms;
         all_ready = all_ready && is_all_ready(task, &execution->steps[i], i);
         rising += supply == CAPACITY_RISES;
         hopeless += supply == CAPACITY_HOPELESS;
@@ -471,9 +458,8 @@ void task_await_capacity(struct task *task, uint32_t service) {
         }
     }
     if (capacity_awaits_checks(state, service)) {
-        size_t used = strlen(missing);
-        (void)snprintf(missing + used, sizeof missing - used, "%sthe checks of %s don't pass yet",
-                       used == 0 ? "" : "; ", state->spec.regions[execution->to].name);
+        (void)TEXT_APPEND(missing, "%sthe checks of %s don't pass yet",
+                          missing[0] == '\0' ? "" : "; ", state->spec.regions[execution->to].name);
         rising += !late;
     }
     bool users_never_left = execution->turn == TURN_UNDO &&

@@ -4,8 +4,6 @@
 #include "executor/capacity_watch.h"
 
 #include <assert.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"

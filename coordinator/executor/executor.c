@@ -5,16 +5,11 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/text.h"
-#include "capacity_steps.h"
-#include "intents.h"
 #include "steps.h"
 
 #define LOOK_AGAIN_MS 100
-
-static void finish_if_idle(struct executor *executor);
 
 /* Returns a task that can be reused, because its execution is over or it belongs to an earlier Raft
  * term. If there is none, returns a task that was never used. Returns NULL if all tasks are in
@@ -47,39 +42,22 @@ static struct task *find_or_create_task(struct executor *executor, const struct 
         /* All tasks are in use. The step gets one when another execution has ended. */
         return NULL;
     }
-    memset(spare, 0, sizeof *spare);
-    spare->executor = executor;
+    *spare = (struct task){
+        .executor = executor, .epoch = effect->epoch, .step = effect->step, .term = executor->term};
     (void)TEXT_COPY(spare->service, name);
-    spare->epoch = effect->epoch;
-    spare->step = effect->step;
-    spare->term = executor->term;
     return spare;
 }
 
 static void on_effect(void *context, const struct effect *effect) {
+    static void (*const rounds[EFFECT_KIND_COUNT])(struct task * task, uint32_t service) = {
+        [EFFECT_SWITCH] = task_switch,         [EFFECT_INTEND] = task_intend,
+        [EFFECT_ATTEMPT] = task_attempt_first, [EFFECT_OUTLAST] = task_outlast,
+        [EFFECT_RESOLVE] = task_resolve,
+    };
     struct executor *executor = context;
     struct task *task = find_or_create_task(executor, effect);
-    if (task == NULL || task->busy || executor_now(executor) < task->next_ms) {
-        return;
-    }
-    switch (effect->kind) {
-    case EFFECT_SWITCH:
-        task_switch(task, effect->service);
-        break;
-    case EFFECT_INTEND:
-        task_intend(task, effect->service);
-        break;
-    case EFFECT_ATTEMPT:
-        task_attempt_first(task, effect->service);
-        break;
-    case EFFECT_OUTLAST:
-        task_outlast(task, effect->service);
-        break;
-    case EFFECT_RESOLVE:
-        task_resolve(task, effect->service);
-        break;
-    case EFFECT_KIND_COUNT:
-        break;
+    if (task != NULL && !task->busy && executor_now(executor) >= task->next_ms) {
+        rounds[effect->kind](task, effect->service);
     }
 }
 
@@ -127,6 +105,23 @@ void executor_poke(struct executor *executor) {
     }
 }
 
+static void on_timer_closed(uv_handle_t *handle) {
+    struct executor *executor = handle->data;
+    void (*on_closed)(void *) = executor->on_closed;
+    void *context = executor->closed_context;
+    free(executor);
+    if (on_closed != NULL) {
+        on_closed(context);
+    }
+}
+
+static void finish_if_idle(struct executor *executor) {
+    if (executor->closing && executor->busy_count == 0 &&
+        !uv_is_closing((uv_handle_t *)&executor->timer)) {
+        uv_close((uv_handle_t *)&executor->timer, on_timer_closed);
+    }
+}
+
 static void on_task_ended(struct executor *executor) {
     executor_poke(executor);
     finish_if_idle(executor);
@@ -164,23 +159,6 @@ const char *executor_trouble(const struct executor *executor, const char *servic
         }
     }
     return "";
-}
-
-static void on_timer_closed(uv_handle_t *handle) {
-    struct executor *executor = handle->data;
-    void (*on_closed)(void *) = executor->on_closed;
-    void *context = executor->closed_context;
-    free(executor);
-    if (on_closed != NULL) {
-        on_closed(context);
-    }
-}
-
-static void finish_if_idle(struct executor *executor) {
-    if (executor->closing && executor->busy_count == 0 &&
-        !uv_is_closing((uv_handle_t *)&executor->timer)) {
-        uv_close((uv_handle_t *)&executor->timer, on_timer_closed);
-    }
 }
 
 void executor_close(struct executor *executor, void (*on_closed)(void *context), void *context) {

@@ -5,12 +5,10 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "base/text.h"
-#include "codec/command_codec.h"
 #include "core/mongo_steer.h"
 #include "driver/latch.h"
 #include "driver/mongo.h"
@@ -47,18 +45,9 @@ struct inspector {
     uint32_t turn_service, turn_target_index;
 };
 
-static bool anything_moves(const struct state *state) {
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        if (execution_is_moving(&state->services[s].execution)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool yields_to_moves(struct inspector *inspector, const struct state *state) {
     uint64_t now_ms = poller_now_ms(&inspector->poller);
-    if (!anything_moves(state)) {
+    if (!any_service_moves(state)) {
         inspector->moving_since_ms = 0;
         return false;
     }
@@ -213,7 +202,7 @@ static void judge_records(const struct zone_view *view, uint32_t active,
     }
     if (!zone_can_move(view, &error)) {
         finding->result = INSPECTION_IMMOVABLE;
-        (void)snprintf(finding->words, sizeof finding->words, "%s", error.message);
+        (void)TEXT_COPY(finding->words, error.message);
     }
 }
 
@@ -298,7 +287,7 @@ static void judge_reading(const struct inspector *inspector, uint32_t s, uint32_
     if (reading->obstacle[0] != '\0') {
         finding->result = INSPECTION_FOREIGN;
         finding->remedy = TARGET_REMEDY_EDIT;
-        (void)snprintf(finding->words, sizeof finding->words, "%s", reading->obstacle);
+        (void)TEXT_COPY(finding->words, reading->obstacle);
         return;
     }
     const struct zone_view view = {state, s, target_index, &inspector->target.zone, reading};
@@ -531,7 +520,7 @@ static void read_next_target(struct poller *poller) {
 static void hurry_if_unread(struct poller *poller) {
     struct inspector *inspector = (struct inspector *)poller;
     const struct state *state = poller_state(&inspector->poller);
-    if (poller->is_busy || anything_moves(state)) {
+    if (poller->is_busy || any_service_moves(state)) {
         return; /* the current round or the next one will read the target */
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

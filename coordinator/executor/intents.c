@@ -1,6 +1,6 @@
 /* Begins a step: reads its target, and proposes what the step will change, or why the step is
- * refused (see intents.h). */
-#include "intents.h"
+ * refused (see steps.h). */
+#include "steps.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -12,8 +12,6 @@
 #include "driver/latch.h"
 #include "driver/mongo.h"
 #include "driver/zone_records.h"
-#include "attempt.h"
-#include "set_steps.h"
 #include "target.h"
 #include "test_point.h"
 
@@ -120,6 +118,32 @@ static bool repair_still_applies(const struct zone_view *view) {
            zone_points_only_to(view) == spec_find_region(&view->state->spec, s->repairs.region);
 }
 
+/* Computes what the step should write: the latch's object, the replica set's config or the zone's
+ * records. `diff` receives the difference from what was read, as text for people. */
+static enum error_code compute_desired(const struct zone_view *view,
+                                       const struct driver_target *target, struct driver_blob *ret,
+                                       char diff[REASON_SIZE], struct error *error) {
+    const struct execution *execution = &view->state->services[view->service].execution;
+    const struct driver_blob *read = &view->reading->state;
+    if (execution->kind == EXECUTION_PREPARE) {
+        return zone_armed(view, ret, diff, REASON_SIZE, error);
+    }
+    if (target->family == FAMILY_LATCH) {
+        latch_desired(&target->latch, read, ret, diff, REASON_SIZE);
+        return ERROR_OK;
+    }
+    return target->family == FAMILY_DATABASE
+               ? mongo_driver_desired(&target->database, read, ret, diff, REASON_SIZE, error)
+               : zone_desired(view, execution->to, ret, diff, REASON_SIZE, error);
+}
+
+/* Returns where the target's fence is kept, for use in messages. */
+static const char *target_fence_name(const struct driver_target *target) {
+    return target->family == FAMILY_ZONE    ? target->zone.spec.fence_name
+           : target->family == FAMILY_LATCH ? target->latch.bucket.fence_name
+                                            : "in the replica set's tags";
+}
+
 /* Checks the reading, and fills in the fields of INTENT. Returns an error if the reading shows that
  * the step must not begin. If the obstacle is a missing or foreign fence, also sets *ret_cause. */
 static enum error_code prepare_intent(struct task *task, uint32_t service,
@@ -135,10 +159,10 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     (void)snprintf(fields->fence, sizeof fields->fence, "%s",
                    reading->fence_present ? reading->fence : "");
     struct fence there;
-    if (reading->fence_present && fence_parse(reading->fence, state->cluster, &there) &&
-        (there.incarnation > state->incarnation ||
-         (text_equal(there.service, state->services[service].name) &&
-          !fence_is_before(&there, state->incarnation, execution->epoch)))) {
+    bool ours = reading->fence_present && fence_parse(reading->fence, state->cluster, &there);
+    if (ours && (there.incarnation > state->incarnation ||
+                 (text_equal(there.service, name) &&
+                  !fence_is_before(&there, state->incarnation, execution->epoch)))) {
         *ret_cause = STEP_CAUSE_WRONG_FENCE;
         return error_set(error, ERROR_CONFLICT,
                          "the fence is of a later epoch than this move: %.150s", reading->fence);
@@ -147,8 +171,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     if (keeper != NONE_INDEX) {
         return error_set(error, ERROR_CONFLICT, SET_IS_SHARED, state->services[keeper].name, name);
     }
-    if (of_set && step->kind != STEP_ADOPT && reading->fence_present &&
-        fence_parse(reading->fence, state->cluster, &there) &&
+    if (of_set && step->kind != STEP_ADOPT && ours &&
         fence_is_of_old_side(&there, state->services[service].forced_epoch)) {
         return error_set(error, ERROR_CONFLICT,
                          "the members that answer have a config older than the forced one: the old "
@@ -168,7 +191,6 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
             error, ERROR_NOT_FOUND, "there is no fence %s: run %s first", target_fence_name(target),
             step->zone == TARGET_NUMBER_OF_LATCH ? ADVICE(dns_prepare, name) : ADVICE(adopt, name));
     }
-    bool ours = fence_parse(reading->fence, state->cluster, &there);
     if (!ours || !text_equal(there.service, name)) {
         *ret_cause = STEP_CAUSE_WRONG_FENCE;
         return error_set(error, ERROR_CONFLICT, "the fence is another %s: %.150s",
@@ -186,10 +208,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     if (!repair_still_applies(&view)) {
         return error_set(error, ERROR_CONFLICT, "somebody has changed the records again");
     }
-    enum error_code code = execution->kind == EXECUTION_PREPARE
-                               ? zone_armed(&view, &desired, diff, sizeof diff, error)
-                               : target_desired(state, service, step->zone, execution->to, target,
-                                                reading, &desired, diff, sizeof diff, error);
+    enum error_code code = compute_desired(&view, target, &desired, diff, error);
     if (code == ERROR_OK && step->kind == STEP_FORCE) {
         fields->forced_version = mongo_driver_forced_version(&target->database, &reading->state);
         code = mongo_driver_left_out(&target->database, &reading->state, fields->left_out,
@@ -287,21 +306,17 @@ void task_intend_again(struct task *task, uint32_t service, const struct driver_
     }
 }
 
-/* Proposes INTENT without reading a target. The step `lease` has no target to read, because it only
- * changes which region is granted leases. The step `promote` needs no read here, because it reads
- * the replica set before each attempt. */
-void task_intend_blind(struct task *task, uint32_t service) {
-    struct command_step fields = task_fields(task, service);
-    fields.begin_age_ms = task_begin_age_ms(task);
-    task_begin(task);
-    TEST_POINT("before-intent");
-    task_propose(task, COMMAND_INTENT, &fields, task_on_proposed);
-}
-
 void task_intend(struct task *task, uint32_t service) {
     struct driver_target target;
     if (!step_has_fence(task_step(task, service)->kind)) {
-        task_intend_blind(task, service);
+        /* A step without a fence has nothing to record, so its target isn't read. The step `lease`
+         * only changes which region is granted leases, and the step `promote` reads the replica set
+         * before each attempt. */
+        struct command_step fields = task_fields(task, service);
+        fields.begin_age_ms = task_begin_age_ms(task);
+        task_begin(task);
+        TEST_POINT("before-intent");
+        task_propose(task, COMMAND_INTENT, &fields, task_on_proposed);
         return;
     }
     if (!target_of_step(executor_state(task->executor), service, task->step, &target)) {

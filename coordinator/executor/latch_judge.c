@@ -18,34 +18,25 @@ static bool are_nearly_all(uint32_t some, uint32_t all) {
     return all > 0 && some * 10 >= all * 8;
 }
 
-/* Returns the name of the health check that has a wrong setting, and sets *ret_part to that
- * setting. *ret_part is "" if both checks are right. */
-static const char *find_misconfigured_check(const struct latch_checks *checks,
-                                            const char **ret_part) {
-    *ret_part = checks->move.wrong[0] != '\0' ? checks->move.wrong : checks->proof.wrong;
-    return checks->move.wrong[0] != '\0' ? "move" : "proof";
-}
-
 void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZE]) {
     const struct latch_check *move = &checks->move;
     const struct latch_check *proof = &checks->proof;
-    const char *part;
-    const char *which = find_misconfigured_check(checks, &part);
+    const struct latch_check *changed = move->wrong[0] != '\0' ? move : proof;
     if (move->id[0] == '\0' || proof->id[0] == '\0') {
         (void)snprintf(words, REASON_SIZE, "there is no health check `%s`",
                        move->id[0] == '\0' ? "move" : "proof");
-    } else if (part[0] != '\0') {
+    } else if (changed->wrong[0] != '\0') {
         (void)snprintf(words, REASON_SIZE,
                        "%s of the health check `%s` (%s) was changed: set it back, or delete the "
                        "check",
-                       part, which, which[0] == 'm' ? move->id : proof->id);
+                       changed->wrong, changed == move ? "move" : "proof", changed->id);
     } else if (!are_nearly_all(proof->successes, proof->reports)) {
         (void)snprintf(words, REASON_SIZE,
                        "%" PRIu32 " of %" PRIu32 " checkers can read the object: look at the "
                        "bucket's policy",
                        proof->successes, proof->reports);
     } else {
-        (void)snprintf(words, REASON_SIZE, "%s", "");
+        words[0] = '\0';
     }
 }
 

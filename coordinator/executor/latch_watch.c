@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "target.h"
 #include "driver/zone_records.h"
@@ -127,10 +128,8 @@ struct survey {
 
 static void end_survey(struct survey *survey, const struct error *error,
                        const struct latch_survey_result *result) {
-    latch_surveyed_cb on_looked = survey->on_looked;
-    void *context = survey->context;
+    survey->on_looked(survey->context, error, result);
     free(survey);
-    on_looked(context, error, result);
 }
 
 /* Returns the service's index, or NONE_INDEX if a new spec has removed the service or its latch. */
@@ -151,22 +150,19 @@ static void conclude_survey(struct survey *survey, uint32_t service) {
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         survey->found.follow[z] =
             zone_pairs_follow(&survey->states[z], survey->found.checks.move.id);
-    }
-    result.stage =
-        latch_find_stage(&survey->found, state->spec.regions[spec->home].name, result.words);
-    for (uint32_t z = 0; z < spec->zone_count; z++) {
         zones[z].id = spec->zones[z].id;
         zones[z].state = survey->found.are_pairs[z] ? NULL : &survey->states[z];
     }
+    result.stage =
+        latch_find_stage(&survey->found, state->spec.regions[spec->home].name, result.words);
     if (result.stage == LATCH_NEEDS_ADMIN) {
         target_of_latch(state, service, spec->home, &survey->target);
         (void)latch_write_script(state->cluster, &survey->target.latch, zones, spec->zone_count,
                                  &result.script, &error);
     }
-    struct buffer script = result.script;
     end_survey(survey, error.code == ERROR_OK ? NULL : &error,
                error.code == ERROR_OK ? &result : NULL);
-    buffer_finish(&script);
+    buffer_finish(&result.script);
 }
 
 static const struct error spec_changed = {ERROR_CANCELLED, "the spec changed meanwhile"};
@@ -263,8 +259,8 @@ static void continue_survey(struct survey *survey) {
 
 void latch_watch_survey(struct latch_watch *watch, uint32_t service, latch_surveyed_cb on_looked,
                         void *context) {
-    struct survey *survey = calloc(1, sizeof *survey);
-    assert(survey != NULL && !watch->poller.is_closing);
+    struct survey *survey = allocate_zeroed(sizeof *survey);
+    assert(!watch->poller.is_closing);
     survey->watch = watch;
     (void)TEXT_COPY(survey->service, poller_state(&watch->poller)->services[service].name);
     survey->on_looked = on_looked;

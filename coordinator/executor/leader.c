@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
+#include "base/allocate.h"
 
 /* The pause after a proposal that failed or was refused. The policy may return the same entry
  * again, and must not flood the log or keep the event loop busy. */
@@ -49,7 +49,40 @@ static const struct state *state_of(const struct leader *leader) {
     return leader->options.proposer.state(leader->options.proposer.context);
 }
 
-static void finish_if_idle(struct leader *leader);
+/* Returns the slot that holds the last report of this node, or NONE_INDEX. */
+static uint32_t find_report(const struct leader *leader, uint64_t node_id) {
+    for (uint32_t i = 0; i < NODE_MAX; i++) {
+        if (leader->kept[i].report != NULL && leader->kept[i].node_id == node_id) {
+            return i;
+        }
+    }
+    return NONE_INDEX;
+}
+
+static void forget_reports(struct leader *leader) {
+    for (uint32_t i = 0; i < NODE_MAX; i++) {
+        free(leader->kept[i].report);
+        leader->kept[i] = (struct kept_report){0};
+    }
+}
+
+static void on_timer_closed(uv_handle_t *handle) {
+    struct leader *leader = handle->data;
+    void (*on_closed)(void *) = leader->on_closed;
+    void *context = leader->closed_context;
+    forget_reports(leader);
+    free(leader);
+    if (on_closed != NULL) {
+        on_closed(context);
+    }
+}
+
+static void finish_if_idle(struct leader *leader) {
+    if (leader->closing && leader->outstanding == 0 &&
+        !uv_is_closing((uv_handle_t *)&leader->timer)) {
+        uv_close((uv_handle_t *)&leader->timer, on_timer_closed);
+    }
+}
 
 static void on_proposed(void *context, enum error_code error, enum core_error answer,
                         uint64_t index) {
@@ -71,11 +104,7 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
 }
 
 static void propose_policy_entry(struct leader *leader, const struct command *command) {
-    struct proposal *proposal = calloc(1, sizeof *proposal);
-    if (proposal == NULL) {
-        /* Without memory, skip the proposal. The policy's next run returns the same entry again. */
-        return;
-    }
+    struct proposal *proposal = allocate_zeroed(sizeof *proposal);
     *proposal = (struct proposal){leader, leader->term, now_ms(leader), command->kind};
     leader->outstanding++;
     leader->options.proposer.propose(leader->options.proposer.context, command, on_proposed,
@@ -98,12 +127,10 @@ bool leader_input(const struct leader *leader, struct policy_input *ret) {
     }
     const struct state *state = state_of(leader);
     for (uint32_t n = 0; n < state->node_count; n++) {
-        for (uint32_t i = 0; i < NODE_MAX; i++) {
-            const struct kept_report *kept = &leader->kept[i];
-            if (kept->report != NULL && kept->node_id == state->nodes[n].id) {
-                ret->reports[n] = kept->report;
-                ret->received_ms[n] = kept->received_ms;
-            }
+        uint32_t slot = find_report(leader, state->nodes[n].id);
+        if (slot != NONE_INDEX) {
+            ret->reports[n] = leader->kept[slot].report;
+            ret->received_ms[n] = leader->kept[slot].received_ms;
         }
     }
     return true;
@@ -148,13 +175,6 @@ struct leader *leader_create(const struct leader_options *options) {
     return leader;
 }
 
-static void forget_reports(struct leader *leader) {
-    for (uint32_t i = 0; i < NODE_MAX; i++) {
-        free(leader->kept[i].report);
-        leader->kept[i] = (struct kept_report){0};
-    }
-}
-
 void leader_lead(struct leader *leader, bool leads, uint64_t term) {
     leader->leads = leads;
     leader->term = term;
@@ -174,33 +194,24 @@ void leader_on_report(struct leader *leader, const struct report *report) {
         state_find_node(state_of(leader), report->node_id) == NONE_INDEX) {
         return;
     }
-    struct kept_report *slot = NULL;
-    for (uint32_t i = 0; i < NODE_MAX; i++) {
-        struct kept_report *kept = &leader->kept[i];
-        if (kept->report != NULL && kept->node_id == report->node_id) {
-            slot = kept;
-            break;
-        }
-        bool stale =
-            kept->report != NULL && state_find_node(state_of(leader), kept->node_id) == NONE_INDEX;
-        if (slot == NULL && (kept->report == NULL || stale)) {
-            slot = kept;
-        }
-    }
-    if (slot == NULL) {
-        return;
-    }
-    bool same = slot->report != NULL && slot->node_id == report->node_id;
-    if (same &&
-        (report->boot < slot->report->boot ||
-         (report->boot == slot->report->boot && report->sequence <= slot->report->sequence))) {
+    uint32_t index = find_report(leader, report->node_id);
+    const struct report *last = index == NONE_INDEX ? NULL : leader->kept[index].report;
+    if (last != NULL && (report->boot < last->boot ||
+                         (report->boot == last->boot && report->sequence <= last->sequence))) {
         return; /* a newer report has already arrived */
     }
-    if (slot->report == NULL) {
-        slot->report = calloc(1, sizeof *slot->report);
-        if (slot->report == NULL) {
-            return;
+    /* A node without a slot takes a free one, or the slot of a node that has left the group. There
+     * is always such a slot, because the group has at most NODE_MAX nodes. */
+    for (uint32_t i = 0; i < NODE_MAX && index == NONE_INDEX; i++) {
+        if (leader->kept[i].report == NULL ||
+            state_find_node(state_of(leader), leader->kept[i].node_id) == NONE_INDEX) {
+            index = i;
         }
+    }
+    assert(index != NONE_INDEX);
+    struct kept_report *slot = &leader->kept[index];
+    if (slot->report == NULL) {
+        slot->report = allocate_zeroed(sizeof *slot->report);
     }
     report_copy(slot->report, report);
     slot->node_id = report->node_id;
@@ -213,30 +224,8 @@ uint64_t leader_tick_proposed_ms(const struct leader *leader) {
 }
 
 const struct report *leader_report(const struct leader *leader, uint64_t node_id) {
-    for (uint32_t i = 0; i < NODE_MAX; i++) {
-        if (leader->kept[i].report != NULL && leader->kept[i].node_id == node_id) {
-            return leader->kept[i].report;
-        }
-    }
-    return NULL;
-}
-
-static void on_timer_closed(uv_handle_t *handle) {
-    struct leader *leader = handle->data;
-    void (*on_closed)(void *) = leader->on_closed;
-    void *context = leader->closed_context;
-    forget_reports(leader);
-    free(leader);
-    if (on_closed != NULL) {
-        on_closed(context);
-    }
-}
-
-static void finish_if_idle(struct leader *leader) {
-    if (leader->closing && leader->outstanding == 0 &&
-        !uv_is_closing((uv_handle_t *)&leader->timer)) {
-        uv_close((uv_handle_t *)&leader->timer, on_timer_closed);
-    }
+    uint32_t slot = find_report(leader, node_id);
+    return slot == NONE_INDEX ? NULL : leader->kept[slot].report;
 }
 
 void leader_close(struct leader *leader, void (*on_closed)(void *context), void *context) {

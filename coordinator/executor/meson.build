@@ -14,6 +14,7 @@ executor_sources = files(
   'path_list.c',
   'reach_watch.c',
   'run_programs.c',
+  'run_work.c',
   'runs.c',
   'set_steps.c',
   'steps.c',

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "core/capacity.h"
 #include "target.h"
@@ -61,13 +62,19 @@ void path_test_target(const struct state *state, const struct target_path *route
     }
 }
 
-struct target_path *path_list_find(const struct path_list *list, uint64_t id) {
-    for (uint32_t i = 0; i < list->count; i++) {
-        if (list->paths[i].route.id == id) {
-            return &list->paths[i];
-        }
+struct target_path *path_list_find(struct target_path *list, uint64_t id) {
+    while (list != NULL && list->route.id != id) {
+        list = list->next;
     }
-    return NULL;
+    return list;
+}
+
+void path_list_free(struct target_path *list) {
+    while (list != NULL) {
+        struct target_path *next = list->next;
+        free(list);
+        list = next;
+    }
 }
 
 static void set_kind_and_name(struct reach_record *route, enum target_kind kind,
@@ -86,28 +93,12 @@ static void set_kind_and_name(struct reach_record *route, enum target_kind kind,
     }
 }
 
-/* The state of path_list_update while it builds the new list. */
+/* The state of path_list_rebuild while it builds the new list. */
 struct listing {
     const struct state *state;
-    const struct path_list *before;
-    struct path_list now;
-    uint32_t allocated;
-    bool lacks_memory;
+    struct target_path *before, *now;
+    struct target_path **end; /* where the next path is linked in */
 };
-
-static struct target_path *append_path(struct listing *listing) {
-    if (listing->now.count == listing->allocated) {
-        uint32_t allocated = 2 * listing->allocated + 4;
-        struct target_path *grown = realloc(listing->now.paths, allocated * sizeof *grown);
-        if (grown == NULL) {
-            listing->lacks_memory = true;
-            return NULL;
-        }
-        listing->now.paths = grown;
-        listing->allocated = allocated;
-    }
-    return &listing->now.paths[listing->now.count++];
-}
 
 /* Adds the network path to one target to the new list. If the list already has that path, only adds
  * the target's service to the services that use the path. */
@@ -118,7 +109,7 @@ static void add_target_path(struct listing *listing, enum target_kind kind, uint
     struct driver_target target;
     path_test_target(listing->state, &first, &target);
     uint64_t id = path_id_of(kind, &target);
-    struct target_path *listed = path_list_find(&listing->now, id);
+    struct target_path *listed = path_list_find(listing->now, id);
     if (listed != NULL) {
         /* If several services share the path, prefer to test it with the target of an adopted
          * service. The permissions for the other services' targets may not have been granted
@@ -132,12 +123,12 @@ static void add_target_path(struct listing *listing, enum target_kind kind, uint
         listed->route.services |= UINT64_C(1) << service;
         return;
     }
-    listed = append_path(listing);
-    if (listed == NULL) {
-        return;
-    }
+    listed = allocate_zeroed(sizeof *listed);
     const struct target_path *known = path_list_find(listing->before, id);
     *listed = known != NULL ? *known : first;
+    listed->next = NULL;
+    *listing->end = listed;
+    listing->end = &listed->next;
     listed->service = service;
     listed->target_index = target_index;
     listed->route.id = id;
@@ -151,9 +142,9 @@ static void add_target_path(struct listing *listing, enum target_kind kind, uint
     set_kind_and_name(&listed->route, kind, &target);
 }
 
-bool path_list_update(struct path_list *list, const struct state *state) {
+struct target_path *path_list_rebuild(struct target_path *before, const struct state *state) {
     const struct spec *spec = &state->spec;
-    struct listing listing = {.state = state, .before = list};
+    struct listing listing = {.state = state, .before = before, .end = &listing.now};
     for (uint32_t s = 0; s < spec->service_count; s++) {
         const struct spec_service *service = &spec->services[s];
         for (uint32_t z = 0; z < service->zone_count; z++) {
@@ -170,11 +161,6 @@ bool path_list_update(struct path_list *list, const struct state *state) {
             }
         }
     }
-    if (listing.lacks_memory) {
-        free(listing.now.paths);
-        return false;
-    }
-    free(list->paths);
-    *list = listing.now;
-    return true;
+    path_list_free(before);
+    return listing.now;
 }

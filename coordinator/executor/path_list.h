@@ -8,6 +8,7 @@
 #include "driver/driver.h"
 
 struct target_path {
+    struct target_path *next; /* in the order of the spec */
     struct reach_record route;
     /* Several targets may share the path, but only one of them is tested, normally the first in the
      * spec. The next three members identify that target. */
@@ -38,16 +39,12 @@ struct target_path {
     uint64_t proved_ms;
 };
 
-struct path_list {
-    struct target_path *paths; /* on the heap */
-    uint32_t count;
-};
-
-/* Rebuilds the list from the state's spec. A path that stays in the list keeps its test results.
- * Returns false, and leaves the list unchanged, if there is no memory. */
-bool path_list_update(struct path_list *list, const struct state *state);
+/* Builds the list for the state's spec, and returns its first path. A path that is also in the list
+ * `before` keeps its test results. Frees `before`, which may be NULL. */
+struct target_path *path_list_rebuild(struct target_path *before, const struct state *state);
+void path_list_free(struct target_path *list);
 /* Returns NULL if no path has this ID. */
-struct target_path *path_list_find(const struct path_list *list, uint64_t id);
+struct target_path *path_list_find(struct target_path *list, uint64_t id);
 
 /* Returns the ID of the path to a target. The target must not be a replica set. */
 uint64_t path_id_of(enum target_kind kind, const struct driver_target *target);

@@ -9,6 +9,7 @@
 #include "base/allocate.h"
 #include "driver/capacity.h"
 #include "path_list.h"
+#include "target.h"
 
 #define OTHER_TESTS_AT_ONCE 4 /* tests of targets other than zones that one poll may start */
 #define MOVING_SLOWER 4       /* multiplies the gap between tests of zones while a service moves */
@@ -31,7 +32,7 @@ struct reach_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
     struct watched_driver watched[TARGET_KIND_COUNT];
-    struct path_list list;
+    struct target_path *paths;
     uint64_t zone_tested_ms;   /* when the last test of a zone began */
     uint64_t zone_answered_ms; /* when Route 53 last answered any request */
 };
@@ -68,7 +69,7 @@ static struct request *begin_request(struct driver *driver, uint64_t path_id,
     const struct watched_driver *watched = (const struct watched_driver *)driver;
     request.watch = watched->watch;
     request.path_id = path_id;
-    struct target_path *found = path_list_find(&request.watch->list, request.path_id);
+    struct target_path *found = path_list_find(request.watch->paths, request.path_id);
     if (found != NULL && found->request_ms == 0) {
         found->request_ms = poller_now_ms(&request.watch->poller);
     }
@@ -82,7 +83,7 @@ static struct request *begin_request(struct driver *driver, uint64_t path_id,
  * other targets check. */
 static void end_request(const struct request *request, bool is_answered) {
     struct reach_watch *watch = request->watch;
-    struct target_path *found = path_list_find(&watch->list, request->path_id);
+    struct target_path *found = path_list_find(watch->paths, request->path_id);
     uint64_t now_ms = poller_now_ms(&watch->poller);
     if (found == NULL) {
         return;
@@ -200,7 +201,7 @@ static void note_proof(struct target_path *tested, bool has_passed, uint64_t now
 
 static void end_test(const struct request *request, const struct error *error) {
     struct reach_watch *watch = request->watch;
-    struct target_path *found = path_list_find(&watch->list, request->path_id);
+    struct target_path *found = path_list_find(watch->paths, request->path_id);
     uint64_t now_ms = poller_now_ms(&watch->poller);
     if (found == NULL || (error != NULL && error->code == ERROR_CANCELLED)) {
         return;
@@ -282,8 +283,7 @@ static struct target_path *choose_next_test(const struct reach_watch *watch,
                                             const struct state *state, bool rationed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     struct target_path *chosen = NULL;
-    for (uint32_t i = 0; i < watch->list.count; i++) {
-        struct target_path *listed = &watch->list.paths[i];
+    for (struct target_path *listed = watch->paths; listed != NULL; listed = listed->next) {
         const struct reach_record *route = &listed->route;
         if (target_kinds[listed->kind].is_rationed != rationed || route->is_busy ||
             watch->drivers[listed->kind] == NULL || !is_in_use(state, listed)) {
@@ -303,11 +303,7 @@ static struct target_path *choose_next_test(const struct reach_watch *watch,
 static bool is_turn_of_zone(const struct reach_watch *watch, const struct state *state,
                             const struct target_path *zone) {
     uint64_t gap_ms = (uint64_t)REACH_ZONE_GAP_MS * state->node_count;
-    bool moves = false;
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        moves = moves || execution_is_moving(&state->services[s].execution);
-    }
-    gap_ms *= moves && !zone->is_doubted ? MOVING_SLOWER : 1;
+    gap_ms *= any_service_moves(state) && !zone->is_doubted ? MOVING_SLOWER : 1;
     return watch->zone_tested_ms == 0 ||
            poller_now_ms(&watch->poller) + TIMER_SLACK_MS >= watch->zone_tested_ms + gap_ms;
 }
@@ -329,23 +325,20 @@ static void note_silence(struct reach_watch *watch, struct target_path *listed) 
     }
 }
 
-/* Rebuilds the list of network paths if the spec has changed. Returns false if there was no memory
- * for that, so that the list still belongs to an older spec. */
-static bool update_list(struct reach_watch *watch, const struct state *state) {
-    if (watch->poller.spec_index != state->spec_index && path_list_update(&watch->list, state)) {
+/* Rebuilds the list of network paths if the spec has changed. */
+static void update_list(struct reach_watch *watch, const struct state *state) {
+    if (watch->poller.spec_index != state->spec_index) {
+        watch->paths = path_list_rebuild(watch->paths, state);
         watch->poller.spec_index = state->spec_index;
     }
-    return watch->poller.spec_index == state->spec_index;
 }
 
 static void run_due_tests(struct poller *poller) {
     struct reach_watch *watch = (struct reach_watch *)poller;
     const struct state *state = poller_state(&watch->poller);
-    if (!update_list(watch, state)) {
-        return;
-    }
-    for (uint32_t i = 0; i < watch->list.count; i++) {
-        note_silence(watch, &watch->list.paths[i]);
+    update_list(watch, state);
+    for (struct target_path *listed = watch->paths; listed != NULL; listed = listed->next) {
+        note_silence(watch, listed);
     }
     struct target_path *next = choose_next_test(watch, state, true);
     if (next != NULL && is_turn_of_zone(watch, state, next)) {
@@ -367,7 +360,7 @@ void reach_watch_compare_report(struct reach_watch *watch, const struct report *
     uint64_t now_ms = poller_now_ms(&watch->poller);
     for (uint32_t i = 0; i < report->route_count; i++) {
         const struct reach_entry *heard = &report->routes[i];
-        struct target_path *own = path_list_find(&watch->list, heard->id);
+        struct target_path *own = path_list_find(watch->paths, heard->id);
         if (own == NULL) {
             continue;
         }
@@ -389,17 +382,13 @@ void reach_watch_compare_report(struct reach_watch *watch, const struct report *
 
 void reach_watch_add_to_report(struct reach_watch *watch, struct report *report) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
-    if (!update_list(watch, poller_state(&watch->poller))) {
-        return;
-    }
-    for (uint32_t i = 0; i < watch->list.count; i++) {
-        const struct target_path *listed = &watch->list.paths[i];
+    update_list(watch, poller_state(&watch->poller));
+    for (const struct target_path *listed = watch->paths; listed != NULL; listed = listed->next) {
         struct reach_record route = listed->route;
         route.services = listed->lacks_object ? UINT64_C(1) << listed->service : route.services;
         reach_report_failure(&route, now_ms, report);
     }
-    for (uint32_t i = 0; i < watch->list.count; i++) {
-        const struct target_path *listed = &watch->list.paths[i];
+    for (const struct target_path *listed = watch->paths; listed != NULL; listed = listed->next) {
         if (fails_on_leader(listed, now_ms) && listed->proved_ms != 0 &&
             listed->route.failing_since_ms == 0) {
             reach_report_success(&listed->route, listed->proved_ms, now_ms, report);
@@ -410,7 +399,7 @@ void reach_watch_add_to_report(struct reach_watch *watch, struct report *report)
 /* --- creation --- */
 
 static void free_paths(struct poller *poller) {
-    free(((struct reach_watch *)poller)->list.paths);
+    path_list_free(((struct reach_watch *)poller)->paths);
 }
 
 struct reach_watch *reach_watch_create(const struct poller_options *options,

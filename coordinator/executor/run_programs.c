@@ -1,12 +1,35 @@
 /* Turns a node's report about a program into the RUN_STEP entry that the leader should propose (see
- * run_programs.h). local_programs.c writes these reports. */
+ * run_programs.h). local_programs.c writes these reports. This file also formats the IDs of runs'
+ * steps (executor/runs.h). */
 #include "run_programs.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/text.h"
 #include "core/pending.h"
 #include "core/run_nodes.h"
+#include "executor/runs.h"
+
+void program_eid(const char *service, const struct started_program *program, uint64_t incarnation,
+                 char eid[EID_SIZE]) {
+    uint32_t retry = program->retry;
+    int length = snprintf(eid, EID_SIZE, "%s/%" PRIu64 ".r%" PRIu64 "/%" PRIu32, service,
+                          incarnation, program->run, program->step);
+    if (retry > 0 && length > 0 && length < EID_SIZE) {
+        (void)snprintf(eid + length, EID_SIZE - (size_t)length, ".%" PRIu32, retry);
+    }
+}
+
+void run_program_eid(const struct run *run, uint32_t step, uint32_t retry, uint64_t incarnation,
+                     char eid[EID_SIZE]) {
+    const struct started_program program = {.run = run->number, .step = step, .retry = retry};
+    program_eid(run->service, &program, incarnation, eid);
+}
+
+void run_step_eid(const struct run *run, uint64_t incarnation, char eid[EID_SIZE]) {
+    run_program_eid(run, run->step, run->steps[run->step].retries, incarnation, eid);
+}
 
 static const struct report_program *find_program(const struct report *report,
                                                  const struct run *run) {

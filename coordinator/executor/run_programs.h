@@ -1,5 +1,5 @@
 /* Decides, on the leader, what a node's report means for the runbook program that the node was told
- * to run. This is a pure function, which runs.c calls. */
+ * to run. This is a pure function, which run_work.c calls. */
 #ifndef EXECUTOR_RUN_PROGRAMS_H
 #define EXECUTOR_RUN_PROGRAMS_H
 

@@ -1,8 +1,8 @@
-/* Promotes a member of a replica set, and makes the move's test write (see set_steps.h). No fence
- * protects these steps, so a delayed request may still take effect. That is acceptable, because no
- * such request can lose a write that a majority of the members has. Each round of a step reads the
- * set first, and repeats the request only if it had no effect. */
-#include "set_steps.h"
+/* Promotes a member of a replica set, makes the move's test write, and checks that write before the
+ * switch (see steps.h). No fence protects these steps, so a delayed request may still take effect.
+ * That is acceptable, because no such request can lose a write that a majority of the members has.
+ * Each round of a step reads the set first, and repeats the request only if it had no effect. */
+#include "steps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,16 +11,11 @@
 #include "base/text.h"
 #include "core/pending.h"
 #include "driver/database.h"
-#include "attempt.h"
 #include "target.h"
 #include "test_point.h"
 
 static enum database_aim database_aim_of(enum step_kind kind) {
     return kind == STEP_PROMOTE ? DATABASE_PROMOTED : DATABASE_WRITTEN;
-}
-
-static void set_trouble(struct task *task, const char *words) {
-    (void)snprintf(task->trouble, sizeof task->trouble, "%s", words);
 }
 
 static void on_set_read(void *context, const struct error *error,
@@ -41,7 +36,7 @@ static void on_set_read(void *context, const struct error *error,
     uint64_t again_ms = task->acted_ms + TASK_ACT_AGAIN_MS;
     if (action == ACTION_ATTEMPT && task->acted_ms != 0 &&
         executor_now(task->executor) < again_ms) {
-        set_trouble(task, seen->words);
+        (void)TEXT_COPY(task->trouble, seen->words);
         task_end(task, TASK_WAIT_MS);
         return;
     }
@@ -54,7 +49,7 @@ static void on_set_read(void *context, const struct error *error,
         task_propose_outcome(task, service, STEP_DONE, seen->words);
         break;
     case ACTION_ATTEMPT:
-        set_trouble(task, seen->words);
+        (void)TEXT_COPY(task->trouble, seen->words);
         task_attempt(task, service, task_act);
         break;
     case ACTION_UNKNOWN:
@@ -67,11 +62,10 @@ static void on_set_read(void *context, const struct error *error,
 }
 
 void task_look(struct task *task, uint32_t service) {
-    const struct state *state = executor_state(task->executor);
     struct driver_target target;
     char eid[EID_SIZE];
     const struct step *step = task_step(task, service);
-    if (!target_of_step(state, service, task->step, &target)) {
+    if (!task_target(task, service, &target, eid)) {
         return;
     }
     /* Before the first attempt there is no need to read the replica set here, because the driver
@@ -80,7 +74,6 @@ void task_look(struct task *task, uint32_t service) {
         task_attempt(task, service, task_act);
         return;
     }
-    step_eid(state, service, task->step, eid);
     task_begin(task);
     database_look(task_driver(task, service), &target.database, database_aim_of(step->kind), eid,
                   on_set_read, task);
@@ -114,14 +107,12 @@ static void on_set_answered(void *context, const struct driver_sent *sent) {
  * from_ms. */
 static void send_to_set(struct task *task, uint32_t service, enum database_aim aim,
                         uint64_t from_ms, driver_send_cb on_sent) {
-    const struct state *state = executor_state(task->executor);
     struct driver_target target;
     char eid[EID_SIZE];
-    if (!target_of_step(state, service, task->step, &target)) {
+    if (!task_target(task, service, &target, eid)) {
         task_end(task, 0);
         return;
     }
-    step_eid(state, service, task->step, eid);
     target.database.pauses_step_down = executor_now(task->executor) < task->next_handover_ms;
     database_act(task_driver(task, service), &target.database, aim, eid,
                  task_send_until_ms(from_ms, &target), on_sent, task);
@@ -133,6 +124,13 @@ void task_act(struct task *task, uint32_t service) {
     send_to_set(task, service, database_aim_of(task_step(task, service)->kind), task->proposed_ms,
                 on_set_answered);
     TEST_POINT("after-send");
+}
+
+static void propose_switch(struct task *task, uint32_t service) {
+    struct command_step fields = task_fields(task, service);
+    fields.begin_age_ms = task_begin_age_ms(task);
+    TEST_POINT("before-switch");
+    task_propose(task, COMMAND_SWITCH, &fields, task_on_proposed);
 }
 
 static void on_write_verified(void *context, const struct error *error,
@@ -147,14 +145,13 @@ static void on_write_verified(void *context, const struct error *error,
         task_end_in_trouble(task, error != NULL ? error->message : seen->words);
         return;
     }
-    struct command_step fields = task_fields(task, service);
-    fields.begin_age_ms = task_begin_age_ms(task);
     task->trouble[0] = '\0';
-    TEST_POINT("before-switch");
-    task_propose(task, COMMAND_SWITCH, &fields, task_on_proposed);
+    propose_switch(task, service);
 }
 
-void task_switch_verified(struct task *task, uint32_t service, uint32_t write) {
+/* Reads the replica set again, and proposes SWITCH if the set still holds the test write that this
+ * move made. `write` is the index of the step `write`, which made it. */
+static void verify_write(struct task *task, uint32_t service, uint32_t write) {
     const struct state *state = executor_state(task->executor);
     struct driver_target target;
     char eid[EID_SIZE];
@@ -171,6 +168,19 @@ void task_switch_verified(struct task *task, uint32_t service, uint32_t write) {
     task_begin(task);
     database_look(task->executor->options.drivers[KIND_MONGO], &target.database, DATABASE_WRITTEN,
                   eid, on_write_verified, task);
+}
+
+void task_switch(struct task *task, uint32_t service) {
+    const struct execution *execution =
+        &executor_state(task->executor)->services[service].execution;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        if (execution->steps[i].kind == STEP_WRITE && execution->steps[i].phase == STEP_DONE) {
+            verify_write(task, service, i);
+            return;
+        }
+    }
+    task_begin(task);
+    propose_switch(task, service);
 }
 
 /* Receives the result of unfreezing the replica set's members, and ends the step `prefer` as done

@@ -10,28 +10,8 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "attempt.h"
-#include "capacity_steps.h"
-#include "intents.h"
-#include "set_steps.h"
 #include "target.h"
 #include "test_point.h"
-
-void task_switch(struct task *task, uint32_t service) {
-    const struct execution *execution =
-        &executor_state(task->executor)->services[service].execution;
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        if (execution->steps[i].kind == STEP_WRITE && execution->steps[i].phase == STEP_DONE) {
-            task_switch_verified(task, service, i);
-            return;
-        }
-    }
-    struct command_step fields = task_fields(task, service);
-    fields.begin_age_ms = task_begin_age_ms(task);
-    task_begin(task);
-    TEST_POINT("before-switch");
-    task_propose(task, COMMAND_SWITCH, &fields, task_on_proposed);
-}
 
 /* --- steps that send nothing and only wait: `lease` and `capacity` --- */
 
@@ -70,11 +50,10 @@ static void send_attempt(struct task *task, uint32_t service) {
     struct driver_blob after;
     char eid[EID_SIZE];
     char fence[FENCE_SIZE];
-    if (!target_of_step(state, service, task->step, &target)) {
+    if (!task_target(task, service, &target, eid)) {
         task_end(task, 0);
         return;
     }
-    step_eid(state, service, task->step, eid);
     fence_format(fence, state->cluster, eid);
     struct driver_change change = {
         .fence_before = step->fence_before[0] == '\0' ? NULL : step->fence_before,
@@ -206,11 +185,10 @@ static void send_fence(struct task *task, uint32_t service, enum step_action act
     struct driver_target target;
     char eid[EID_SIZE];
     char burnt[FENCE_SIZE];
-    if (!target_of_step(state, service, task->step, &target)) {
+    if (!task_target(task, service, &target, eid)) {
         task_end(task, 0);
         return;
     }
-    step_eid(state, service, task->step, eid);
     fence_format_void(burnt, state->cluster, eid);
     struct driver_change change = {
         .fence_before = task->fence_read,

@@ -9,8 +9,6 @@
 #include "core/mongo_count.h"
 #include "core/pending.h"
 #include "core/policy.h"
-#include "driver/latch.h"
-#include "driver/mongo.h"
 #include "driver/zone_records.h"
 
 static void begin_target(enum target_family family, struct driver_target *ret) {
@@ -181,22 +179,11 @@ bool target_of_step(const struct state *state, uint32_t service, uint32_t step,
     return true;
 }
 
-enum error_code target_desired(const struct state *state, uint32_t service, uint32_t zone,
-                               uint32_t region, const struct driver_target *target,
-                               const struct driver_reading *reading, struct driver_blob *ret,
-                               char *diff, size_t diff_size, struct error *error) {
-    if (zone == TARGET_NUMBER_OF_LATCH) {
-        latch_desired(&target->latch, &reading->state, ret, diff, diff_size);
-        return ERROR_OK;
+bool any_service_moves(const struct state *state) {
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if (execution_is_moving(&state->services[s].execution)) {
+            return true;
+        }
     }
-    const struct zone_view view = {state, service, zone, &target->zone, reading};
-    return zone == TARGET_NUMBER_OF_SET ? mongo_driver_desired(&target->database, &reading->state,
-                                                               ret, diff, diff_size, error)
-                                        : zone_desired(&view, region, ret, diff, diff_size, error);
-}
-
-const char *target_fence_name(const struct driver_target *target) {
-    return target->family == FAMILY_ZONE    ? target->zone.spec.fence_name
-           : target->family == FAMILY_LATCH ? target->latch.bucket.fence_name
-                                            : "in the replica set's tags";
+    return false;
 }

@@ -5,9 +5,7 @@
 #define EXECUTOR_TARGET_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
-#include "base/error.h"
 #include "core/state.h"
 #include "driver/driver.h"
 
@@ -39,16 +37,8 @@ void target_of_capacity(const struct state *state, uint32_t service, uint32_t ca
 bool target_of_step(const struct state *state, uint32_t service, uint32_t step,
                     struct driver_target *ret);
 
-/* Computes what the zone's records should be while `region` is active. If `zone` is
- * TARGET_NUMBER_OF_SET, it computes the replica set's config instead. If `zone` is
- * TARGET_NUMBER_OF_LATCH, it computes the latch's object. `diff` receives the difference between
- * that result and `reading`, as text for people. */
-enum error_code target_desired(const struct state *state, uint32_t service, uint32_t zone,
-                               uint32_t region, const struct driver_target *target,
-                               const struct driver_reading *reading, struct driver_blob *ret,
-                               char *diff, size_t diff_size, struct error *error);
-
-/* Returns where the target's fence is kept, for use in messages. */
-const char *target_fence_name(const struct driver_target *target);
+/* Returns whether some service is moving. Pollers then send fewer requests, to leave the targets'
+ * rate limits to the move. */
+bool any_service_moves(const struct state *state);
 
 #endif

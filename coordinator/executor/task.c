@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/text.h"
+#include "target.h"
 #include "test_point.h"
 
 uint64_t executor_now(const struct executor *executor) {
@@ -64,10 +66,9 @@ void task_end(struct task *task, uint32_t delay_ms) {
 
 void task_end_in_trouble(struct task *task, const char *trouble) {
     uint32_t delay_ms = task->delay_ms == 0 ? TASK_FIRST_DELAY_MS : task->delay_ms;
-    task->delay_ms = delay_ms * 2 < TASK_LONGEST_DELAY_MS ? delay_ms * 2 : TASK_LONGEST_DELAY_MS;
-    size_t length = strnlen(trouble, sizeof task->trouble - 1);
-    memcpy(task->trouble, trouble, length);
-    task->trouble[length] = '\0';
+    task->delay_ms =
+        (uint32_t)backoff_next_ms(delay_ms, TASK_FIRST_DELAY_MS, TASK_LONGEST_DELAY_MS);
+    (void)snprintf(task->trouble, sizeof task->trouble, "%s", trouble);
     (void)text_clean(task->trouble); /* a target's message may hold any bytes, or be cut anywhere */
     /* Add jitter, so that several zones of one account don't retry at the same moment. */
     task_end(task,
@@ -94,12 +95,7 @@ const struct step *task_step(const struct task *task, uint32_t service) {
 }
 
 struct command_step task_fields(const struct task *task, uint32_t service) {
-    struct command_step fields;
-    memset(&fields, 0, sizeof fields);
-    fields.service = service;
-    fields.epoch = task->epoch;
-    fields.step = task->step;
-    return fields;
+    return (struct command_step){.service = service, .epoch = task->epoch, .step = task->step};
 }
 
 /* The age of the last TICK is measured when the move's first step entry is proposed. A stall may
@@ -136,6 +132,13 @@ uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target
                            ? SET_LOOK_TIMEOUTS * (uint64_t)target->database.set.timeout_ms
                            : 0;
     return from_ms + SEND_DEADLINE_MS + look_ms;
+}
+
+bool task_target(const struct task *task, uint32_t service, struct driver_target *ret,
+                 char ret_eid[EID_SIZE]) {
+    const struct state *state = executor_state(task->executor);
+    step_eid(state, service, task->step, ret_eid);
+    return target_of_step(state, service, task->step, ret);
 }
 
 struct driver *task_driver(const struct task *task, uint32_t service) {

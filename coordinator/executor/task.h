@@ -187,6 +187,10 @@ uint64_t task_begin_age_ms(const struct task *task);
  * dates from from_ms. A replica set gets more time, because its driver first reads every member,
  * and waits for those that hang. */
 uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target);
+/* Describes the step's target, and writes the step's eid (effect id), which marks its requests.
+ * Returns false if the target is gone (see target_of_step). */
+bool task_target(const struct task *task, uint32_t service, struct driver_target *ret,
+                 char ret_eid[EID_SIZE]);
 struct driver *task_driver(const struct task *task, uint32_t service);
 /* The callback for a proposal that needs no further action. It ends the round, with a back-off if
  * the entry wasn't accepted. */

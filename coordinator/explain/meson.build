@@ -10,7 +10,6 @@ explain_dep = declare_dependency(
     'reach.c',
     'rehearsal.c',
     'waiting_steps.c',
-    'concerns/backups.c',
     'concerns/concerns.c',
     'concerns/target_advice.c',
     'concerns/errors.c',

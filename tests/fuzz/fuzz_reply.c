@@ -114,7 +114,7 @@ static int run_evacuation(const struct options *options) {
         {EXIT_DONE, "", "", "", status, status, false}};
     evacuation_init(&evacuation, "us-east-1");
     for (size_t i = 0; i < ARRAY_LENGTH(answers); i++) {
-        (void)evacuation_take_status(&evacuation, status);
+        evacuation_take_status(&evacuation, status);
         for (uint32_t e = 0; e < evacuation.count; e++) {
             evacuation_take_answer(&evacuation.evacuees[e], &answers[i]);
         }

@@ -90,10 +90,8 @@ STEP_MUTANTS = {
           "    if (step->kind != STEP_KIND_COUNT) {\n        return CORE_OK;\n    }\n"
           "    bool ours = fence_parse(a->command->step.fence,"),
          ("coordinator/executor/intents.c",
-          "    if (reading->fence_present && fence_parse(reading->fence, state->cluster, &there) &&\n"
-          "        (there.incarnation >",
-          "    if (reading->fence_present && fence_parse(reading->fence, state->cluster, &there) &&\n"
-          "        step->kind == STEP_KIND_COUNT && (there.incarnation >"),
+          "    if (ours && (there.incarnation >",
+          "    if (ours && step->kind == STEP_KIND_COUNT && (there.incarnation >"),
          ("coordinator/executor/intents.c",
           "    if (!ours || !text_equal(there.service, name)) {",
           "    if (step->kind == STEP_KIND_COUNT) {")],

@@ -123,12 +123,6 @@ bool concern_few_observers(const struct facts *facts, uint32_t group, struct con
 
 /* --- overrides --- */
 
-static bool is_in_force(const struct facts *facts, const struct override *override,
-                        enum override_kind kind) {
-    return override->kind == kind &&
-           (override->until_ms == 0 || facts->state->time_ms < override->until_ms);
-}
-
 static bool is_forgotten(const struct facts *facts, const struct override *override) {
     return facts->wall_ms > override->wall_ms + facts->page_after.pause_forgotten_ms;
 }
@@ -167,7 +161,8 @@ static bool override_holds(const struct facts *facts, uint32_t index, enum overr
                            struct concern *concern) {
     assert(index < facts->state->override_count);
     const struct override *override = &facts->state->overrides[index];
-    if (!is_in_force(facts, override, kind)) {
+    bool has_expired = override->until_ms != 0 && facts->state->time_ms >= override->until_ms;
+    if (override->kind != kind || has_expired) {
         return false;
     }
     describe_override(facts, override, concern);

@@ -41,8 +41,8 @@ concern_test concern_records_elsewhere, concern_records_repaired, concern_answer
 /* runs.c */
 concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_run_missed,
     concern_backup_missing;
-/* backups.c. The concerns BACKUP LATE and BACKUP SMALL share concern_backup_bad, which tells them
- * apart by `concern->alarm`. */
+/* Also in runs.c. The concerns BACKUP LATE and BACKUP SMALL share concern_backup_bad, which tells
+ * them apart by `concern->alarm`. */
 concern_test concern_backup_bad, concern_backup_unread;
 /* writes.c */
 concern_test concern_no_primary, concern_writes_fail;
@@ -59,6 +59,10 @@ void concern_advise(struct concern *concern, const char *command);
 void concern_offer(struct concern *concern, const char *purpose, const char *command);
 /* Appends `words` to the concern's sentence, and ends the sentence with the concern's command. */
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
+
+/* Whether a person's move to region `to` would be accepted now, without skipping a gate. */
+bool concern_move_would_pass(const struct facts *facts, uint32_t service, enum execution_kind kind,
+                             uint32_t to);
 
 /* Writes the concern's text, sentence and command for an outage of the active region. All concerns
  * about outages call this function, and so does `noctuactl explain`. */

@@ -1,6 +1,6 @@
-/* The concerns about runbooks: a run waits for a person, has failed or is late, a scheduled run was
- * missed, or no backup runbook has succeeded for too long. rows.h describes how these functions are
- * called. */
+/* The concerns about runbooks and backups: a run waits for a person, has failed or is late, a
+ * scheduled run was missed, no backup runbook has succeeded for too long, or the backups in S3 are
+ * late, too small or can't be listed. rows.h describes how these functions are called. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,6 +11,7 @@
 #include "core/clocks.h"
 #include "core/run_nodes.h"
 #include "core/schedule.h"
+#include "explain/backups.h"
 #include "explain/page.h"
 #include "explain/document_parts.h"
 
@@ -21,6 +22,10 @@
  * with which a person could acknowledge the failure. The concern ends sooner if a later run of the
  * same runbook ends. */
 #define FAILURE_COUNTS_MS 3600000
+
+/* One failed attempt to list the backups in S3 is no reason to wake a person. So the alarm is only
+ * sent once listing has failed for this long. */
+#define UNREAD_PAGE_AFTER_MS (15 * 60 * 1000)
 
 #define NUMBER_SIZE 24
 
@@ -188,4 +193,30 @@ bool concern_run_missed(const struct facts *facts, uint32_t service, struct conc
         }
     }
     return count > 0;
+}
+
+/* --- backups in S3, as explain/backups.h judges them --- */
+
+/* Appends to the concern's text each backup of the service that has the concern's problem.
+ * `concern->alarm` says which problem that is: the backup is late, is too small, or can't be
+ * listed. Returns whether any backup has that problem. */
+bool concern_backup_bad(const struct facts *facts, uint32_t service, struct concern *concern) {
+    for (uint32_t i = 0; i < facts->state->spec.services[service].backup_count; i++) {
+        struct backup_verdict verdict;
+        char text[BACKUP_TEXT_SIZE];
+        backup_judge(facts, service, i, &verdict);
+        bool holds = concern->alarm == ALARM_BACKUP_LATE    ? verdict.is_late
+                     : concern->alarm == ALARM_BACKUP_SMALL ? verdict.is_small
+                                                            : verdict.is_unread;
+        if (holds) {
+            concern_say(concern->text, "%sbackup %s: %s", concern->text[0] == '\0' ? "" : "; ",
+                        verdict.spec->name, backup_describe(&verdict, concern->alarm, text));
+        }
+    }
+    return concern->text[0] != '\0';
+}
+
+bool concern_backup_unread(const struct facts *facts, uint32_t service, struct concern *concern) {
+    concern->page_after_ms = UNREAD_PAGE_AFTER_MS;
+    return concern_backup_bad(facts, service, concern);
 }

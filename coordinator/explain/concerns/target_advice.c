@@ -12,6 +12,12 @@
 
 #define BY_HAND ". Correct that first, in %s or in the spec"
 
+bool concern_move_would_pass(const struct facts *facts, uint32_t service, enum execution_kind kind,
+                             uint32_t to) {
+    struct move_preview move;
+    return preview_move(facts, service, kind, to, 0, &move) == CORE_OK && move.failing == 0;
+}
+
 /* Appends the command for an adoption or a repair, with --skip for the gates that would refuse it.
  * Returns false, and appends nothing, if the command would be refused even with --skip. */
 static bool append_advised_command(const struct facts *facts, uint32_t service,

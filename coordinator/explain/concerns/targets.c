@@ -188,7 +188,6 @@ bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
     const struct service *s = &state->services[service];
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     struct mongo_view view;
-    struct move_preview move;
     if (!spec_promotes(mongo) || !service_is_managed(s) || s->half_moved ||
         execution_is_open(&s->execution) || facts->policy == NULL) {
         return false;
@@ -207,8 +206,7 @@ bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
     concern_say(concern->text, "the primary is %s, but %s serves", primary->host,
                 document_region_name(state, s->active));
     bool can_follow =
-        preview_move(facts, service, EXECUTION_SWITCHOVER, primary->region, 0, &move) == CORE_OK &&
-        move.failing == 0;
+        concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, primary->region);
     concern_advise(concern, can_follow ? ADVICE(switchover, s->name,
                                                 document_region_name(state, primary->region))
                                        : ADVICE(status, s->name));

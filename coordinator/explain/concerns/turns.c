@@ -175,9 +175,7 @@ bool concern_move_redirected(const struct facts *facts, uint32_t service, struct
 static void advise_move_to_active(const struct facts *facts, uint32_t service,
                                   struct concern *concern) {
     const struct service *s = &facts->state->services[service];
-    struct move_preview move;
-    if (preview_move(facts, service, EXECUTION_SWITCHOVER, s->active, 0, &move) == CORE_OK &&
-        move.failing == 0) {
+    if (concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, s->active)) {
         concern_advise(concern,
                        ADVICE(switchover, s->name, document_region_name(facts->state, s->active)));
     } else if (!outage_find_failover(facts, service, s->active, concern->command)) {

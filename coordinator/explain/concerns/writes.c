@@ -53,12 +53,6 @@ bool concern_no_primary(const struct facts *facts, uint32_t service, struct conc
     return true;
 }
 
-static bool move_would_pass(const struct facts *facts, uint32_t service, enum execution_kind kind,
-                            uint32_t to) {
-    struct move_preview move;
-    return preview_move(facts, service, kind, to, 0, &move) == CORE_OK && move.failing == 0;
-}
-
 /* Advises a failover if it would help and is possible: its destination is not the region of the
  * current primary, it would promote a member there, and all its gates would pass. */
 static void advise_failover(const struct facts *facts, uint32_t service, uint32_t primary_region,
@@ -72,7 +66,7 @@ static void advise_failover(const struct facts *facts, uint32_t service, uint32_
     const char *region = document_region_name(facts->state, to);
     /* Don't advise a switchover: it would wait for the primary to step down, which this primary may
      * be unable to do. */
-    if (move_would_pass(facts, service, EXECUTION_FAILOVER, to)) {
+    if (concern_move_would_pass(facts, service, EXECUTION_FAILOVER, to)) {
         concern_say(concern->text, ", or move the service");
         concern_advise(concern, ADVICE(failover, name, region, "", ""));
     }

@@ -460,7 +460,7 @@ static void look_at(struct evacuation *evacuation, const char *active, const cha
         "name", "shop", "active", active, "state", "moving", "move", "kind", "failover", "phase",
         "running", "from", from, "to", to, "users_may_be_in", EAST, "course", "held", is_held,
         "text", "The move waits", "command", "noctuactl explain shop");
-    assert_true(evacuation_take_status(evacuation, status));
+    evacuation_take_status(evacuation, status);
     json_decref(status);
 }
 
@@ -496,7 +496,7 @@ static bool is_empty_with(const char *state, const char *phase, const char *also
         "shop", "active", WEST, "state", state, "users_may_be_in", also_in, WEST, "move", "kind",
         "failover", "phase", phase, "from", WEST, "concerns", "word", concern, "service", "shop");
     evacuation_init(&evacuation, EAST);
-    assert_true(evacuation_take_status(&evacuation, status));
+    evacuation_take_status(&evacuation, status);
     bool is_empty = evacuation_is_empty(&evacuation);
     evacuation_finish(&evacuation);
     json_decref(status);
@@ -516,7 +516,7 @@ TEST(test_with_older_nodes_a_move_must_end_before_the_region_is_empty) {
         json_pack("{s:[{s:s, s:s, s:{s:s, s:s, s:s}}]}", "services", "name", "shop", "active", WEST,
                   "move", "kind", "failover", "phase", "running", "from", EAST);
     evacuation_init(&evacuation, EAST);
-    assert_true(evacuation_take_status(&evacuation, status));
+    evacuation_take_status(&evacuation, status);
     assert_false(evacuation_is_empty(&evacuation));
     evacuation_finish(&evacuation);
     json_decref(status);

@@ -115,7 +115,8 @@ struct command_repair {
     uint32_t zones; /* bitmask of the service's zones whose records point to `region` */
 };
 
-struct command_step { /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH, LAPSE */
+struct command_step {      /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH, LAPSE */
+    enum step_cause cause; /* OUTCOME REFUSED, from feature level 4 on */
     uint32_t service;
     uint64_t epoch;
     uint32_t step;
@@ -133,7 +134,6 @@ struct command_step { /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH, LA
     /* For the INTENT of a step `force`: the version that the forced replica set config will be
      * requested with. */
     uint64_t forced_version;
-    enum step_cause cause; /* OUTCOME REFUSED, from feature level 4 on */
 };
 
 struct command_move {

@@ -1,0 +1,84 @@
+/* What the leader remembers about the runs of runbooks, and the work on one step of a run. runs.c
+ * owns these structures, and calls the functions of run_work.c. */
+#ifndef EXECUTOR_RUN_WORK_H
+#define EXECUTOR_RUN_WORK_H
+
+#include "executor/runs.h"
+#include "http/client.h"
+
+/* What the leader remembers about the current step of a run. */
+struct work {
+    struct runs *runs;
+
+    /* `number` is the run's number, or 0 if this structure is unused. `started_wall_ms` is when the
+     * step started. */
+    uint64_t number, started_wall_ms;
+
+    uint32_t step, retries;
+
+    /* The Raft term of these results. Results from an earlier term may be out of date. */
+    uint64_t term;
+
+    bool busy; /* a request or a proposal is under way */
+
+    /* True if the last answer showed what the step waits for, such as the expected HTTP status. */
+    bool holds;
+
+    /* True if the request of a step `restart` was refused for good, or the restart was undone.
+     * `trouble` has the details. */
+    bool is_hopeless;
+
+    /* `acted_ms` is when the step's request was sent, or 0 if it is still to be sent.
+     * `holds_since_ms` is since when `holds` has been true, or 0 if it is false. Both are
+     * CLOCK_BOOTTIME. */
+    uint64_t acted_ms, holds_since_ms;
+
+    /* CLOCK_BOOTTIME when this leader first saw the step with its current retry and start time. */
+    uint64_t seen_ms;
+
+    uint64_t next_ms; /* no request goes to a capacity before this time */
+    /* The wall time from which the run's timeout counts, and the CLOCK_BOOTTIME when this leader
+     * first saw that value. */
+    uint64_t timed_wall_ms, timed_ms;
+    uint64_t wanted_ms; /* when this leader first tried to begin the step's move or program */
+    char trouble[REASON_SIZE];
+};
+
+struct runs {
+    struct runs_options options;
+    struct http_client *http;
+    uv_timer_t timer;
+    bool leads, closing;
+    uint64_t term;
+    struct work works[RUN_MAX]; /* indexed like state->runs */
+    /* Also indexed like state->runs. An element is used only to propose that its run has timed out.
+     * It is separate from `works`, so that this can be proposed while the run's element of `works`
+     * is busy with a request. */
+    struct work lapses[RUN_MAX];
+    uint32_t pending_messages; /* messages under way */
+    uint32_t open_parts;
+    /* Called when a request, proposal or message has ended. `has_progressed` is true if a proposed
+     * log entry was applied. The call may free this structure. */
+    void (*on_request_ended)(struct runs *runs, bool has_progressed);
+    void (*on_closed)(void *context);
+    void *closed_context;
+};
+
+const struct state *runs_state(const struct runs *runs);
+/* Returns the time since wall_ms. It uses the wall clock, so the count survives a change of
+ * leader. */
+uint64_t runs_since_ms(const struct runs *runs, uint64_t wall_ms);
+/* Returns the time that has passed since the wall-clock time wall_ms. That time may come from an
+ * earlier leader whose clock was ahead, which would make the result too short. So the result is at
+ * least the time since seen_ms, the CLOCK_BOOTTIME at which this leader first saw wall_ms. 1 % is
+ * taken off that second measurement, because CLOCK_BOOTTIME may run fast. */
+uint64_t runs_time_passed_ms(const struct runs *runs, uint64_t wall_ms, uint64_t seen_ms);
+
+/* Proposes the log entry RUN_STEP that puts the step into this phase. */
+void work_propose_phase(struct work *work, enum run_step_phase phase, const char *detail);
+/* Tries to start the run's current step, which is still waiting. */
+void work_begin_step(struct work *work, const struct run *run, const struct service *service);
+/* Runs one round of work on the run's current step, which has started. */
+void work_continue_step(struct work *work, const struct run *run, const struct run_step *step);
+
+#endif
