@@ -1,3 +1,6 @@
+/* Keeps track of `noctuactl evacuate`: which services are in the region, whose move may begin next,
+ * and what became of each move. The functions read the group's JSON answers, and do no I/O (see
+ * evacuation.h). */
 #include "evacuation.h"
 
 #include <inttypes.h>
@@ -20,9 +23,10 @@ void evacuation_finish(struct evacuation *evacuation) {
     *evacuation = (struct evacuation){0};
 }
 
-/* --- what holds a service --- */
+/* --- why a service can't move --- */
 
-/* What the group's status says of the service, or of all of them, with a command; else NULL. */
+/* Returns the concern in `status` that has this word and a command, and is about the service or
+ * about all services. Returns NULL if there is none. */
 static const json_t *find_concern(const json_t *status, const char *word, const char *service) {
     const json_t *concerns = json_object_get(status, "concerns");
     for (size_t i = 0; i < json_array_size(concerns); i++) {
@@ -70,7 +74,8 @@ static void skip_refused(struct evacuee *evacuee, const struct evacuation_answer
         return;
     }
     join_lines(failing, ", ", why, sizeof why);
-    /* A veto or a pause is ended, not skipped. Its gate has the concern's name. */
+    /* If the only failing gate is a veto or a pause, advise ending it rather than skipping the
+     * gate. The concern with that command has the same name as the gate. */
     const json_t *held = find_concern(answer->status, why, evacuee->name);
     const char *command =
         held != NULL ? field_text(held, "command") : offered_move(answer->document);
@@ -79,7 +84,7 @@ static void skip_refused(struct evacuee *evacuee, const struct evacuation_answer
 
 /* --- plans, and moves that begin --- */
 
-/* "3 -> 12, 2 -> 6": copies of what is scaled. */
+/* Notes how the plan changes the number of replicas of each capacity: "3 -> 12, 2 -> 6". */
 static void take_capacity(struct evacuee *evacuee, const json_t *plan) {
     const json_t *steps = json_object_get(plan, "steps");
     evacuee->capacity[0] = '\0';
@@ -93,7 +98,7 @@ static void take_capacity(struct evacuee *evacuee, const json_t *plan) {
     }
 }
 
-/* How far the member that is promoted was behind. */
+/* Notes the replication lag of the MongoDB member that the plan would promote. */
 static void take_lag(struct evacuee *evacuee, const json_t *plan) {
     const json_t *loss = json_object_get(plan, "loss");
     char lag[CELL_SIZE];
@@ -129,7 +134,8 @@ struct evacuee *evacuation_next(const struct evacuation *evacuation) {
     uint32_t moving = 0;
     for (uint32_t i = 0; i < evacuation->count; i++) {
         struct evacuee *evacuee = &evacuation->evacuees[i];
-        /* One whose step waits for something that is broken holds nobody up. */
+        /* A move that is stuck (`why` is set) doesn't count towards EVACUATE_AT_ONCE, so that it
+         * doesn't delay the other services. */
         moving += evacuee->state == EVACUEE_MOVING && evacuee->why[0] == '\0';
         next = next == NULL && evacuee->state == EVACUEE_WAITS ? evacuee : next;
     }
@@ -138,7 +144,7 @@ struct evacuee *evacuation_next(const struct evacuation *evacuation) {
 
 /* --- what the group's status shows --- */
 
-/* The service's open or last move, if that leads out of the region; else NULL. */
+/* Returns the service's open or last move if it leads out of the region, and otherwise NULL. */
 static const json_t *move_out(const struct evacuation *evacuation, const json_t *row) {
     const json_t *move = json_object_get(row, "move");
     const char *kind = field_text(move, "kind");
@@ -152,7 +158,8 @@ static bool is_open(const json_t *move) {
     return move != NULL && !text_equal(field_text(move, "phase"), "ended");
 }
 
-/* Shortest RTO first, and those of the same as in the spec. */
+/* Orders services by their recovery time objective (RTO), shortest first. Services with the same
+ * RTO keep their order in the spec. */
 static int compare(const void *left, const void *right) {
     const struct evacuee *a = left;
     const struct evacuee *b = right;
@@ -188,7 +195,8 @@ static struct evacuee *add_row(struct evacuation *evacuation, const json_t *row)
     return evacuee;
 }
 
-/* Its move has ended, or goes no further until a person acts. False: neither is known. */
+/* Skips the service, and returns true, if `status` says that its move ended between two regions or
+ * has stopped until a person acts. */
 static bool skip_stopped(struct evacuee *evacuee, const json_t *status) {
     static const char *const words[] = {"HALF MOVED", "STOPPED"};
     for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
@@ -206,7 +214,8 @@ static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t
     if (skip_stopped(evacuee, status)) {
         return;
     }
-    /* An undo is the service's last move, and its own result would read as success. */
+    /* If Noctua has undone the move, the undo is the service's last move. Don't show the undo's
+     * result, because "done" would suggest that the service has left the region. */
     if (text_equal(field_text(move, "turn"), "undo")) {
         (void)TEXT_COPY(why, "its new region was down, so Noctua undoes the move");
     } else {
@@ -216,9 +225,21 @@ static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t
     skip(evacuee, why, ADVICE(explain, evacuee->name));
 }
 
+/* Whether the move only raises or lowers capacity, which users don't wait for. */
+static bool only_scales(const json_t *move) {
+    const char *phase = field_text(move, "phase");
+    return text_equal(phase, "raising") || text_equal(phase, "lowering");
+}
+
 /* Whether some of the service's records may still point to the evacuated region. */
 static bool has_users(const struct evacuation *evacuation, const json_t *row) {
     const json_t *regions = json_object_get(row, "users_may_be_in");
+    if (regions == NULL) {
+        /* Older nodes don't send that key. Then a move out of the region must have ended whole. */
+        const json_t *move = move_out(evacuation, row);
+        return move != NULL && (text_equal(field_text(row, "state"), "half-moved") ||
+                                (is_open(move) && !only_scales(move)));
+    }
     bool has = false;
     for (size_t i = 0; i < json_array_size(regions); i++) {
         has = has || text_equal(line_of(json_array_get(regions, i)), evacuation->region);
@@ -226,25 +247,37 @@ static bool has_users(const struct evacuation *evacuation, const json_t *row) {
     return has;
 }
 
-/* Another region serves it, whoever moved it. */
-static void take_left(struct evacuee *evacuee, const json_t *move, const json_t *row,
-                      const json_t *status) {
+/* Skips a service that no move will take further, but whose records may lead to the region. */
+static void skip_left_behind(const struct evacuation *evacuation, struct evacuee *evacuee,
+                             const json_t *status) {
+    const json_t *concern = find_concern(status, "RECORDS ELSEWHERE", evacuee->name);
+    char why[REASON_SIZE];
+    if (concern != NULL) {
+        skip(evacuee, field_text(concern, "text"), field_text(concern, "command"));
+        return;
+    }
+    (void)snprintf(why, sizeof why, "some of its records may point to %s", evacuation->region);
+    skip(evacuee, why, ADVICE(explain, evacuee->name));
+}
+
+/* Updates a service that is active in another region, whoever has moved it there. */
+static void take_left(const struct evacuation *evacuation, struct evacuee *evacuee,
+                      const json_t *move, const json_t *row, const json_t *status) {
     if (field_text(row, "active")[0] == '\0') {
         skip(evacuee, "not adopted", ADVICE(adopt, evacuee->name));
         return;
     }
-    /* One that only raises or lowers capacity has nothing left that users wait for. */
-    bool follows = is_open(move) &&
-                   (evacuee->has_users || (!text_equal(field_text(move, "phase"), "raising") &&
-                                           !text_equal(field_text(move, "phase"), "lowering")));
+    bool follows = is_open(move) && (evacuee->has_users || !only_scales(move));
     evacuee->state = follows ? EVACUEE_SWITCHED : EVACUEE_MOVED;
     (void)TEXT_COPY(evacuee->to, field_text(row, "active"));
     if (!follows && text_equal(field_text(row, "state"), "half-moved")) {
         skip_ended(evacuee, json_object_get(row, "move"), status);
+    } else if (!follows && evacuee->has_users) {
+        skip_left_behind(evacuation, evacuee, status);
     }
 }
 
-/* The region serves it still. */
+/* Updates a service that is still active in the evacuated region. */
 static void take_there(struct evacuee *evacuee, const json_t *move, const json_t *row,
                        const json_t *status) {
     bool is_down = text_equal(field_text(row, "verdict"), "down");
@@ -253,7 +286,9 @@ static void take_there(struct evacuee *evacuee, const json_t *move, const json_t
     bool lapsed = was_moved && !is_open(move) && text_equal(field_text(move, "result"), "lapsed");
     evacuee->fails_over = is_down;
     if (((prepares && is_down) || lapsed) && evacuee->tries < EVACUATE_TRIES) {
-        /* A failover takes the switchover's place; or nothing was sent. */
+        /* Request the move again. Either the region died while a switchover was still waiting for
+         * replicas, so a failover must replace it, or the move was dropped before it changed
+         * anything. */
         evacuee->state = EVACUEE_WAITS;
     } else if (is_open(move)) {
         evacuee->state = EVACUEE_MOVING;
@@ -273,9 +308,10 @@ static void take_row(const struct evacuation *evacuation, struct evacuee *evacue
     if (evacuee->is_there) {
         take_there(evacuee, move, row, status);
     } else {
-        /* A failover that has taken the move's place begins in another region. */
+        /* If users are still in the region, follow the service's current move wherever it begins. A
+         * failover from another region may have replaced the move out of this one. */
         move = evacuee->has_users ? json_object_get(row, "move") : move;
-        take_left(evacuee, move, row, status);
+        take_left(evacuation, evacuee, move, row, status);
     }
     if (evacuee->state < EVACUEE_MOVING) {
         return;
@@ -316,7 +352,7 @@ void evacuation_take_status(struct evacuation *evacuation, const json_t *status)
     evacuation->is_listed = true;
 }
 
-/* --- how far it is --- */
+/* --- the progress of the evacuation --- */
 
 uint32_t evacuation_count(const struct evacuation *evacuation, enum evacuee_state state) {
     uint32_t count = 0;
@@ -334,7 +370,7 @@ static uint32_t count_there(const struct evacuation *evacuation) {
     return count;
 }
 
-/* Older nodes don't say where users may be, so every move must also have come to its end. */
+/* The region is empty when no service has users there, and every move out of it has ended. */
 bool evacuation_is_empty(const struct evacuation *evacuation) {
     return count_there(evacuation) == 0 && evacuation_count(evacuation, EVACUEE_SWITCHED) == 0;
 }

@@ -1,5 +1,5 @@
-// What a person should know, with the command that decides. The page knows no kind of concern by name: a new kind
-// shows by its word, level, text and command.
+// Draws the concerns: things that a person should know, each with a command to type. A new kind of concern needs no
+// change here, because it is drawn from its word, level, text and command.
 
 import { commandLine, element, fold, marked, serviceLink, tag, unbroken } from "./dom.js";
 import { listed, wholeDuration } from "./words.js";
@@ -15,7 +15,8 @@ export function concernTitle(concern) {
     return word.charAt(0).toUpperCase() + word.slice(1);
 }
 
-/** The command in the sentence decides; the concern's own may only explain. @param {Concern} concern */
+/** Prefers the command in the concern's sentence, because that one acts (a veto, for example). The key `command`
+ * may only show more details. @param {Concern} concern */
 export function concernCommand(concern) {
     const parts = concern.sentence_parts;
     return parts?.command ? parts : { purpose: null, command: concern.command };

@@ -1,4 +1,4 @@
-// One service, opened: who sees what, its gates, replica set, capacity, runs and history.
+// The view of one service: the nodes' opinions, its gates, replica set, capacity, runs and history.
 
 import { commandLine, element, fold, marked, note, rowList, section, tag, unbroken } from "./dom.js";
 import { operationChart, operationOrigin, operationTitle } from "./operation.js";
@@ -110,7 +110,8 @@ function choicesSection({ choices, choice_parts: parts }) {
     return rows.length > 0 && section("Your choices", rowList(rows));
 }
 
-/** An open operation stands at the top of the page. @param {Operation | null} operation @param {number} now */
+/** Draws the last operation if it has ended. An open one is drawn at the top of the page instead.
+ * @param {Operation | null} operation @param {number} now */
 function lastMoveSection(operation, now) {
     return operation !== null && !operation.open && (isMove(operation.kind) || operation.result !== "done") &&
         element("section.operation", { "data-key": "last move" },

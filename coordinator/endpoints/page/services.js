@@ -7,7 +7,7 @@ import { ago, checkWords, count, duration, HOUR, isMove, joined, listed, wholeDu
 /** @typedef {import("./dom.js").Tone} Tone */
 /** @typedef {{filter: string, showsAll: boolean, widthPx: number}} Choices what the reader has chosen */
 
-const SHOWN_MIN = 8; // services; with more there is a filter, and the quiet ones are left out
+const SHOWN_MIN = 8; // with more services, the page offers a filter and hides those without a concern
 const COLUMN_PX = 150;
 const BESIDE_COLUMNS_PX = 400;
 
@@ -89,7 +89,7 @@ function standbyWord(service, place, group) {
     return ["idle", "standby"];
 }
 
-/** A word for what the region is, and below it the facts that matter now.
+/** Draws one region of one service: a word such as "serves" or "standby", and below it the facts that matter now.
  * @param {Service} service @param {Place} place @param {Group} group */
 function placeContent(service, place, group) {
     const isActive = service.active === place.region;
@@ -104,7 +104,7 @@ function placeContent(service, place, group) {
     return tag(isActive ? "div" : "div.standby", marked(tone, word), note(joined(facts)));
 }
 
-/** Its active region looks down, or it moves. @param {Service} service */
+/** Whether the service's active region looks down, or the service is moving. @param {Service} service */
 export function isInTrouble(service) {
     return service.places.some((place) => place.region === service.active && place.looks_down) ||
         ["confirming", "blocked", "suspect", "looks-down", "moving"].includes(service.state);
@@ -130,14 +130,15 @@ function nextWords(service, now) {
         : `${isDown ? "stays" : "would stay"}: ${OBSTACLES[obstacle] ?? obstacle}`;
 }
 
-/** When the service moved, if that was in this night. @param {Service} service @param {number} now */
+/** When the service moved, if that was in the last 12 hours. @param {Service} service @param {number} now */
 function movedAt({ move, ended_at: at }, now) {
     const hasMoved = move !== null && at !== null && isMove(move.kind) && move.result === "done" &&
         move.turn !== "undo";
     return hasMoved && now - Date.parse(at) < 12 * HOUR ? at : null;
 }
 
-/** The group's sentence tells the present. Whoever wakes up after a move needs the past, too. @param {Group} group */
+/** Lists the recent moves. The summary describes only the present, and a person who is woken up after a move also
+ * needs to know what has happened. @param {Group} group */
 export function latelyLine(group) {
     const now = Date.parse(group.wall_at);
     const moved = group.services.filter((service) => movedAt(service, now) !== null);
@@ -172,7 +173,7 @@ function nameContent(service, group) {
     return [serviceLink(service.name), ...[...titles].map(([title, tone]) => tag(`small.${tone}`, title))];
 }
 
-/** 0: the service is quiet. @param {Service} service @param {Group} group */
+/** Ranks a service for sorting; 0 means that it needs no attention. @param {Service} service @param {Group} group */
 function urgency(service, group) {
     const ranks = { now: 4, soon: 2, know: 1 };
     return Math.max(service.operation === null ? 0 : 3, ...concernsOf(service, group).map(({ level }) => ranks[level]));

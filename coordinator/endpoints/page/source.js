@@ -1,8 +1,8 @@
 // Asks the node for one document, again and again.
 
 const EVERY_MS = 1000;
-const SOON_MS = 150; // the node is making the document
-const SOON_MAX = 10; // tries in a row
+const SOON_MS = 150; // the pause before asking again while the node is still making the document
+const SOON_MAX = 10; // the most such quick retries in a row
 const TIMEOUT_MS = 4000;
 
 /** @template T */
@@ -12,7 +12,7 @@ export class Source {
     /** Why the last request brought no document; "": it brought one. */
     trouble = "";
     #text = "";
-    // The wall clock goes on while a laptop sleeps; the stopwatch can't be set back.
+    // Two clocks are read: only the wall clock advances while a laptop sleeps, but it can be set back.
     #renewedAt = { wall: Date.now(), stopwatch: performance.now() };
     #isClosed = false;
 
@@ -24,7 +24,7 @@ export class Source {
         void this.#poll(path, onAnswer);
     }
 
-    /** Since the document last changed. Each document holds the time when it was made. */
+    /** The time since the document last changed. Each document holds the time when it was made. */
     get ageMs() {
         return Math.max(Date.now() - this.#renewedAt.wall, performance.now() - this.#renewedAt.stopwatch);
     }
