@@ -16,7 +16,6 @@
 #include "core/capacity.h"
 #include "core/move.h"
 #include "core/steady.h"
-#include "target.h"
 #include "test_point.h"
 
 /* For the first SOON_MS of a step, the replicas are counted every LOOK_SOON_MS, because most of

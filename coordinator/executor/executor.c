@@ -110,9 +110,7 @@ static void on_timer_closed(uv_handle_t *handle) {
     void (*on_closed)(void *) = executor->on_closed;
     void *context = executor->closed_context;
     free(executor);
-    if (on_closed != NULL) {
-        on_closed(context);
-    }
+    on_closed(context);
 }
 
 static void finish_if_idle(struct executor *executor) {

@@ -8,7 +8,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/text.h"
 #include "executor/latch_watch.h"
 
 /* Returns whether `some` of Route 53's checkers are at least 80 % of `all` of them. 100 % isn't

@@ -220,15 +220,12 @@ static void on_survey_zone(void *context, const struct error *error,
                            const struct driver_reading *reading) {
     struct survey *survey = context;
     uint32_t service = survey->watch->poller.is_closing ? NONE_INDEX : find_service(survey);
-    struct error problem = spec_changed;
-    if (error != NULL) {
-        problem = *error;
-    } else if (reading->obstacle[0] != '\0') {
+    struct error problem = error != NULL ? *error : spec_changed;
+    bool has_obstacle = error == NULL && reading->obstacle[0] != '\0';
+    if (has_obstacle) {
         (void)error_set(&problem, ERROR_CONFLICT, "%s", reading->obstacle);
-    } else if (service != NONE_INDEX) {
-        problem.code = ERROR_OK;
     }
-    if (problem.code != ERROR_OK) {
+    if (error != NULL || has_obstacle || service == NONE_INDEX) {
         end_survey(survey, &problem, NULL);
         return;
     }

@@ -72,9 +72,7 @@ static void on_timer_closed(uv_handle_t *handle) {
     void *context = leader->closed_context;
     forget_reports(leader);
     free(leader);
-    if (on_closed != NULL) {
-        on_closed(context);
-    }
+    on_closed(context);
 }
 
 static void finish_if_idle(struct leader *leader) {

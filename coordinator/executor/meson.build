@@ -20,7 +20,6 @@ executor_sources = files(
   'steps.c',
   'target.c',
   'task.c',
-  'test_point.c',
 )
 executor_dependencies = [base_dep, core_dep, codec_dep, yaml_dep, program_dep, poller_dep, http_dep, driver_dep, uv_dep]
 
@@ -39,7 +38,7 @@ executor_dep = declare_dependency(
 executor_test_points_dep = declare_dependency(
   link_with: static_library(
     'executor_test_points',
-    executor_sources,
+    executor_sources + files('test_point.c'),
     c_args: '-DNOCTUA_TEST_POINTS',
     include_directories: include_directories('include'),
     dependencies: executor_dependencies,

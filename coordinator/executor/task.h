@@ -7,7 +7,7 @@
 
 #include "core/pending.h"
 #include "driver/capacity.h"
-#include "executor/options.h"
+#include "executor/executor.h"
 
 /* The number of tasks. It is enough for every step even if all services run their longest plans at
  * once. With fewer, steps that can't end because their target's API is down could use up all tasks,

@@ -1,5 +1,5 @@
-/* Implements the test points (see test_point.h). Without NOCTUA_TEST_POINTS, this file contains no
- * code. */
+/* Implements the test points (see test_point.h). Only the build with NOCTUA_TEST_POINTS
+ * contains this file. */
 #include "test_point.h"
 
 #include <signal.h>
@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#ifdef NOCTUA_TEST_POINTS
 
 struct setting {
     char name[64];
@@ -52,11 +50,3 @@ void test_point_committed(enum command_kind kind) {
     (void)snprintf(name, sizeof name, "after-%s", command_kind_text(kind));
     test_point(name);
 }
-
-#else
-
-/* ISO C doesn't allow an empty translation unit. */
-extern const char test_points_are_off;
-const char test_points_are_off = 1;
-
-#endif

@@ -177,15 +177,6 @@ struct search {
     void *context;
 };
 
-static uint32_t count_subjects(const struct state *state, enum subject subject) {
-    const uint32_t counts[] = {[OF_GROUP] = 1,
-                               [OF_SERVICE] = state->spec.service_count,
-                               [OF_RUN] = state->run_count,
-                               [OF_OVERRIDE] = state->override_count,
-                               [OF_NODE] = state->node_count};
-    return counts[subject];
-}
-
 /* Returns the index of the service to which a concern's subject belongs. Returns NONE_INDEX if the
  * subject is the group, a node, an override (a veto, pause or maintenance) of all services, or a
  * run whose service is no longer in the spec. */
@@ -240,10 +231,15 @@ static void evaluate_row(const struct search *search, uint32_t kind, uint32_t in
 }
 
 static void visit_concerns(const struct search *search) {
+    const struct state *state = search->facts->state;
+    const uint32_t counts[] = {[OF_GROUP] = 1,
+                               [OF_SERVICE] = state->spec.service_count,
+                               [OF_RUN] = state->run_count,
+                               [OF_OVERRIDE] = state->override_count,
+                               [OF_NODE] = state->node_count};
     for (uint32_t kind = 0; kind < ARRAY_LENGTH(rows); kind++) {
         bool is_wanted = (search->alarms & ALARM_BIT(rows[kind].kind.alarm)) != 0;
-        uint32_t count = is_wanted ? count_subjects(search->facts->state, rows[kind].subject) : 0;
-        for (uint32_t index = 0; index < count; index++) {
+        for (uint32_t index = 0; is_wanted && index < counts[rows[kind].subject]; index++) {
             evaluate_row(search, kind, index);
         }
     }

@@ -5,7 +5,6 @@
 #include <inttypes.h>
 
 #include "base/advice.h"
-#include "base/text.h"
 #include "rows.h"
 #include "core/pending.h"
 #include "target_advice.h"

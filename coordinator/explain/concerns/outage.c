@@ -4,7 +4,6 @@
  * once, so that each keeps its alarm open. All but one are then marked `hidden`, and people see
  * only that one. rows.h describes how these functions are called. */
 #include "base/advice.h"
-#include "base/text.h"
 #include "rows.h"
 #include "core/errors.h"
 #include "core/pace.h"
@@ -181,14 +180,21 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
     }
 }
 
-bool concern_blocked(const struct facts *facts, uint32_t service, struct concern *concern) {
+/* Whether the service has an outage in this stage, and no person has rejected or vetoed its
+ * failover. If so, fills in the concern. */
+static bool outage_is_in_stage(const struct facts *facts, uint32_t service, enum outage_stage stage,
+                               struct concern *concern) {
     struct outage outage;
-    if (!find_pageable_outage(facts, service, &outage) || outage.stage != OUTAGE_BLOCKED ||
+    if (!find_pageable_outage(facts, service, &outage) || outage.stage != stage ||
         outage_is_declined(facts, &outage)) {
         return false;
     }
     concern_describe_outage(facts, &outage, concern);
     return true;
+}
+
+bool concern_blocked(const struct facts *facts, uint32_t service, struct concern *concern) {
+    return outage_is_in_stage(facts, service, OUTAGE_BLOCKED, concern);
 }
 
 /* Returns how long after the start of an outage the failover counts as overdue. By then the confirm
@@ -231,13 +237,7 @@ bool concern_down(const struct facts *facts, uint32_t service, struct concern *c
 }
 
 bool concern_approval(const struct facts *facts, uint32_t service, struct concern *concern) {
-    struct outage outage;
-    if (!find_pageable_outage(facts, service, &outage) || outage.stage != OUTAGE_ASKS ||
-        outage_is_declined(facts, &outage)) {
-        return false;
-    }
-    concern_describe_outage(facts, &outage, concern);
-    return true;
+    return outage_is_in_stage(facts, service, OUTAGE_ASKS, concern);
 }
 
 /* Whether the active region is suspected. This concern holds, and its alarm stays open, for as long

@@ -522,8 +522,10 @@ TEST(test_the_status_says_where_users_may_be, SHOWN) {
 static void read_stray_zone(const void *region, const char *service, const char *zone,
                             struct target_facts *ret) {
     (void)service, (void)zone;
-    *ret = (struct target_facts){
-        .result = TARGET_FOREIGN, .words = "edited", .remedy = "repair", .points_to = region};
+    *ret = (struct target_facts){.result = TARGET_FOREIGN,
+                                 .words = "edited",
+                                 .remedy = TARGET_REMEDY_REPAIR,
+                                 .points_to = region};
 }
 
 TEST(test_users_may_be_where_a_zone_points, SHOWN) {
