@@ -34,6 +34,18 @@ LOWEST_CONTRAST = """(() => {
     }));
 })()"""
 
+# The text of the table of services, after the sentence in `if_active_died` was reworded.
+REWORDED_TABLE = """(async () => {
+    const { serviceTable } = await import("./page/services.js");
+    let answer;
+    do {
+        answer = await fetch("page/group");
+    } while (answer.status === 202); // the node is still making the document
+    const group = await answer.json();
+    group.services.forEach((service) => { service.if_active_died = "reworded"; });
+    return serviceTable(group.services, group.services, group, 2000).textContent;
+})()"""
+
 
 @pytest.fixture(scope="module")
 def browser(tmp_path_factory):
@@ -83,6 +95,8 @@ def look_before(tab):
     tab.wait_for("h1", "All is well with all 2 services.")
     tab.wait_for(row("nocturnal"), "serves 12 copies, takes writes", "ready 2 copies", "would ask for approval")
     tab.wait_for('[data-key="Runbooks"]', "backup", "restart", "has not run yet")
+    reworded = tab.run(REWORDED_TABLE)
+    assert "ready" in reworded and "would ask for approval" in reworded and "reworded" not in reworded
     check_looks(tab)
 
 
