@@ -22,6 +22,7 @@
 struct latch_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
+    const struct reach_watch *reach;
     uint32_t service; /* the index of the service that is being tested */
     struct driver_target target;
     char service_name[NAME_SIZE]; /* the name of that service, in case the spec changes */
@@ -72,6 +73,14 @@ static void on_checks(void *context, const struct error *error, const struct lat
     end_turn(watch);
 }
 
+static void read_checks_if_leader(struct latch_watch *watch) {
+    if (watch->poller.leads) {
+        latch_read_checks(watch->drivers[KIND_LATCH], &watch->target.latch, on_checks, watch);
+    } else {
+        end_turn(watch);
+    }
+}
+
 static void on_writable(void *context, const struct error *error, const char *denial) {
     struct latch_watch *watch = context;
     if (watch->poller.is_closing) {
@@ -83,11 +92,7 @@ static void on_writable(void *context, const struct error *error, const char *de
     (void)TEXT_COPY(reading->write_error, error != NULL    ? error->message
                                           : denial != NULL ? denial
                                                            : "");
-    if (!watch->poller.leads) {
-        end_turn(watch);
-        return;
-    }
-    latch_read_checks(watch->drivers[KIND_LATCH], &watch->target.latch, on_checks, watch);
+    read_checks_if_leader(watch);
 }
 
 static void read_next_latch(struct poller *poller) {
@@ -108,7 +113,11 @@ static void read_next_latch(struct poller *poller) {
     poller_begin_request(poller);
     (void)TEXT_COPY(watch->service_name, state->services[watch->service].name);
     target_of_latch(state, watch->service, state->services[watch->service].active, &watch->target);
-    driver_test_write(watch->drivers[KIND_LATCH], &watch->target, on_writable, watch);
+    if (reach_watch_find_latch_test(watch->reach, watch->service) != NULL) {
+        read_checks_if_leader(watch);
+    } else {
+        driver_test_write(watch->drivers[KIND_LATCH], &watch->target, on_writable, watch);
+    }
 }
 
 /* --- the complete reading of one latch --- */
@@ -273,20 +282,35 @@ static void forget_readings(struct poller *poller) {
 }
 
 struct latch_watch *latch_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT]) {
+                                       struct driver *const drivers[TARGET_KIND_COUNT],
+                                       const struct reach_watch *reach) {
     static const struct poller_ops ops = {.poll = read_next_latch, .reset = forget_readings};
     struct latch_watch *watch = poller_create(sizeof *watch, &ops, options);
     memcpy(watch->drivers, drivers, sizeof watch->drivers);
+    watch->reach = reach;
     return watch;
+}
+
+const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t service,
+                                    uint64_t *ret_tested_ms) {
+    const struct reach_record *tested = reach_watch_find_latch_test(watch->reach, service);
+    if (tested != NULL) {
+        *ret_tested_ms = tested->began_ms;
+        return tested->failures > 0 ? tested->cause : "";
+    }
+    const struct latch_reading *own =
+        latch_watch_find(watch, poller_state(&watch->poller)->services[service].name);
+    *ret_tested_ms = own == NULL ? 0 : own->write_ms;
+    return own == NULL ? "" : own->write_error;
 }
 
 uint64_t latch_watch_unwritable(const struct latch_watch *watch) {
     const struct state *state = poller_state(&watch->poller);
     uint64_t bits = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        const struct latch_reading *reading = latch_watch_find(watch, state->services[s].name);
-        bool is_denied = spec_has_latch(&state->spec.services[s]) && reading != NULL &&
-                         reading->write_error[0] != '\0';
+        uint64_t tested_ms;
+        bool is_denied = spec_has_latch(&state->spec.services[s]) &&
+                         latch_watch_write_error(watch, s, &tested_ms)[0] != '\0';
         bits |= is_denied ? UINT64_C(1) << s : 0;
     }
     return bits;

@@ -380,6 +380,19 @@ void reach_watch_compare_report(struct reach_watch *watch, const struct report *
     }
 }
 
+const struct reach_record *reach_watch_find_latch_test(const struct reach_watch *watch,
+                                                       uint32_t service) {
+    const struct target_path *listed =
+        poller_has_current_spec(&watch->poller) ? watch->paths : NULL;
+    for (; listed != NULL; listed = listed->next) {
+        bool has_result = listed->route.due_ms != 0 || listed->route.failures > 0;
+        if (listed->kind == KIND_LATCH && listed->service == service && has_result) {
+            return &listed->route;
+        }
+    }
+    return NULL;
+}
+
 void reach_watch_add_to_report(struct reach_watch *watch, struct report *report) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     update_list(watch, poller_state(&watch->poller));

@@ -87,11 +87,8 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
     const struct noctuad *node = context;
     const struct spec_service *spec = &node->state->spec.services[service];
     const struct latch_reading *reading = latch_watch_find(node->latch_watch, spec->name);
-    *ret = (struct latch_facts){.are_pairs = true,
-                                .is_armed = true,
-                                .write_error = "",
-                                .checks_problem = "",
-                                .checks_error = ""};
+    *ret = (struct latch_facts){
+        .are_pairs = true, .is_armed = true, .checks_problem = "", .checks_error = ""};
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         const struct inspection *found =
             inspector_find(node->inspector, spec->name, spec->zones[z].id);
@@ -102,9 +99,8 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
                                          text_equal(found->check_id, reading->move_id));
         ret->is_armed = ret->is_armed && follows && found->is_armed;
     }
+    ret->write_error = latch_watch_write_error(node->latch_watch, service, &ret->write_ms);
     if (reading != NULL) {
-        ret->write_ms = reading->write_ms;
-        ret->write_error = reading->write_error;
         ret->checks_ms = reading->checks_ms;
         ret->checks_problem = reading->checks_problem;
         ret->checks_error = reading->checks_error;

@@ -33,8 +33,8 @@ void node_begin_pollers(struct noctuad *node) {
         {POLLER(node->inspector), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
         /* Reads how many copies (such as pods) of each service run in each region. */
         {POLLER(node->capacity_watch), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
-        /* Tests that this node may write each latch. On the leader, also reads the latch's Route 53
-         * health checks. */
+        /* Tests that this node may write the latches that reach_watch doesn't test. On the leader,
+         * also reads the latch's Route 53 health checks. */
         {POLLER(node->latch_watch),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED, .first_ms = 2000}},
         /* Reads what name servers answer, and the Route 53 health checks of the DNS records. */

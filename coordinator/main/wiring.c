@@ -344,7 +344,7 @@ static enum error_code start_pollers(struct noctuad *node, struct error *error) 
     reach_watch_drivers(node->reach_watch, watched);
     node->inspector = inspector_create(&options, watched);
     node->capacity_watch = capacity_watch_create(&options, watched);
-    node->latch_watch = latch_watch_create(&options, node->drivers);
+    node->latch_watch = latch_watch_create(&options, node->drivers, node->reach_watch);
     node->dns_watch = dns_watch_create(&options, node->drivers);
     node->observer.cloudwatch = cloudwatch_checks_create(&options, node->aws, node->entropy);
     node->backup_watch = backup_watch_create(&options, node->aws);

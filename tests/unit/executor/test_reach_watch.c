@@ -1,5 +1,5 @@
 /* A node's tests of its routes: how many there are, when they come, and what its report says. */
-#include "poller/reach_record.h"
+#include "executor/latch_watch.h"
 #include "executor/reach_watch.h"
 
 #include "executor_test.h"
@@ -217,6 +217,48 @@ TEST(test_a_latch_that_may_not_be_written, WATCHED) {
     assert_int_equal(node.report.route_count, 1);
     assert_int_equal(node.report.routes[0].kind, ROUTE_LATCH);
     assert_string_equal(node.report.routes[0].cause, "AccessDenied");
+}
+
+/* Runs a follower's latch watch through all services once. Returns the latches it can't write. */
+static uint64_t watch_latches_once(void) {
+    const struct poller_options options = {
+        .clock = &node.clock, .proposer = {.state = state_of}, .every_ms = EVERY_MS};
+    struct latch_watch *latches = latch_watch_create(&options, node.drivers, node.watch);
+    poller_begin(POLLER(latches),
+                 &(struct poller_schedule){.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT});
+    for (uint32_t s = 0; s < node.group.state->spec.service_count; s++) {
+        poller_run(POLLER(latches));
+        while (node.asked_count > 0) {
+            answer_last();
+        }
+    }
+    uint64_t unwritable = latch_watch_unwritable(latches);
+    poller_destroy(POLLER(latches));
+    return unwritable;
+}
+
+/* The two latches share a bucket, and so a network path. The right to write may differ by object.
+ */
+TEST(test_each_latch_is_tested_once, WATCHED) {
+    struct spec *spec = spec_of_services(2, false);
+    spec_add_latch(spec);
+    spec->services[1].latch = spec->services[0].latch;
+    begin(spec);
+    node.may_not_write = true;
+    pass_s(1);
+    assert_int_equal(node.looks, 1);
+    assert_int_equal(watch_latches_once(), 3);
+    assert_int_equal(node.looks, 2);
+}
+
+/* Below feature level 3 the reach watch doesn't run. */
+TEST(test_a_latch_is_tested_without_the_reach_watch, WATCHED) {
+    struct spec *spec = spec_example();
+    spec_add_latch(spec);
+    begin(spec);
+    node.may_not_write = true;
+    assert_int_equal(watch_latches_once(), 1);
+    assert_int_equal(node.looks, 1);
 }
 
 /* Every service learns of its failure, also beyond the room in a report. */

@@ -1,7 +1,8 @@
-/* Watches the latches. Every node tests whether it may write each latch's S3 object. The leader
- * also reads the latch's Route 53 health checks, to learn whether Route 53's checkers can read the
- * object. (The object's content and the DNS records are read by inspector.h instead.) The findings
- * are shown to people, and never block a move.
+/* Watches the latches. Every node must know whether it may write each latch's S3 object.
+ * reach_watch.h tests that for one latch of each bucket, and this poller tests the other latches.
+ * The leader also reads the latch's Route 53 health checks, to learn whether Route 53's checkers
+ * can read the object. (The object's content and the DNS records are read by inspector.h instead.)
+ * The findings are shown to people, and never block a move.
  *
  * This header also offers latch_watch_survey, which reads everything about one latch for
  * `noctuactl dns prepare`. */
@@ -14,7 +15,7 @@
 #include "base/buffer.h"
 #include "core/state.h"
 #include "driver/latch.h"
-#include "poller/poller.h"
+#include "executor/reach_watch.h"
 
 /* The last findings about one service's latch. */
 struct latch_reading {
@@ -51,11 +52,16 @@ struct latch_watch;
 
 /* Creates the poller (poller/poller.h). The caller closes the drivers. */
 struct latch_watch *latch_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT]);
+                                       struct driver *const drivers[TARGET_KIND_COUNT],
+                                       const struct reach_watch *reach);
 /* Returns a bitmask, by index in the spec, of the services whose latch object this node couldn't
  * write in its last test. */
 uint64_t latch_watch_unwritable(const struct latch_watch *watch);
-/* Returns NULL if the service's latch wasn't tested yet. */
+/* Returns why this node can't write the service's latch, or "" if it can or hasn't tried yet. Sets
+ * *ret_tested_ms to the CLOCK_BOOTTIME of the last test, or to 0 if there was none. */
+const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t service,
+                                    uint64_t *ret_tested_ms);
+/* Returns this poller's own findings about the service's latch, or NULL if it has none yet. */
 const struct latch_reading *latch_watch_find(const struct latch_watch *watch, const char *service);
 
 /* Called once, and never from inside latch_watch_survey. If something couldn't be read, `error`

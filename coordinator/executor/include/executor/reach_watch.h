@@ -11,6 +11,7 @@
 #include "core/policy.h"
 #include "driver/driver.h"
 #include "poller/poller.h"
+#include "poller/reach_record.h"
 
 /* A node waits this long, multiplied by the number of nodes, between two tests of DNS zones. So all
  * nodes together send Route 53 at most four tests a second. While a service moves, the regular
@@ -41,6 +42,11 @@ void reach_watch_drivers(struct reach_watch *watch, struct driver *ret[TARGET_KI
  * reports. A follower calls it with the leader's report, and sets `of_leader`. */
 void reach_watch_compare_report(struct reach_watch *watch, const struct report *report,
                                 bool of_leader);
+/* Returns the results of the network path whose test tries to write this service's latch. Returns
+ * NULL if there is no such path, or if it has no result yet. Services that share a bucket and a
+ * role share a path, and its test writes the latch of only one of them. */
+const struct reach_record *reach_watch_find_latch_test(const struct reach_watch *watch,
+                                                       uint32_t service);
 /* Adds two kinds of network paths to report->routes: the paths that fail on this node, and the
  * paths that fail on the leader but that tests have proved to work on this node. */
 void reach_watch_add_to_report(struct reach_watch *watch, struct report *report);
