@@ -1,10 +1,13 @@
+/* Keeps track of `noctuactl evacuate`: which services are in the region, whose move may begin next,
+ * and what became of each move. The functions read the group's JSON answers, and do no I/O (see
+ * evacuation.h). */
 #include "evacuation.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "views.h"
 #include "commands.h"
@@ -19,9 +22,10 @@ void evacuation_finish(struct evacuation *evacuation) {
     *evacuation = (struct evacuation){0};
 }
 
-/* --- what holds a service --- */
+/* --- why a service can't move --- */
 
-/* What the group's status says of the service, or of all of them, with a command; else NULL. */
+/* Returns the concern in `status` that has this word and a command, and is about the service or
+ * about all services. Returns NULL if there is none. */
 static const json_t *find_concern(const json_t *status, const char *word, const char *service) {
     const json_t *concerns = json_object_get(status, "concerns");
     for (size_t i = 0; i < json_array_size(concerns); i++) {
@@ -69,7 +73,8 @@ static void skip_refused(struct evacuee *evacuee, const struct evacuation_answer
         return;
     }
     join_lines(failing, ", ", why, sizeof why);
-    /* A veto or a pause is ended, not skipped. Its gate has the concern's name. */
+    /* If the only failing gate is a veto or a pause, advise ending it rather than skipping the
+     * gate. The concern with that command has the same name as the gate. */
     const json_t *held = find_concern(answer->status, why, evacuee->name);
     const char *command =
         held != NULL ? field_text(held, "command") : offered_move(answer->document);
@@ -78,7 +83,7 @@ static void skip_refused(struct evacuee *evacuee, const struct evacuation_answer
 
 /* --- plans, and moves that begin --- */
 
-/* "3 -> 12, 2 -> 6": copies of what is scaled. */
+/* Notes how the plan changes the number of replicas of each capacity: "3 -> 12, 2 -> 6". */
 static void take_capacity(struct evacuee *evacuee, const json_t *plan) {
     const json_t *steps = json_object_get(plan, "steps");
     evacuee->capacity[0] = '\0';
@@ -92,7 +97,7 @@ static void take_capacity(struct evacuee *evacuee, const json_t *plan) {
     }
 }
 
-/* How far the member that is promoted was behind. */
+/* Notes the replication lag of the MongoDB member that the plan would promote. */
 static void take_lag(struct evacuee *evacuee, const json_t *plan) {
     const json_t *loss = json_object_get(plan, "loss");
     char lag[CELL_SIZE];
@@ -128,7 +133,8 @@ struct evacuee *evacuation_next(const struct evacuation *evacuation) {
     uint32_t moving = 0;
     for (uint32_t i = 0; i < evacuation->count; i++) {
         struct evacuee *evacuee = &evacuation->evacuees[i];
-        /* One whose step waits for something that is broken holds nobody up. */
+        /* A move that is stuck (`why` is set) doesn't count towards EVACUATE_AT_ONCE, so that it
+         * doesn't delay the other services. */
         moving += evacuee->state == EVACUEE_MOVING && evacuee->why[0] == '\0';
         next = next == NULL && evacuee->state == EVACUEE_WAITS ? evacuee : next;
     }
@@ -137,7 +143,7 @@ struct evacuee *evacuation_next(const struct evacuation *evacuation) {
 
 /* --- what the group's status shows --- */
 
-/* The service's open or last move, if that leads out of the region; else NULL. */
+/* Returns the service's open or last move if it leads out of the region, and otherwise NULL. */
 static const json_t *move_out(const struct evacuation *evacuation, const json_t *row) {
     const json_t *move = json_object_get(row, "move");
     const char *kind = field_text(move, "kind");
@@ -151,20 +157,8 @@ static bool is_open(const json_t *move) {
     return move != NULL && !text_equal(field_text(move, "phase"), "ended");
 }
 
-/* NULL: no memory. */
-static struct evacuee *add(struct evacuation *evacuation) {
-    size_t size = (evacuation->count + 1) * sizeof *evacuation->evacuees;
-    struct evacuee *grown = realloc(evacuation->evacuees, size);
-    if (grown == NULL) {
-        return NULL;
-    }
-    uint32_t place = evacuation->count++;
-    evacuation->evacuees = grown;
-    grown[place] = (struct evacuee){.state = EVACUEE_WAITS, .told = EVACUEE_WAITS, .place = place};
-    return &grown[place];
-}
-
-/* Shortest RTO first, and those of the same as in the spec. */
+/* Orders services by their recovery time objective (RTO), shortest first. Services with the same
+ * RTO keep their order in the spec. */
 static int compare(const void *left, const void *right) {
     const struct evacuee *a = left;
     const struct evacuee *b = right;
@@ -183,10 +177,15 @@ static struct evacuee *find(const struct evacuation *evacuation, const char *nam
 
 static struct evacuee *add_row(struct evacuation *evacuation, const json_t *row) {
     const char *name = field_text(row, "name");
-    struct evacuee *evacuee = add(evacuation);
-    if (evacuee == NULL) {
-        return NULL;
+    struct evacuee *grown = allocate_zeroed((evacuation->count + 1) * sizeof *grown);
+    for (uint32_t i = 0; i < evacuation->count; i++) {
+        grown[i] = evacuation->evacuees[i];
     }
+    free(evacuation->evacuees);
+    evacuation->evacuees = grown;
+    uint32_t place = evacuation->count++;
+    struct evacuee *evacuee = &grown[place];
+    *evacuee = (struct evacuee){.state = EVACUEE_WAITS, .told = EVACUEE_WAITS, .place = place};
     evacuee->rto_ms = field_is_null(row, "rto_ms") ? UINT64_MAX : field_u64(row, "rto_ms");
     (void)TEXT_COPY(evacuee->name, name);
     if (evacuation->is_listed) {
@@ -195,7 +194,8 @@ static struct evacuee *add_row(struct evacuation *evacuation, const json_t *row)
     return evacuee;
 }
 
-/* Its move has ended, or goes no further until a person acts. False: neither is known. */
+/* Skips the service, and returns true, if `status` says that its move ended between two regions or
+ * has stopped until a person acts. */
 static bool skip_stopped(struct evacuee *evacuee, const json_t *status) {
     static const char *const words[] = {"HALF MOVED", "STOPPED"};
     for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
@@ -213,7 +213,8 @@ static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t
     if (skip_stopped(evacuee, status)) {
         return;
     }
-    /* An undo is the service's last move, and its own result would read as success. */
+    /* If Noctua has undone the move, the undo is the service's last move. Don't show the undo's
+     * result, because "done" would suggest that the service has left the region. */
     if (text_equal(field_text(move, "turn"), "undo")) {
         (void)TEXT_COPY(why, "its new region was down, so Noctua undoes the move");
     } else {
@@ -275,7 +276,7 @@ static void take_left(const struct evacuation *evacuation, struct evacuee *evacu
     }
 }
 
-/* The region serves it still. */
+/* Updates a service that is still active in the evacuated region. */
 static void take_there(struct evacuee *evacuee, const json_t *move, const json_t *row,
                        const json_t *status) {
     bool is_down = text_equal(field_text(row, "verdict"), "down");
@@ -284,7 +285,9 @@ static void take_there(struct evacuee *evacuee, const json_t *move, const json_t
     bool lapsed = was_moved && !is_open(move) && text_equal(field_text(move, "result"), "lapsed");
     evacuee->fails_over = is_down;
     if (((prepares && is_down) || lapsed) && evacuee->tries < EVACUATE_TRIES) {
-        /* A failover takes the switchover's place; or nothing was sent. */
+        /* Request the move again. Either the region died while a switchover was still waiting for
+         * replicas, so a failover must replace it, or the move was dropped before it changed
+         * anything. */
         evacuee->state = EVACUEE_WAITS;
     } else if (is_open(move)) {
         evacuee->state = EVACUEE_MOVING;
@@ -304,7 +307,8 @@ static void take_row(const struct evacuation *evacuation, struct evacuee *evacue
     if (evacuee->is_there) {
         take_there(evacuee, move, row, status);
     } else {
-        /* A failover that has taken the move's place begins in another region. */
+        /* If users are still in the region, follow the service's current move wherever it begins. A
+         * failover from another region may have replaced the move out of this one. */
         move = evacuee->has_users ? json_object_get(row, "move") : move;
         take_left(evacuation, evacuee, move, row, status);
     }
@@ -323,22 +327,17 @@ static void take_row(const struct evacuation *evacuation, struct evacuee *evacue
     }
 }
 
-bool evacuation_take_status(struct evacuation *evacuation, const json_t *status) {
+void evacuation_take_status(struct evacuation *evacuation, const json_t *status) {
     const json_t *services = json_object_get(status, "services");
     const json_t *regions = json_object_get(status, "regions");
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *row = json_array_get(services, i);
         struct evacuee *evacuee = find(evacuation, field_text(row, "name"));
         bool is_there = text_equal(field_text(row, "active"), evacuation->region);
-        if (evacuee == NULL && !is_there && !has_users(evacuation, row) &&
-            !is_open(move_out(evacuation, row))) {
-            continue;
+        if (evacuee != NULL || is_there || has_users(evacuation, row) ||
+            is_open(move_out(evacuation, row))) {
+            take_row(evacuation, evacuee == NULL ? add_row(evacuation, row) : evacuee, row, status);
         }
-        evacuee = evacuee == NULL ? add_row(evacuation, row) : evacuee;
-        if (evacuee == NULL) {
-            return false;
-        }
-        take_row(evacuation, evacuee, row, status);
     }
     for (size_t i = 0; i < json_array_size(regions); i++) {
         const json_t *region = json_array_get(regions, i);
@@ -350,10 +349,9 @@ bool evacuation_take_status(struct evacuation *evacuation, const json_t *status)
         qsort(evacuation->evacuees, evacuation->count, sizeof *evacuation->evacuees, compare);
     }
     evacuation->is_listed = true;
-    return true;
 }
 
-/* --- how far it is --- */
+/* --- the progress of the evacuation --- */
 
 uint32_t evacuation_count(const struct evacuation *evacuation, enum evacuee_state state) {
     uint32_t count = 0;

@@ -1,4 +1,4 @@
-// Builds elements, and brings the page in line with them. Text only ever becomes a text node.
+// Builds elements, and updates the page to match them. Text always becomes a text node, so it can't inject markup.
 
 /** @typedef {Node | string | false | null | undefined} Part */
 /** @typedef {Part | Part[]} Content */
@@ -100,7 +100,8 @@ function identity(node) {
     return node instanceof HTMLElement ? `${node.nodeName} ${node.dataset.key ?? ""}` : node.nodeName;
 }
 
-/** The reader opens and closes folds, so `open` stays. @param {HTMLElement} old @param {HTMLElement} fresh */
+/** The attribute `open` is left alone, because the reader opens and closes folds.
+ * @param {HTMLElement} old @param {HTMLElement} fresh */
 function updateAttributes(old, fresh) {
     for (const key of new Set([...old.getAttributeNames(), ...fresh.getAttributeNames()])) {
         const value = fresh.getAttribute(key);

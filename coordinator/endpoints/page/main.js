@@ -49,7 +49,7 @@ function summaryParts(group) {
     return group.summary_parts ?? { statement: group.summary, purpose: null, command: null };
 }
 
-/** The group's sentence. Its command stands with its concern, if it has one. @param {Group} group */
+/** Draws the group's summary. Its command is left out if a concern below shows the same. @param {Group} group */
 function headline(group) {
     const { statement, purpose, command } = summaryParts(group);
     const isBelow = group.concerns.some((concern) => concernCommand(concern).command === command);
@@ -172,5 +172,5 @@ addEventListener("hashchange", () => {
     scrollTo(0, 0);
 });
 addEventListener("resize", draw);
-setInterval(() => groupSource.ageMs > OLD_MS && draw(), 1000); // a request that hangs draws nothing
+setInterval(() => groupSource.ageMs > OLD_MS && draw(), 1000); // shows the page's age while a request hangs
 follow();

@@ -33,7 +33,7 @@ function stepTitle(step) {
 }
 
 /**
- * Where each step lies on the axis. A step that has not begun lies behind the steps that it needs.
+ * Where each step lies on the axis. A step that has not begun is placed after the steps that it needs.
  * @param {Operation} operation @param {number} beganAt @param {number} nowMs since then
  */
 function spansOf(operation, beganAt, nowMs) {
@@ -125,7 +125,7 @@ export function operationOrigin(operation, now) {
         !operation.automatic && operation.reason && `“${operation.reason}”`]);
 }
 
-/** The first open operation has its chart; a region's other services are folded.
+/** Draws the chart of the first open operation, and folds the others away.
  * @param {Service[]} services @param {number} now */
 export function openOperations(services, now) {
     const open = services.flatMap(({ name, operation }) => (operation === null ? [] : [{ name, operation }]));

@@ -17,12 +17,12 @@ export function duration(ms) {
     return `${amount}\u00a0${unit}`;
 }
 
-/** How long something took that has ended. @param {number} ms */
+/** The duration of something that has ended, at least 0.1 s. @param {number} ms */
 export function took(ms) {
     return duration(Math.max(ms, 100));
 }
 
-/** For a time that is still running: tenths would flicker. @param {number} ms */
+/** A duration in whole seconds, for one that still grows: its tenths would flicker. @param {number} ms */
 export function wholeDuration(ms) {
     return duration(Math.floor(ms / SECOND) * SECOND);
 }
@@ -77,7 +77,8 @@ export function isMove(kind) {
     return kind === "failover" || kind === "switchover";
 }
 
-/** "undone" says more than the result "half-moved". @param {{result: string | null, ending: string | null}} move */
+/** Says how a move ended. Prefers its `ending`, such as "undone", which says more than a result such as "half-moved".
+ * @param {{result: string | null, ending: string | null}} move */
 export function resultWords({ result, ending }) {
     const words = { "ended": "ended by Noctua", "gave-way": "gave way to the next operation" };
     return Object.entries(words).find(([word]) => word === ending)?.[1] ?? ending ?? result;

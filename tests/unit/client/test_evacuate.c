@@ -460,7 +460,7 @@ static void look_at(struct evacuation *evacuation, const char *active, const cha
         "name", "shop", "active", active, "state", "moving", "move", "kind", "failover", "phase",
         "running", "from", from, "to", to, "users_may_be_in", EAST, "course", "held", is_held,
         "text", "The move waits", "command", "noctuactl explain shop");
-    assert_true(evacuation_take_status(evacuation, status));
+    evacuation_take_status(evacuation, status);
     json_decref(status);
 }
 
@@ -496,7 +496,7 @@ static bool is_empty_with(const char *state, const char *phase, const char *also
         "shop", "active", WEST, "state", state, "users_may_be_in", also_in, WEST, "move", "kind",
         "failover", "phase", phase, "from", WEST, "concerns", "word", concern, "service", "shop");
     evacuation_init(&evacuation, EAST);
-    assert_true(evacuation_take_status(&evacuation, status));
+    evacuation_take_status(&evacuation, status);
     bool is_empty = evacuation_is_empty(&evacuation);
     evacuation_finish(&evacuation);
     json_decref(status);
@@ -518,7 +518,7 @@ static bool is_empty_for_older_nodes(const char *state, const char *phase, const
                                "kind", "failover", "phase", phase, "from", EAST, "concerns", "word",
                                concern, "service", "shop", "command", "noctuactl explain shop");
     evacuation_init(&evacuation, EAST);
-    assert_true(evacuation_take_status(&evacuation, status));
+    evacuation_take_status(&evacuation, status);
     bool is_empty = evacuation_is_empty(&evacuation);
     evacuation_finish(&evacuation);
     json_decref(status);
@@ -548,7 +548,7 @@ TEST(test_a_service_that_left_users_behind_is_skipped_with_a_reason) {
                       EAST, WEST, "concerns", "word", services[i].concern, "service", "shop",
                       "text", "zone Z1 is wrong", "command", "noctuactl repair shop");
         evacuation_init(&evacuation, EAST);
-        assert_true(evacuation_take_status(&evacuation, status));
+        evacuation_take_status(&evacuation, status);
         assert_false(evacuation_is_empty(&evacuation));
         assert_int_equal(evacuation.evacuees[0].state, EVACUEE_SKIPPED);
         assert_string_equal(evacuation.evacuees[0].why, services[i].why);
