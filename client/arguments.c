@@ -7,12 +7,11 @@
 #include "base/saved_text.h"
 #include "base/text.h"
 #include "commands.h"
-#include "option_table.h"
 
 #define OPTION_NAME_SIZE 32
 
-/* Finds an option as getopt does: by its whole name, or by a unique beginning. *ret_count: how many
- * options begin that way. */
+/* Finds an option as getopt does: by its whole name, or by a unique beginning. *ret_count gets the
+ * number of options that match. */
 static const struct client_option *find_option(const char *name, size_t length,
                                                uint32_t *ret_count) {
     const struct client_option *found = NULL;
@@ -32,8 +31,8 @@ static const struct client_option *find_option(const char *name, size_t length,
     return found;
 }
 
-/* False: there is no such option, and a suggestion was printed. Without a similar option, getopt
- * complains. */
+/* Handles an unknown option. If a known option is similar, this suggests it and returns false.
+ * Otherwise it returns true, and getopt will complain. */
 static bool complain_of_option(const char *typed, size_t length,
                                const struct client_command *command) {
     char names[OPTION_COUNT][OPTION_NAME_SIZE];
@@ -61,7 +60,8 @@ static void remove_argument(int *argc, char **argv, int at) {
     (*argc)--;
 }
 
-/* "--wait 30" as "--wait=30": getopt leaves the value of an optional argument behind as a word. */
+/* Rewrites "--wait 30" as "--wait=30". The value of --wait is optional, so getopt would take a
+ * separate word for an argument of the command. */
 static void join_wait(int *argc, char **argv, int at, char *joined, size_t size) {
     uint64_t value;
     const char *next = argv[at + 1];
@@ -73,7 +73,7 @@ static void join_wait(int *argc, char **argv, int at, char *joined, size_t size)
     }
 }
 
-/* Behind `runs`, --output without a form means the output of the run's programs. */
+/* After the command `runs`, --output without a form means the output of the run's programs. */
 static bool means_full_output(const struct client_command *command, char *const *argv) {
     const char *next = argv[1] == NULL ? "" : argv[1];
     return text_equal(argv[0], "--output") && command != NULL &&
@@ -81,8 +81,9 @@ static bool means_full_output(const struct client_command *command, char *const 
            !text_equal(next, "json") && !text_equal(next, "yaml");
 }
 
-/* A command that went through a chat or a word processor: "–for" for "--for", curly quotes, which
- * the shell doesn't know, no-break spaces. Only the name of a file may have them. */
+/* A command that was copied from a chat or a word processor may hold characters that only look
+ * right: "–for" for "--for", curly quotes, or no-break spaces. Complains of such a word and returns
+ * false, unless the word is the name of an existing file. */
 static bool complain_of_lookalike(const char *word) {
     enum lookalike kind;
     for (const char *at = word; *at != '\0'; at++) {
@@ -117,7 +118,7 @@ bool arguments_prepare(int *argc, char **argv) {
                 join_wait(argc, argv, i, joined, sizeof joined);
             } else if (count == 1 && option->value != NULL && argv[i][length] == '\0' &&
                        !option->value_is_optional) {
-                i++; /* its value, whatever that looks like */
+                i++; /* skip the option's value, which may look like an option */
             }
         } else if (text_equal(argv[i], "-o")) {
             i++;

@@ -1,5 +1,5 @@
-/* The table of noctuactl's commands, and the commands that are a single request to the group. The
- * longer commands have their own files, which commands.h lists. */
+/* The tables of noctuactl's commands and options, and the commands that are a single request to the
+ * group. The longer commands have their own files. An argument that was left out is NULL. */
 #include "commands.h"
 
 #include <errno.h>
@@ -12,27 +12,18 @@
 #include "base/text.h"
 #include "views.h"
 
-#define LATCH_WITHIN_MS 30000   /* S3 and Route 53 are asked a few questions, one after the other */
-#define ANSWERS_WITHIN_MS 25000 /* a mail server takes its time */
-
-static const char *first(const struct options *options) {
-    return options->argument_count > 0 ? options->arguments[0] : NULL;
-}
-
-static const char *reason_of(const struct options *options) {
-    return options->reason == NULL ? "" : options->reason;
-}
+#define LATCH_WITHIN_MS 30000   /* the leader sends several requests to S3 and Route 53 */
+#define ANSWERS_WITHIN_MS 25000 /* a mail server may be slow */
 
 static int show_status(const struct options *options) {
-    const char *service = first(options);
-    json_t *document = NULL;
-    int status = ask_query_kept(options, service == NULL ? "status" : "service", service, true,
-                                service == NULL ? view_status : view_service, &document);
-    if (status == EXIT_DONE && options->check && status_needs_person(document)) {
-        status = EXIT_STOPPED;
+    const char *service = options->arguments[0];
+    struct answer answer =
+        ask_question(options, service == NULL ? "status" : "service", service, ASK_ANY_NODE);
+    answer_show(options, &answer, service == NULL ? view_status : view_service);
+    if (answer.status == EXIT_DONE && options->check && status_needs_person(answer.document)) {
+        answer.status = EXIT_STOPPED;
     }
-    json_decref(document);
-    return status;
+    return answer_finish(&answer);
 }
 
 #define WATCH_EVERY_S 2
@@ -64,20 +55,20 @@ static int run_status(const struct options *options) {
 }
 
 static int run_explain(const struct options *options) {
-    return ask_query(options, "explain", first(options), true, view_explain);
+    return ask_query(options, "explain", options->arguments[0], ASK_ANY_NODE, view_explain);
 }
 
 static int run_ready(const struct options *options) {
-    return ask_query(options, "ready", first(options), false, view_ready);
+    return ask_query(options, "ready", options->arguments[0], ASK_LEADER, view_ready);
 }
 
 static int run_history(const struct options *options) {
-    return ask_query(options, "history", first(options), true,
+    return ask_query(options, "history", options->arguments[0], ASK_ANY_NODE,
                      options->epoch == 0 ? view_history : view_history_of_move);
 }
 
 static int run_nodes(const struct options *options) {
-    return ask_query(options, "nodes", NULL, true, view_nodes);
+    return ask_query(options, "nodes", NULL, ASK_ANY_NODE, view_nodes);
 }
 
 /* Without a certificate, a user can only ask for the version of this program. */
@@ -89,7 +80,7 @@ static bool lacks_certificate(const struct options *options) {
 
 static void show_own_version(const struct options *options) {
     view_version(NULL, output_for_words(options));
-    output_result(options, json_pack("{ss}", "client_version", NOCTUA_VERSION));
+    output_result(options, json_pack("{ss}", "client_version", NOCTUA_VERSION), NULL);
 }
 
 static int run_version(const struct options *options) {
@@ -97,120 +88,60 @@ static int run_version(const struct options *options) {
         show_own_version(options);
         return EXIT_DONE;
     }
-    int status = ask_query(options, "version", NULL, true, view_version);
+    int status = ask_query(options, "version", NULL, ASK_ANY_NODE, view_version);
     if (status == EXIT_UNREACHABLE) {
         show_own_version(options);
     }
     return status;
 }
 
-static int run_failover(const struct options *options) {
-    return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__FAILOVER, first(options));
+static int run_move(const struct options *options) {
+    return ask_move(options, (Noctua__MoveRequest__Kind)options->command->kind,
+                    options->arguments[0]);
 }
 
-/* A failover's dry run: what it would do, and its hash for --plan-hash. */
+/* Shows a failover's dry run: what it would do, and the hash for --plan-hash. */
 static int run_plan(const struct options *options) {
     if (options->shell) {
         return run_plan_shell(options);
     }
     struct options dry = *options;
     dry.dry_run = true;
-    return ask_move(&dry, NOCTUA__MOVE_REQUEST__KIND__FAILOVER, first(options));
+    return ask_move(&dry, NOCTUA__MOVE_REQUEST__KIND__FAILOVER, options->arguments[0]);
 }
 
-static int run_switchover(const struct options *options) {
-    return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__SWITCHOVER, first(options));
-}
-
-static int run_adopt(const struct options *options) {
-    return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__ADOPT, first(options));
-}
-
-static int send_override(const struct options *options, Noctua__OverrideRequest__Kind kind,
-                         bool end, const char *service, const char *region) {
+/* Sets or ends a veto, a pause or a maintenance. A maintenance names its region first, and holds
+ * for all services unless it names one. */
+static int run_override(const struct options *options) {
     Noctua__OverrideRequest wanted = NOCTUA__OVERRIDE_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
-    wanted.kind = kind;
-    wanted.end = end;
-    wanted.service = (char *)(service == NULL ? "" : service);
-    wanted.region = (char *)region;
-    wanted.for_ms = options->for_ms;
-    wanted.reason = (char *)reason_of(options);
-    request.body_case = NOCTUA__REQUEST__BODY_OVERRIDE;
-    request.override = &wanted;
-    return ask_once(options, &request);
-}
-
-static int override(const struct options *options, Noctua__OverrideRequest__Kind kind, bool end) {
-    if (first(options) == NULL && !options->all) {
-        (void)fprintf(stderr, "noctuactl: name a service, or --all for every one\n");
-        return EXIT_USAGE;
+    if (options->argument_count == 0 && !options->all) {
+        return complain_with(EXIT_USAGE, "name a service, or --all for every one");
     }
-    return send_override(options, kind, end, first(options), "");
+    wanted.kind = (Noctua__OverrideRequest__Kind)options->command->kind;
+    wanted.end = options->command->ends;
+    if (wanted.kind == NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE) {
+        wanted.region = request_text(options->arguments[0]);
+        wanted.service = request_text(options->arguments[1]);
+    } else {
+        wanted.service = request_text(options->arguments[0]);
+    }
+    wanted.for_ms = options->for_ms;
+    wanted.reason = request_text(options->reason);
+    return ask_command(options, &wanted.base, NULL);
 }
 
-/* A region's maintenance: for one service, or for all services in the region. */
-static int maintenance(const struct options *options, bool end) {
-    const char *service = options->argument_count > 1 ? options->arguments[1] : NULL;
-    return send_override(options, NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE, end, service,
-                         first(options));
-}
-
-static int run_maintenance(const struct options *options) {
-    return maintenance(options, false);
-}
-
-static int run_unmaintenance(const struct options *options) {
-    return maintenance(options, true);
-}
-
-static int run_veto(const struct options *options) {
-    return override(options, NOCTUA__OVERRIDE_REQUEST__KIND__VETO, false);
-}
-
-static int run_unveto(const struct options *options) {
-    return override(options, NOCTUA__OVERRIDE_REQUEST__KIND__VETO, true);
-}
-
-static int run_pause(const struct options *options) {
-    return override(options, NOCTUA__OVERRIDE_REQUEST__KIND__PAUSE, false);
-}
-
-static int run_resume(const struct options *options) {
-    return override(options, NOCTUA__OVERRIDE_REQUEST__KIND__PAUSE, true);
-}
-
-static int choose(const struct options *options, Noctua__ChoiceRequest__Kind kind) {
+static int run_choice(const struct options *options) {
     Noctua__ChoiceRequest wanted = NOCTUA__CHOICE_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
-    wanted.kind = kind;
-    wanted.service = (char *)first(options);
+    wanted.kind = (Noctua__ChoiceRequest__Kind)options->command->kind;
+    wanted.service = (char *)options->arguments[0];
     wanted.epoch = options->epoch;
-    wanted.to = (char *)(options->to == NULL ? "" : options->to);
-    wanted.step = (char *)(options->step == NULL ? "" : options->step);
-    wanted.reason = (char *)reason_of(options);
-    request.body_case = NOCTUA__REQUEST__BODY_CHOICE;
-    request.choice = &wanted;
-    return ask_once(options, &request);
+    wanted.to = request_text(options->to);
+    wanted.step = request_text(options->step);
+    wanted.reason = request_text(options->reason);
+    return ask_command(options, &wanted.base, NULL);
 }
 
-static int run_approve(const struct options *options) {
-    return choose(options, NOCTUA__CHOICE_REQUEST__KIND__APPROVE);
-}
-
-static int run_reject(const struct options *options) {
-    return choose(options, NOCTUA__CHOICE_REQUEST__KIND__REJECT);
-}
-
-static int run_cancel(const struct options *options) {
-    return choose(options, NOCTUA__CHOICE_REQUEST__KIND__CANCEL);
-}
-
-static int run_repair(const struct options *options) {
-    return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__REPAIR, first(options));
-}
-
-/* What an admin has to run goes to standard output, and nothing else. */
+/* Prints only the script that an AWS admin has to run, so that it can be piped to a shell. */
 static void view_prepared(const json_t *document, FILE *out) {
     const json_t *lines = json_object_get(document, "script");
     for (size_t i = 0; i < json_array_size(lines); i++) {
@@ -221,38 +152,31 @@ static void view_prepared(const json_t *document, FILE *out) {
 
 static int run_dns_prepare(const struct options *options) {
     Noctua__MoveRequest wanted = NOCTUA__MOVE_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
     struct options patient = *options;
     if (patient.timeout_ms < LATCH_WITHIN_MS) {
         patient.timeout_ms = LATCH_WITHIN_MS;
     }
     wanted.kind = NOCTUA__MOVE_REQUEST__KIND__PREPARE;
-    wanted.service = (char *)first(options);
-    wanted.reason = (char *)reason_of(options);
-    request.body_case = NOCTUA__REQUEST__BODY_MOVE;
-    request.move = &wanted;
-    return ask_shown(&patient, &request, view_prepared);
-}
-
-static int run_mongo_readmit(const struct options *options) {
-    return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__READMIT, first(options));
+    wanted.service = (char *)options->arguments[0];
+    wanted.reason = request_text(options->reason);
+    return ask_command(&patient, &wanted.base, view_prepared);
 }
 
 static int run_capacity(const struct options *options) {
     if (options->standby) {
-        return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__STANDBY, first(options));
+        return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__STANDBY, options->arguments[0]);
     }
     if (options->to != NULL || options->reason != NULL || options->yes || options->dry_run ||
         options->wait || options->skip_count > 0 || options->plan_hash != NULL) {
         (void)fprintf(stderr, "noctuactl: capacity takes these options together with --standby\n");
         return EXIT_USAGE;
     }
-    return ask_query(options, "service", first(options), true, view_capacity);
+    return ask_query(options, "service", options->arguments[0], ASK_ANY_NODE, view_capacity);
 }
 
 /* Releases one step of the open move, or the whole service. */
 static int run_release(const struct options *options) {
-    const char *service = first(options);
+    const char *service = options->arguments[0];
     if (options->service != NULL && service == NULL && options->step == NULL) {
         return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__RELEASE, options->service);
     }
@@ -263,16 +187,13 @@ static int run_release(const struct options *options) {
                       ADVICE(status, "SERVICE"));
         return EXIT_USAGE;
     }
-    return choose(options, NOCTUA__CHOICE_REQUEST__KIND__RELEASE);
+    return run_choice(options);
 }
 
 static int run_resume_automation(const struct options *options) {
     Noctua__ResumeAutomationRequest wanted = NOCTUA__RESUME_AUTOMATION_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
-    wanted.reason = (char *)reason_of(options);
-    request.body_case = NOCTUA__REQUEST__BODY_RESUME_AUTOMATION;
-    request.resume_automation = &wanted;
-    return ask_once(options, &request);
+    wanted.reason = request_text(options->reason);
+    return ask_command(options, &wanted.base, NULL);
 }
 
 static const struct column answer_columns[] = {
@@ -289,7 +210,6 @@ static void view_answers(const json_t *document, FILE *out) {
 
 static int run_notify(const struct options *options) {
     Noctua__NotifyRequest wanted = NOCTUA__NOTIFY_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
     struct options patient = *options;
     if (!options->test) {
         (void)fprintf(stderr, "noctuactl: moves are told by themselves. To send a test message to "
@@ -299,10 +219,8 @@ static int run_notify(const struct options *options) {
     if (patient.timeout_ms < ANSWERS_WITHIN_MS) {
         patient.timeout_ms = ANSWERS_WITHIN_MS;
     }
-    wanted.service = (char *)(options->argument_count > 0 ? options->arguments[0] : "");
-    request.body_case = NOCTUA__REQUEST__BODY_NOTIFY;
-    request.notify = &wanted;
-    return ask_shown(&patient, &request, view_answers);
+    wanted.service = request_text(options->arguments[0]);
+    return ask_command(&patient, &wanted.base, view_answers);
 }
 
 /* A command's list of its own options (options.def). */
@@ -314,107 +232,124 @@ static int run_notify(const struct options *options) {
 
 const struct client_command client_commands[] = {
     {"status", "[SERVICE]", 0, 1, TAKES(OPTION_WATCH, OPTION_WAIT, OPTION_CHECK),
-     "who serves, who leads, what would happen now", run_status},
+     "who serves, who leads, what would happen now", .run = run_status},
     {"explain", "SERVICE", 1, 1, TAKES(OPTION_EPOCH), "why a service moved, or why not: every gate",
-     run_explain},
-    {"watch", "[SERVICE]", 0, 1, TAKES(OPTION_WAIT), "events as they happen", ask_watch},
+     .run = run_explain},
+    {"watch", "[SERVICE]", 0, 1, TAKES(OPTION_WAIT), "events as they happen", .run = ask_watch},
     {"history", "[SERVICE]", 0, 1, TAKES(OPTION_EPOCH, OPTION_LIMIT),
-     "past moves, and the events of one move", run_history},
-    {"nodes", "", 0, 0, NULL, "the group's nodes, and how far each is behind", run_nodes},
+     "past moves, and the events of one move", .run = run_history},
+    {"nodes", "", 0, 0, NULL, "the group's nodes, and how far each is behind", .run = run_nodes},
     {"nodes add", "NODE", 1, 1, TAKES(OPTION_REASON),
-     "add a node; it gets a vote once it has caught up", run_nodes_add},
+     "add a node; it gets a vote once it has caught up", .run = run_nodes_add},
     {"nodes remove", "NODE", 1, 1, TAKES(OPTION_REASON, OPTION_YES), "remove a node from the group",
-     run_nodes_remove},
+     .run = run_nodes_remove},
     {"nodes replace", "OLD NEW", 2, 2, TAKES(OPTION_REASON, OPTION_WAIT),
-     "add NEW, and remove OLD once NEW has a vote", run_nodes_replace},
+     "add NEW, and remove OLD once NEW has a vote", .run = run_nodes_replace},
     {"ready", "SERVICE", 1, 1, TAKES(OPTION_TO), "rehearses a failover (exit 3: it would not work)",
-     run_ready},
+     .run = run_ready},
     {"plan", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_SKIP, OPTION_DEAD, OPTION_SHELL),
-     "what a failover would do now, and the plan's hash", run_plan},
+     "what a failover would do now, and the plan's hash", .run = run_plan},
     {"failover", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO, OPTION_DEAD),
-     "move a service out of its region now", run_failover},
+     "move a service out of its region now", .run = run_move,
+     .kind = NOCTUA__MOVE_REQUEST__KIND__FAILOVER},
     {"switchover", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO),
-     "move a service while both regions are well", run_switchover},
+     "move a service while both regions are well", .run = run_move,
+     .kind = NOCTUA__MOVE_REQUEST__KIND__SWITCHOVER},
     {"evacuate", "REGION", 1, 1, TAKES(MOVE_OPTIONS, OPTION_TO),
-     "move every service out of a region, then set its maintenance", run_evacuate},
+     "move every service out of a region, then set its maintenance", .run = run_evacuate},
     {"capacity", "SERVICE", 1, 1, TAKES(OPTION_STANDBY, PLAN_OPTIONS, OPTION_TO),
-     "what runs in each region, and what a move needs", run_capacity},
+     "what runs in each region, and what a move needs", .run = run_capacity},
     {"run", "SERVICE [RUNBOOK]", 1, 2,
      TAKES(OPTION_REASON, OPTION_YES, OPTION_WAIT, OPTION_DRY_RUN, OPTION_SET),
-     "start a runbook, or list the service's runbooks", run_run},
+     "start a runbook, or list the service's runbooks", .run = run_run},
     {"runs", "[NUMBER]", 0, 1, TAKES(OPTION_FULL_OUTPUT, OPTION_STEP),
-     "runs of runbooks: the open ones and the last", run_runs},
+     "runs of runbooks: the open ones and the last", .run = run_runs},
     {"runs approve", "NUMBER", 1, 1, TAKES(OPTION_REASON, OPTION_STEP), "approve what a run asks",
-     run_runs_approve},
+     .run = run_runs_choice, .kind = NOCTUA__RUN_CHOICE__CHOICE_APPROVE},
     {"runs retry", "NUMBER", 1, 1, TAKES(OPTION_REASON, OPTION_STEP, OPTION_DEAD),
-     "try a run's failed step again", run_runs_retry},
+     "try a run's failed step again", .run = run_runs_choice,
+     .kind = NOCTUA__RUN_CHOICE__CHOICE_RETRY},
     {"runs skip", "NUMBER", 1, 1, TAKES(OPTION_REASON, OPTION_STEP, OPTION_DEAD),
-     "go on with a run's next step", run_runs_skip},
-    {"runs abort", "NUMBER", 1, 1, TAKES(OPTION_REASON, OPTION_STEP), "end a run", run_runs_abort},
+     "go on with a run's next step", .run = run_runs_choice,
+     .kind = NOCTUA__RUN_CHOICE__CHOICE_SKIP},
+    {"runs abort", "NUMBER", 1, 1, TAKES(OPTION_REASON, OPTION_STEP), "end a run",
+     .run = run_runs_choice, .kind = NOCTUA__RUN_CHOICE__CHOICE_ABORT},
     {"report", "[SERVICE]", 0, 1, TAKES(OPTION_SINCE, OPTION_MOVE),
-     "outages against RTO and RPO, backups, drills and runbooks", run_report},
+     "outages against RTO and RPO, backups, drills and runbooks", .run = run_report},
     {"adopt", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO),
-     "take control of a service: add fences, move nothing", run_adopt},
+     "take control of a service: add fences, move nothing", .run = run_move,
+     .kind = NOCTUA__MOVE_REQUEST__KIND__ADOPT},
     {"veto", "[SERVICE]", 0, 1, TAKES(OPTION_FOR, OPTION_REASON, OPTION_ALL), "let no move begin",
-     run_veto},
-    {"unveto", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL), "end a veto", run_unveto},
+     .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__VETO},
+    {"unveto", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL), "end a veto",
+     .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__VETO, .ends = true},
     {"pause", "[SERVICE]", 0, 1, TAKES(OPTION_FOR, OPTION_REASON, OPTION_ALL),
-     "let no move begin; an open move starts no new step", run_pause},
-    {"resume", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL), "end a pause", run_resume},
+     "let no move begin; an open move starts no new step", .run = run_override,
+     .kind = NOCTUA__OVERRIDE_REQUEST__KIND__PAUSE},
+    {"resume", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL), "end a pause",
+     .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__PAUSE, .ends = true},
     {"maintenance", "REGION [SERVICE]", 1, 2, TAKES(OPTION_FOR, OPTION_REASON),
-     "ignore a region's failures; move nothing there", run_maintenance},
+     "ignore a region's failures; move nothing there", .run = run_override,
+     .kind = NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE},
     {"unmaintenance", "REGION [SERVICE]", 1, 2, TAKES(OPTION_REASON), "end a region's maintenance",
-     run_unmaintenance},
+     .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE, .ends = true},
     {"approve", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_EPOCH, OPTION_REASON),
-     "approve the move or the undo that mode advise proposes", run_approve},
+     "approve the move or the undo that mode advise proposes", .run = run_choice,
+     .kind = NOCTUA__CHOICE_REQUEST__KIND__APPROVE},
     {"reject", "SERVICE", 1, 1, TAKES(OPTION_REASON), "reject the move that mode advise proposes",
-     run_reject},
+     .run = run_choice, .kind = NOCTUA__CHOICE_REQUEST__KIND__REJECT},
     {"cancel", "SERVICE", 1, 1, TAKES(OPTION_EPOCH, OPTION_REASON),
-     "stop the open move between steps", run_cancel},
+     "stop the open move between steps", .run = run_choice,
+     .kind = NOCTUA__CHOICE_REQUEST__KIND__CANCEL},
     {"repair", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS), "write the active region's records again",
-     run_repair},
+     .run = run_move, .kind = NOCTUA__MOVE_REQUEST__KIND__REPAIR},
     {"dns prepare", "SERVICE", 1, 1, TAKES(OPTION_REASON),
      "let a service's traffic move without Route 53's control plane; repeat until it says prepared",
-     run_dns_prepare},
+     .run = run_dns_prepare},
     {"mongo readmit", "SERVICE HOST:PORT", 2, 2, TAKES(PLAN_OPTIONS),
-     "give a left-out member its vote back", run_mongo_readmit},
+     "give a left-out member its vote back", .run = run_move,
+     .kind = NOCTUA__MOVE_REQUEST__KIND__READMIT},
     {"release", "[SERVICE]", 0, 1, TAKES(OPTION_STEP, OPTION_EPOCH, OPTION_SERVICE, PLAN_OPTIONS),
-     "give up a stuck step, or stop managing a service", run_release},
+     "give up a stuck step, or stop managing a service", .run = run_release,
+     .kind = NOCTUA__CHOICE_REQUEST__KIND__RELEASE},
     {"resume-automation", "", 0, 0, TAKES(OPTION_REASON),
-     "turn automation on after nodes' states differed", run_resume_automation},
+     "turn automation on after nodes' states differed", .run = run_resume_automation},
     {"transfer-leader", "[NODE]", 0, 1, TAKES(OPTION_REASON),
-     "make another node the leader (the most up-to-date)", run_transfer_leader},
+     "make another node the leader (the most up-to-date)", .run = run_transfer_leader},
     {"notify", "[SERVICE]", 0, 1, TAKES(OPTION_TEST),
-     "send a test message to everybody who is told of moves", run_notify},
-    {"spec validate", "FILE|DIR", 1, 1, NULL, "check a spec, offline", run_spec_validate},
+     "send a test message to everybody who is told of moves", .run = run_notify},
+    {"spec validate", "FILE|DIR", 1, 1, NULL, "check a spec, offline", .run = run_spec_validate},
     {"spec needs", "FILE|DIR", 1, 1, NULL,
-     "the rights, secrets and hosts that every node needs for a spec, offline", run_spec_needs},
+     "the rights, secrets and hosts that every node needs for a spec, offline",
+     .run = run_spec_needs},
     {"spec apply", "FILE|DIR", 1, 1, TAKES(OPTION_EXPECTED, OPTION_REASON, OPTION_DRY_RUN),
-     "check a spec and apply it to the group", run_spec_apply},
+     "check a spec and apply it to the group", .run = run_spec_apply},
     {"spec get", "", 0, 0, TAKES(OPTION_REVISION), "the group's spec, as it was applied",
-     run_spec_get},
+     .run = run_spec_get},
     {"spec diff", "FILE|DIR", 1, 1, TAKES(OPTION_AGAINST, OPTION_REVISION),
-     "what FILE would change in the group's spec", run_spec_diff},
-    {"spec history", "", 0, 0, NULL, "the applied specs: when, by whom, why", run_spec_history},
+     "what FILE would change in the group's spec", .run = run_spec_diff},
+    {"spec history", "", 0, 0, NULL, "the applied specs: when, by whom, why",
+     .run = run_spec_history},
     {"spec rollback", "", 0, 0, TAKES(OPTION_REVISION, OPTION_REASON, OPTION_YES, OPTION_DRY_RUN),
-     "apply the previous spec (or --revision) again", run_spec_rollback},
-    {"spec schema", "", 0, 0, NULL, "a JSON Schema for specs, for editors and CI", run_spec_schema},
+     "apply the previous spec (or --revision) again", .run = run_spec_rollback},
+    {"spec schema", "", 0, 0, NULL, "a JSON Schema for specs, for editors and CI",
+     .run = run_spec_schema},
     {"pki init", "CLUSTER", 1, 1, TAKES(AUTHORITY_OPTIONS, OPTION_IGNORE_OTHER_PKI),
-     "make a certificate authority", run_pki_init},
+     "make a certificate authority", .run = run_pki_init},
     {"pki issue", "node|user NAME", 2, 2,
      TAKES(AUTHORITY_OPTIONS, OPTION_CLUSTER, OPTION_ROLE, OPTION_OWNER, OPTION_OUT, OPTION_NAME),
-     "issue a certificate", run_pki_issue},
+     "issue a certificate", .run = run_pki_issue},
     {"pki revoke", "SERIAL|FILE", 1, 1,
      TAKES(OPTION_DIRECTORY, OPTION_FORCE, OPTION_IGNORE_OTHER_PKI),
-     "revoke a certificate, and write crl.pem", run_pki_revoke},
+     "revoke a certificate, and write crl.pem", .run = run_pki_revoke},
     {"pki crl", "", 0, 0, TAKES(AUTHORITY_OPTIONS), "write crl.pem again, with a new expiry date",
-     run_pki_crl},
+     .run = run_pki_crl},
     {"completion", "bash|zsh", 1, 3, NULL, "for the shell: source <(noctuactl completion bash)",
-     run_completion},
+     .run = run_completion},
     {"reference", "man|markdown|configuration", 1, 1, NULL,
-     "the manual, from the same tables as this help", run_reference},
-    {"version", "", 0, 0, NULL, "the version of this program and of the group", run_version},
-    {"help", "[COMMAND]", 0, 2, NULL, "what a command does and takes", run_help},
+     "the manual, from the same tables as this help", .run = run_reference},
+    {"version", "", 0, 0, NULL, "the version of this program and of the group", .run = run_version},
+    {"help", "[COMMAND]", 0, 2, NULL, "what a command does and takes", .run = run_help},
 };
 const uint32_t client_command_count = ARRAY_LENGTH(client_commands);
 
@@ -442,4 +377,33 @@ const char *client_unknown_command(const char *words, char text[GUESS_SIZE]) {
                    nearest == NULL ? "" : "; did you mean '", nearest == NULL ? "" : nearest,
                    nearest == NULL ? "" : "'?");
     return text;
+}
+
+const struct client_option client_options[OPTION_COUNT] = {
+#define OPTION(id_, section_, store, name_, value_, ...)                                           \
+    {.id = OPTION_##id_,                                                                           \
+     .section = SECTION_##section_,                                                                \
+     .name = (name_),                                                                              \
+     .value = (value_),                                                                            \
+     .help = __VA_ARGS__},
+#include "options.def"
+#undef OPTION
+};
+
+bool client_lists(const struct client_command *command, enum option_id id) {
+    const enum option_id *listed = command->options;
+    while (listed != NULL && *listed != OPTION_LIST_END) {
+        if (*listed++ == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool client_is_own(const struct client_command *command, const struct client_option *option) {
+    return client_lists(command, option->is_alias ? option->id - 1 : option->id);
+}
+
+bool client_takes(const struct client_command *command, const struct client_option *option) {
+    return option->section == SECTION_EVERYWHERE || client_is_own(command, option);
 }

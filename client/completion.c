@@ -7,13 +7,13 @@
 #include "base/text.h"
 #include "commands.h"
 #include "core/gate.h"
-#include "option_table.h"
 
 #define WORD_SIZE 64
 
 /* --- names in the group --- */
 
-/* A word in capitals of the tables, and where a node's documents have such names. */
+/* For a placeholder in the tables of commands and options, such as SERVICE, this says where the
+ * names are found: in which query's document, in which array, and under which key. */
 static const struct name_source {
     const char *kind, *question, *rows, *key;
 } name_sources[] = {
@@ -31,7 +31,7 @@ static const struct name_source *find_source(const char *kind) {
     return NULL;
 }
 
-/* The shell expands what is printed here, so only plain names are. */
+/* The shell expands what is printed here, so print only numbers and plain names. */
 static void print_rows(const json_t *rows, const char *key) {
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
@@ -44,27 +44,16 @@ static void print_rows(const json_t *rows, const char *key) {
 }
 
 static int print_names(const struct options *options, const struct name_source *source) {
-    Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
-    Noctua__Reply *reply = NULL;
-    json_error_t problem;
-    query.what = (char *)source->question;
-    query.service = (char *)(options->argument_count > 2 ? options->arguments[2] : "");
-    request.body_case = NOCTUA__REQUEST__BODY_QUERY;
-    request.query = &query;
-    int status = ask_for(options, &request, true, &reply);
-    if (reply != NULL) {
-        json_t *document = json_loads(reply->document, 0, &problem);
-        print_rows(json_object_get(document, source->rows), source->key);
-        json_decref(document);
-        noctua__reply__free_unpacked(reply, NULL);
-    }
-    return status;
+    struct answer answer =
+        ask_question(options, source->question, options->arguments[2], ASK_ANY_NODE);
+    print_rows(json_object_get(answer.document, source->rows), source->key);
+    return answer_finish(&answer);
 }
 
 /* --- the tables, as functions that both shells read --- */
 
-/* What is offered for a word of the tables: "SERVICE", "[RUNBOOK]", "FILE|DIR", "bash|zsh". */
+/* Prints the shell code that offers completions for a placeholder, such as "SERVICE", "[RUNBOOK]",
+ * "FILE|DIR" or "bash|zsh". */
 static void print_offer(const char *text, size_t length) {
     char kind[WORD_SIZE];
     size_t brackets = text[0] == '[' ? 1 : 0;
@@ -116,7 +105,7 @@ static void print_next_words(const char *done) {
     }
 }
 
-/* `command` NULL: the words only begin commands. */
+/* `command` is NULL if the words are only the beginning of commands, as "spec" is. */
 static void print_command_case(const char *words, const struct client_command *command) {
     (void)printf("    '%s') offers='", words);
     print_next_words(words);

@@ -1,5 +1,6 @@
-/* One node that answers is enough, whatever the others do. So no node is waited for alone: while
- * one is silent, the next is tried beside it, and the first answer counts. */
+/* Sends a request to the group until a node answers (connection.h). A "line" is the TLS connection
+ * to one address of a node (lines.h). One answering node is enough. So while one node is silent,
+ * the next node is tried as well, and the first answer counts. */
 #include "connection.h"
 
 #include <assert.h>
@@ -8,23 +9,24 @@
 #include <string.h>
 
 #include "base/advice.h"
+#include "base/allocate.h"
 #include "base/clock.h"
 #include "base/entropy.h"
 #include "base/text.h"
+#include "commands.h"
 #include "lines.h"
 #include "net/tls.h"
-#include "streams.h"
 
 #define LOOK_EVERY_MS 25
 #define RETRY_MS 100
 #define LOOKUP_RETRY_MS 1000
 #define NEXT_LINE_MS 250        /* without an answer, the next line is opened (as in RFC 8305) */
-#define QUESTION_ALONE_MS 500   /* a question waits at one node, before another gets it too */
-#define COMMAND_ALONE_MS 3000   /* likewise a command */
-#define SILENT_MS 2000          /* a node that is silent so long doesn't hold up an old answer */
-#define REPLY_DEADLINE_MS 10000 /* one node's answer; then its line is closed */
-#define REPLY_LEAST_MS 1000     /* what was asked may be done: hear what became of it */
-#define WATCH_SILENT_MS 12000   /* a node says something to a watch every 5 s */
+#define QUESTION_ALONE_MS 500   /* then a second node gets the query too */
+#define COMMAND_ALONE_MS 3000   /* then a second node gets the command too */
+#define SILENT_MS 2000          /* a node that is silent this long doesn't delay a stale answer */
+#define REPLY_DEADLINE_MS 10000 /* a line without a reply is closed after this time */
+#define REPLY_LEAST_MS 1000     /* wait this long for a reply, even beyond the timeout */
+#define WATCH_SILENT_MS 12000   /* a node sends a reply to a watch at least every 5 s */
 
 struct connection {
     uv_loop_t loop;
@@ -35,20 +37,20 @@ struct connection {
     uint8_t client_id[16];
     uint64_t sequence; /* of the command */
     uint64_t known_index;
-    uint64_t newest_index; /* that an answer rested on */
+    uint64_t newest_index; /* the highest log index in any answer so far */
     bool knows_index;
     char id[CONNECTION_ID_SIZE];
-    Noctua__Reply *reply; /* the one being looked at */
+    Noctua__Reply *reply; /* the latest reply */
 };
 
-/* One request, until somebody answers. Times are CLOCK_BOOTTIME. */
+/* The state of one request until a node answers it. Times are CLOCK_BOOTTIME. */
 struct call {
     Noctua__Request *request;
     bool allow_stale;
     uint64_t alone_ms, end_ms;
-    uint32_t width;      /* lines that take part, from the first on */
-    uint64_t widened_ms; /* when the last of them began to */
-    struct error told;   /* by a node that doesn't lead */
+    uint32_t width;      /* how many lines are in use, counted from connection.first */
+    uint64_t widened_ms; /* when `width` last grew */
+    struct error told;   /* the last refusal by a node that isn't the leader */
 };
 
 static uint64_t now_ms(void) {
@@ -61,7 +63,7 @@ static void on_timer(uv_timer_t *timer) {
 
 /* Runs the loop until something happens on a line, or the time is over. */
 static void run_for(struct connection *c, uint64_t wait_ms) {
-    uv_update_time(&c->loop); /* a person may have typed since its last turn */
+    uv_update_time(&c->loop); /* the loop's time is old if the user was typing */
     (void)uv_timer_start(&c->timer, on_timer, wait_ms, wait_ms);
     (void)uv_run(&c->loop, UV_RUN_DEFAULT);
     (void)uv_timer_stop(&c->timer);
@@ -86,8 +88,8 @@ static void miss(struct line *line) {
     line->retry_ms = now_ms() + (line->has_address ? RETRY_MS : LOOKUP_RETRY_MS);
 }
 
-/* The answer of a node that doesn't lead and can't pass the request on (an old version can't). It
- * says more than a last attempt that ran out of time. */
+/* Makes an error from the reply of a node that isn't the leader and couldn't pass the request on,
+ * as old versions can't. This error helps the user more than a later timeout does. */
 static void tell_of_leader(const struct line *line, const Noctua__Reply *reply, struct error *ret) {
     const char *leader = reply->leader_name;
     bool another = leader[0] != '\0' && !text_equal(leader, line->node);
@@ -96,7 +98,8 @@ static void tell_of_leader(const struct line *line, const Noctua__Reply *reply, 
                     another ? " to --endpoints" : "");
 }
 
-/* Takes what has happened on the line. True: it has answered, and c->reply is the answer. */
+/* Handles a reply, a failure or a timeout on the line. Returns true if the node has answered;
+ * c->reply is then the answer. */
 static bool look_at(struct connection *c, struct call *call, struct line *line) {
     Noctua__Reply *reply = line->is_asked ? line_take_reply(line) : NULL;
     if (reply != NULL) {
@@ -121,7 +124,8 @@ static bool look_at(struct connection *c, struct call *call, struct line *line) 
     return false;
 }
 
-/* Every line has had its chance to find a leader. */
+/* Whether every line has failed twice or has been silent for some time. Only then is a stale answer
+ * accepted in place of the leader's. */
 static bool has_tried_all(const struct connection *c) {
     uint64_t silent_ms = c->timeout_ms / 2 < SILENT_MS ? c->timeout_ms / 2 : SILENT_MS;
     for (uint32_t i = 0; i < c->lines.count; i++) {
@@ -144,7 +148,7 @@ static bool is_denied_by_all(const struct connection *c) {
     return true;
 }
 
-/* Whether a request that is younger than that waits for its reply. */
+/* Whether a request that was sent less than `within_ms` ago still waits for its reply. */
 static bool has_just_asked(const struct connection *c, uint64_t within_ms) {
     for (uint32_t i = 0; i < c->lines.count; i++) {
         const struct line *line = &c->lines.at[i];
@@ -160,7 +164,7 @@ static void note_try(struct line *line) {
 }
 
 static void open_lines(struct connection *c, struct call *call) {
-    /* All lines begin within a quarter of the time. */
+    /* Open all lines within a quarter of the timeout. */
     assert(c->lines.count > 0);
     uint64_t share_ms = c->timeout_ms / 4 / c->lines.count;
     uint64_t next_ms = share_ms < NEXT_LINE_MS ? share_ms : NEXT_LINE_MS;
@@ -179,7 +183,8 @@ static void open_lines(struct connection *c, struct call *call) {
     }
 }
 
-/* To the open line that was asked longest ago. */
+/* Sends the request on the open line that was asked longest ago, unless another line was asked only
+ * a moment ago. */
 static enum error_code send_next(struct connection *c, const struct call *call,
                                  struct error *error) {
     struct line *next = NULL;
@@ -212,7 +217,8 @@ static void append_endpoints(const struct lines *lines, bool denied, struct erro
     }
 }
 
-/* What each endpoint did, as far as the message has room. Refusals of certificates come first. */
+/* Lists each endpoint's failure, as far as the message has room. Endpoints that refused the
+ * certificate come first. */
 static enum error_code tell_of_endpoints(const struct connection *c, struct error *error) {
     *error = (struct error){is_denied_by_all(c) ? ERROR_DENIED : ERROR_UNAVAILABLE, ""};
     append_endpoints(&c->lines, true, error);
@@ -307,8 +313,9 @@ static bool is_dry_run(const Noctua__Request *request) {
     return request->body_case == NOCTUA__REQUEST__BODY_SPEC_APPLY && request->spec_apply->dry_run;
 }
 
-/* The log takes a command once, however often it comes. But these requests aren't entries of the
- * log, or not only, and take their time. */
+/* Returns how long one node has a request before a second node gets it too. The log applies a
+ * command only once, however often it arrives. The requests listed here are slow and act outside
+ * the log, so they aren't repeated early. */
 static uint64_t alone_ms(const Noctua__Request *request, bool command) {
     switch (request->body_case) {
     case NOCTUA__REQUEST__BODY_MEMBER:
@@ -354,8 +361,8 @@ void connection_next_command(struct connection *c) {
     }
 }
 
-/* The next reply of a series, into c->reply. False: the line has ended, or was silent until then.
- */
+/* Waits for the next reply of a series, and puts it into c->reply. Returns false if the line has
+ * closed, or has stayed silent too long. */
 static bool receive(struct connection *c, struct line *line, uint64_t end_ms) {
     uint64_t silent_ms = now_ms() + WATCH_SILENT_MS;
     end_ms = silent_ms < end_ms ? silent_ms : end_ms;
@@ -426,10 +433,7 @@ static enum error_code parse_id(struct connection *c, const char *id, struct err
 enum error_code connection_create(const char *endpoints, const char *tls, const char *id,
                                   uint64_t timeout_ms, struct connection **ret_connection,
                                   struct error *error) {
-    struct connection *c = calloc(1, sizeof *c);
-    if (c == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
+    struct connection *c = allocate_zeroed(sizeof *c);
     enum error_code code = lines_parse(&c->lines, endpoints, error);
     entropy_system.fill(entropy_system.context, c->client_id, sizeof c->client_id);
     if (code == ERROR_OK && id != NULL) {
@@ -467,7 +471,7 @@ void connection_destroy(struct connection *c) {
     lines_close(&c->lines);
     uv_close((uv_handle_t *)&c->timer, NULL);
     while (uv_run(&c->loop, UV_RUN_DEFAULT) != 0) {
-        /* the end of each line stops the loop */
+        /* each line that closes stops the loop, so run it again */
     }
     (void)uv_loop_close(&c->loop);
     keep_reply(c, NULL);

@@ -1,6 +1,6 @@
-/* `evacuate`: moves every service out of a region, by the same requests as the commands for single
- * moves. Nothing of it is kept but what the group knows: run again, it goes on from there. */
-#include <errno.h>
+/* `evacuate` moves every service out of a region, with the same requests as the commands for single
+ * moves. The command keeps no state of its own. If it is run again, it continues from the group's
+ * status. */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -19,20 +19,19 @@
 
 struct run {
     const struct options *options;
-    struct connection *connection;
+    struct session session;
     struct evacuation evacuation;
-    json_t *status; /* the group's newest one */
+    json_t *status; /* the group's latest status document */
     char reason[REASON_SIZE];
-    char command[ADVICE_SIZE]; /* to go on */
-    bool shows;                /* progress, for people */
-    bool is_screen;
-    int maintenance; /* exit code of its command; -1: not sent */
+    char command[ADVICE_SIZE]; /* the command line that continues the evacuation */
+    bool is_screen;            /* progress is drawn as a table on a terminal */
+    int maintenance;           /* exit code of the maintenance command; -1 if not sent */
 };
 
 /* --- Ctrl-C --- */
 
-/* What the handler writes, on a line of its own. It may come at any moment: one text is written
- * while the other one counts. */
+/* The signal handler prints how far the evacuation is. A signal may come at any moment, so there
+ * are two buffers. `stands` points to the complete one while the other one is rewritten. */
 static char standing[2][1 + EVACUATION_SAID_SIZE];
 static const char *volatile stands;
 
@@ -40,7 +39,7 @@ static void on_signal(int number) {
     const char *text = stands;
     ssize_t written = write(STDERR_FILENO, text, strlen(text));
     (void)written;       /* perhaps the terminal is gone */
-    (void)raise(number); /* once this returns: its action is the default one again */
+    (void)raise(number); /* ends the process after the handler has returned */
 }
 
 static void note_standing(const struct run *run) {
@@ -60,95 +59,79 @@ static void catch_signals(void) {
 /* --- asking and sending --- */
 
 static bool read_status(struct run *run, int *ret_exit) {
-    json_t *status = ask_on(run->connection, "status", "", 0, ret_exit);
+    json_t *status = ask_document(&run->session, "status", "", 0, ret_exit);
     if (status == NULL) {
         return false;
     }
     json_decref(run->status);
     run->status = status;
     if (!evacuation_take_status(&run->evacuation, status)) {
-        (void)fprintf(stderr, "noctuactl: out of memory\n");
-        *ret_exit = EXIT_INTERNAL;
+        *ret_exit = complain_with(EXIT_INTERNAL, "out of memory");
         return false;
     }
     note_standing(run);
     return true;
 }
 
-/* The service's move, or its dry run. False: no answer. */
+/* Requests the service's move, or its dry run. Returns false if no node answered. */
 static bool ask_evacuee(struct run *run, struct evacuee *evacuee, bool dry_run, int *ret_exit) {
     const struct options *options = run->options;
     Noctua__MoveRequest move = NOCTUA__MOVE_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
-    Noctua__Reply *reply = NULL;
-    struct error error = {ERROR_OK, ""};
-    json_error_t problem;
     move.kind = evacuee->fails_over ? NOCTUA__MOVE_REQUEST__KIND__FAILOVER
                                     : NOCTUA__MOVE_REQUEST__KIND__SWITCHOVER;
     move.service = evacuee->name;
-    /* Where to was shown; what else is in the plan may have changed since, and its gates count. */
-    move.to = dry_run ? (char *)(options->to == NULL ? "" : options->to) : evacuee->to;
+    /* The move goes to the region that the user saw. The rest of the plan may have changed since,
+     * so no plan hash is sent. The group still checks the gates. */
+    move.to = dry_run ? request_text(options->to) : evacuee->to;
     move.reason = run->reason;
     move.n_skip = options->skip_count;
     move.skip = (char **)options->skip;
     move.dry_run = dry_run;
-    request.body_case = NOCTUA__REQUEST__BODY_MOVE;
-    request.move = &move;
-    if (!dry_run) {
-        connection_next_command(run->connection);
-        evacuee->tries++;
-    }
-    if (connection_call(run->connection, &request, !dry_run, false, &reply, &error) != ERROR_OK) {
-        *ret_exit = complain(&error);
+    evacuee->tries += !dry_run;
+    struct answer got =
+        session_ask(&run->session, &move.base, dry_run ? ASK_LEADER : ASK_NEXT_COMMAND);
+    if (got.reply == NULL) {
+        *ret_exit = got.status;
         return false;
     }
-    json_t *document = json_loads(reply->document, JSON_DECODE_ANY, &problem);
-    struct evacuation_answer answer = {.exit_code = (int)reply->exit_code,
-                                       .message = text_make_line(reply->message),
-                                       .document = document,
+    struct evacuation_answer answer = {.exit_code = got.status,
+                                       .message = got.message,
+                                       .document = got.document,
                                        .status = run->status,
                                        .dry_run = dry_run};
     evacuation_take_answer(evacuee, &answer);
-    json_decref(document);
-    noctua__reply__free_unpacked(reply, NULL);
+    (void)answer_finish(&got);
     return true;
 }
 
 static bool set_maintenance(struct run *run, int *ret_exit) {
     Noctua__OverrideRequest wanted = NOCTUA__OVERRIDE_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
-    Noctua__Reply *reply = NULL;
-    struct error error = {ERROR_OK, ""};
     wanted.kind = NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE;
     wanted.region = run->evacuation.region;
     wanted.reason = run->reason;
-    request.body_case = NOCTUA__REQUEST__BODY_OVERRIDE;
-    request.override = &wanted;
-    connection_next_command(run->connection);
-    if (connection_call(run->connection, &request, true, false, &reply, &error) != ERROR_OK) {
-        *ret_exit = complain(&error);
+    struct answer answer = session_ask(&run->session, &wanted.base, ASK_NEXT_COMMAND);
+    if (answer.reply == NULL) {
+        *ret_exit = answer.status;
         return false;
     }
-    run->maintenance = (int)reply->exit_code;
-    run->evacuation.in_maintenance = run->maintenance == EXIT_DONE;
-    if (run->maintenance != EXIT_DONE) {
-        (void)fprintf(stderr, "noctuactl: no maintenance of %s: %s\n", run->evacuation.region,
-                      text_make_line(reply->message));
+    if (answer.status != EXIT_DONE) {
+        (void)complain_with(answer.status, "no maintenance of %s: %s", run->evacuation.region,
+                            answer.message);
     }
-    noctua__reply__free_unpacked(reply, NULL);
+    run->maintenance = answer_finish(&answer);
+    run->evacuation.in_maintenance = run->maintenance == EXIT_DONE;
     return true;
 }
 
 /* --- showing --- */
 
 static void show(const struct run *run, view_function view) {
-    json_t *document = evacuation_document(&run->evacuation);
-    output_document(run->options, document, view);
+    output_result(run->options, evacuation_document(&run->evacuation), view);
     (void)fflush(stdout);
-    json_decref(document);
 }
 
-/* What isn't a terminal gets a line where a move begins and where it ends, as `watch` has them. */
+/* A pipe or a file gets one line when a move begins and one when it ends, in the format of
+ * `watch`. */
 static void tell_change(const struct evacuee *evacuee) {
     char now[CLOCK_TEXT_SIZE], took[CELL_SIZE];
     json_t *took_ms = json_integer((json_int_t)evacuee->took_ms);
@@ -190,9 +173,9 @@ static void show_on_screen(const struct run *run) {
 }
 
 static void show_progress(struct run *run) {
-    if (run->shows && run->is_screen) {
+    if (run->is_screen) {
         show_on_screen(run);
-    } else if (run->shows) {
+    } else if (run->options->output == OUTPUT_TABLE) {
         tell_changes(run);
     }
 }
@@ -228,7 +211,7 @@ static bool read_plans(struct run *run, int *ret_exit) {
     return true;
 }
 
-/* Plans and gates of all, and one question. -1: go on. */
+/* Shows the plans of all services, and asks once. Returns -1 to go on, or else the exit code. */
 static int confirm(const struct run *run) {
     const struct options *options = run->options;
     const struct evacuation *evacuation = &run->evacuation;
@@ -256,7 +239,7 @@ static int confirm(const struct run *run) {
     return options->yes || ask_to_type(options, evacuation->region, purpose) ? -1 : EXIT_CANCELLED;
 }
 
-/* Begins as many moves as may be open at once; *ret_any: at least one. */
+/* Begins as many moves as may be open at once. *ret_any tells whether any move began. */
 static bool begin_moves(struct run *run, bool *ret_any, int *ret_exit) {
     struct evacuee *next = evacuation_next(&run->evacuation);
     *ret_any = false;
@@ -265,7 +248,7 @@ static bool begin_moves(struct run *run, bool *ret_any, int *ret_exit) {
             return false;
         }
         if (next->state == EVACUEE_WAITS) {
-            return true; /* the group's state has changed: look first */
+            return true; /* the group's state has changed, so read its status first */
         }
         *ret_any = true;
         next = evacuation_next(&run->evacuation);
@@ -273,7 +256,8 @@ static bool begin_moves(struct run *run, bool *ret_any, int *ret_exit) {
     return true;
 }
 
-/* -1: all is over. */
+/* Begins and follows the moves. Returns -1 once every service has moved or was skipped, or else the
+ * exit code. */
 static int follow(struct run *run) {
     const struct options *options = run->options;
     uint64_t began_ms = clock_boottime_ms(&clock_system);
@@ -283,8 +267,8 @@ static int follow(struct run *run) {
         if (!read_status(run, &status)) {
             return status;
         }
-        /* Maintenance ends suspicions of the region and bars the way back to it, so it waits
-         * until the users of every service have left. */
+        /* A maintenance makes the group ignore the region's failures, and forbids moves back to the
+         * region. So set it only after the users of every service have left. */
         if (evacuation_is_empty(&run->evacuation) && !run->evacuation.in_maintenance &&
             run->maintenance < 0 && !set_maintenance(run, &status)) {
             return status;
@@ -343,17 +327,16 @@ static int evacuate(struct run *run) {
         (void)fprintf(stderr, "%s", stands + 1);
         return status;
     }
-    (void)fputs(run->shows && run->is_screen ? SCREEN_HOME : "", stdout);
+    (void)fputs(run->is_screen ? SCREEN_HOME : "", stdout);
     show(run, view_evacuation);
     return conclude(run);
 }
 
 int run_evacuate(const struct options *options) {
     struct options own = *options;
-    struct run run = {.options = &own, .maintenance = -1};
-    int status = EXIT_INTERNAL;
+    struct run run = {.options = &own, .session = {.options = &own}, .maintenance = -1};
     char skips[REASON_SIZE] = "";
-    own.id = NULL; /* what was begun before shows in the group's status */
+    own.id = NULL; /* the group's status shows what an earlier run began */
     for (uint32_t i = 0; i < options->skip_count; i++) {
         (void)TEXT_APPEND(skips, "%s ", options->skip[i]);
     }
@@ -366,14 +349,10 @@ int run_evacuate(const struct options *options) {
     } else {
         (void)snprintf(run.reason, sizeof run.reason, "evacuation of %s", run.evacuation.region);
     }
-    run.shows = options->output == OUTPUT_TABLE;
-    run.is_screen = isatty(STDOUT_FILENO) != 0;
-    run.connection = ask_connect(&own, &status);
-    if (run.connection != NULL) {
-        status = evacuate(&run);
-    }
+    run.is_screen = options->output == OUTPUT_TABLE && isatty(STDOUT_FILENO) != 0;
+    int status = evacuate(&run);
     json_decref(run.status);
     evacuation_finish(&run.evacuation);
-    connection_destroy(run.connection);
+    session_end(&run.session);
     return status;
 }

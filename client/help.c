@@ -4,14 +4,14 @@
 
 #include "base/text.h"
 #include "commands.h"
-#include "option_table.h"
 
 #define WIDTH 80
 #define TEXT_COLUMN 28 /* where the words about a command or an option begin */
 #define USAGE_SIZE 96
 #define TASK_COMMAND_MAX 12
 
-/* "spec " stands for every command that begins so. A command of no task comes under the last. */
+/* The headings of the help. A pattern that ends in a blank, such as "spec ", stands for every
+ * command that begins so. A command that no row lists comes under the last heading. */
 static const struct task {
     const char *heading;
     const char *commands[TASK_COMMAND_MAX];
@@ -28,7 +28,7 @@ static const struct task {
     {"Other commands", {NULL}},
 };
 
-/* Where an option means something of its own to a command, or to all that begin so. */
+/* Texts that replace an option's general help for one command, or for a pattern of commands. */
 static const struct {
     const char *command;
     enum option_id option;
@@ -55,7 +55,7 @@ static bool stands_for(const char *pattern, const struct client_command *command
 
 /* --- lines --- */
 
-/* Goes on at `column`, and there again in each further line. */
+/* Prints wrapped text. The cursor is at `column` already, and further lines are indented as far. */
 static void print_wrapped(const char *text, size_t column) {
     size_t room = WIDTH - column;
     while (strlen(text) > room) {
@@ -91,7 +91,8 @@ static void print_commands(const char *pattern) {
     }
 }
 
-/* The table's text may begin with the commands that it is for ("history: at most N rows"). */
+/* An option's general help may begin with the command that it is for ("history: at most N rows").
+ * That command's own help leaves this beginning out. */
 static const char *meaning_of(const struct client_option *option,
                               const struct client_command *command) {
     for (size_t i = 0; command != NULL && i < ARRAY_LENGTH(meanings); i++) {

@@ -1,3 +1,4 @@
+/* Parses the endpoints, resolves their names, and keeps a TLS stream to each address (lines.h). */
 #include "lines.h"
 
 #include <stdlib.h>
@@ -130,7 +131,8 @@ static struct line *add_line(struct lines *lines, struct endpoint *endpoint) {
     return line;
 }
 
-/* The addresses of a name may be several nodes, or one node that listens on one of them. */
+/* Each address of a name gets its own line. The addresses may belong to several nodes, or to one
+ * node that listens on only one of them. */
 static void on_resolved(const struct resolver_answer *answer, void *context) {
     struct line *line = context;
     if (answer->error.code != ERROR_OK) {

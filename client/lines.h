@@ -1,5 +1,5 @@
-/* noctuactl's lines to the nodes: one for each address of each endpoint. Nothing here waits. Each
- * event stops the loop, so that its owner looks at the lines again. */
+/* A line is noctuactl's TLS connection to one address of one endpoint. Nothing here blocks. Each
+ * event on a line stops the libuv loop, so that connection.c can look at the lines again. */
 #ifndef CLIENT_LINES_H
 #define CLIENT_LINES_H
 
@@ -32,17 +32,17 @@ struct line {
     enum line_phase phase;
     struct tls_stream *stream;
     struct frame_parser parser;
-    char node[64];                        /* by its certificate; "": not known */
-    struct error failure;                 /* why it ended by itself; the owner resets it */
-    Noctua__Reply *queue[LINE_QUEUE_MAX]; /* came in, not taken yet */
+    char node[64];                        /* the name in the node's certificate, or "" */
+    struct error failure;                 /* why the line failed; connection.c resets this */
+    Noctua__Reply *queue[LINE_QUEUE_MAX]; /* received, and not taken yet */
     uint32_t queue_count;
 
-    /* The owner's. Times are CLOCK_BOOTTIME. */
+    /* connection.c keeps these members. Times are CLOCK_BOOTTIME. */
     bool is_asked;     /* a request waits for its reply */
     uint64_t asked_ms; /* of the last request */
-    uint64_t retry_ms; /* nothing is tried before */
-    uint64_t tried_ms; /* of the first try since its last reply; 0: there was none */
-    uint32_t misses;   /* in the call under way */
+    uint64_t retry_ms; /* the line isn't used again before this time */
+    uint64_t tried_ms; /* the first attempt since the last reply, or 0 */
+    uint32_t misses;   /* failures during the current request */
 };
 
 struct lines {
@@ -57,16 +57,17 @@ struct lines {
 
 /* Fills zeroed lines from "host:port,[address]:port". ERROR_INVALID. */
 enum error_code lines_parse(struct lines *lines, const char *text, struct error *error);
-/* Closes all. Their memory may go when the loop has run out. */
+/* Closes all lines. Their memory may be freed once the loop has nothing left to do. */
 void lines_close(struct lines *lines);
 
-/* Of a closed line: looks the name up, connects. It becomes open, or gets a failure. */
+/* Begins to resolve and connect a closed line. Later the line is open, or its `failure` is set. */
 void line_open(struct line *line);
-/* Drops what has come in, too. A line that isn't connected stays as it is. */
+/* Closes the line if it is connected, and drops the replies that it has received. */
 void line_close(struct line *line);
-/* Of an open line. ERROR_LIMIT, ERROR_NO_MEMORY: no line can send it. Else see `failure`. */
+/* Sends a request on an open line. Returns ERROR_LIMIT or ERROR_NO_MEMORY if no line could send
+ * this request. A failure of this line only sets its `failure`. */
 enum error_code line_send(struct line *line, const Noctua__Request *request, struct error *error);
-/* The oldest reply, which the caller frees; NULL: there is none. */
+/* Returns the oldest reply, which the caller frees, or NULL if there is none. */
 Noctua__Reply *line_take_reply(struct line *line);
 
 #endif

@@ -1,7 +1,6 @@
 /* noctuactl: one command, one answer. */
+#include "commands.h"
 #include "net/pem.h"
-#include "parse.h"
-#include "streams.h"
 
 int main(int argc, char **argv) {
     static struct options options;

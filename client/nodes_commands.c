@@ -1,4 +1,4 @@
-/* Nodes that join, leave, and take another one's place. */
+/* The commands that add, remove and replace nodes, and hand the leadership to another node. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "commands.h"
+#include "core/limits.h"
 #include "views.h"
 
 #define LOOK_EVERY_S 1
@@ -15,13 +16,10 @@
 static int change(const struct options *options, Noctua__MemberRequest__Kind kind,
                   const char *node) {
     Noctua__MemberRequest wanted = NOCTUA__MEMBER_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
     wanted.kind = kind;
     wanted.node = (char *)node;
-    wanted.reason = (char *)(options->reason == NULL ? "" : options->reason);
-    request.body_case = NOCTUA__REQUEST__BODY_MEMBER;
-    request.member = &wanted;
-    return ask_once(options, &request);
+    wanted.reason = request_text(options->reason);
+    return ask_command(options, &wanted.base, NULL);
 }
 
 int run_nodes_add(const struct options *options) {
@@ -54,20 +52,27 @@ static struct seen find(const json_t *document, const char *name) {
     return seen;
 }
 
+/* Returns the leader's document `nodes`, which the caller must release, or NULL. */
+static json_t *fetch_nodes(const struct options *options, int *ret_status) {
+    struct session session = {.options = options};
+    json_t *document = ask_document(&session, "nodes", "", 0, ret_status);
+    session_end(&session);
+    return document;
+}
+
 static int read_node(const struct options *options, const char *name, struct seen *ret) {
-    json_t *document = NULL;
-    int status = ask_document(options, "nodes", &document);
+    int status;
+    json_t *document = fetch_nodes(options, &status);
     *ret = find(document, name);
     json_decref(document);
     return status;
 }
 
-#define REGIONS_NEEDED 3 /* by automatic failover */
-#define VOTERS_LEAST 3   /* the group refuses to become smaller */
+#define VOTERS_LEAST 3 /* the group refuses to become smaller */
 
 /* What the group's regions would be without a node. */
 struct loss {
-    char region[64]; /* that has no other node; "": it has one */
+    char region[64]; /* the node's region if it has no other node, else "" */
     uint32_t regions_left, nodes_left;
 };
 
@@ -102,7 +107,7 @@ static struct loss weigh(const json_t *nodes, const char *name) {
     return loss;
 }
 
-static void complain_of_node(const json_t *document, const char *name) {
+static int complain_of_node(const json_t *document, const char *name) {
     const char *names[NODES_TOLD];
     char words[GUESS_SIZE];
     uint32_t count = 0;
@@ -112,14 +117,15 @@ static void complain_of_node(const json_t *document, const char *name) {
             names[count++] = field_text(json_array_get(nodes, i), "name");
         }
     }
-    (void)fprintf(stderr, "noctuactl: %s\n", guess_sentence("node", name, names, count, words));
+    return complain_with(EXIT_USAGE, "%s", guess_sentence("node", name, names, count, words));
 }
 
-/* Warns when the node is its region's only one; with `asks`, asks for a yes if automatic
- * failover would end. Doesn't ask about a removal that the group refuses anyway. */
+/* Warns if the node is the only one in its region. With `asks`, the user must confirm a removal
+ * that would end automatic failover. There is no question if the group will refuse the removal
+ * anyway. */
 static int remove_node(const struct options *options, const char *name, bool asks) {
-    json_t *document = NULL;
-    int status = ask_document(options, "nodes", &document);
+    int status;
+    json_t *document = fetch_nodes(options, &status);
     struct loss loss = weigh(json_object_get(document, "nodes"), name);
     struct seen node = find(document, name);
     json_decref(document);
@@ -127,7 +133,7 @@ static int remove_node(const struct options *options, const char *name, bool ask
         return status;
     }
     if (loss.region[0] != '\0' && !node.leads && loss.nodes_left >= VOTERS_LEAST) {
-        bool enough = loss.regions_left >= REGIONS_NEEDED;
+        bool enough = loss.regions_left >= VERDICT_REGIONS_MIN;
         (void)fprintf(output_for_words(options),
                       "%s is the only node in %s. Without it the group has nodes in %" PRIu32
                       " regions%s\n",
@@ -135,7 +141,7 @@ static int remove_node(const struct options *options, const char *name, bool ask
                       enough ? "; no node checks from that region any more."
                              : ", and automatic failover needs nodes in 3: nothing would move by "
                                "itself.");
-        bool ends_automation = loss.regions_left + 1 == REGIONS_NEEDED;
+        bool ends_automation = loss.regions_left + 1 == VERDICT_REGIONS_MIN;
         if (asks && ends_automation && !ask_to_type(options, "yes", "remove it")) {
             return EXIT_CANCELLED;
         }
@@ -177,12 +183,9 @@ static int add_and_wait(const struct options *options, const char *name) {
 
 static int hand_over(const struct options *options, const char *to) {
     Noctua__TransferLeaderRequest wanted = NOCTUA__TRANSFER_LEADER_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
     wanted.to = (char *)to;
-    wanted.reason = (char *)(options->reason == NULL ? "" : options->reason);
-    request.body_case = NOCTUA__REQUEST__BODY_TRANSFER_LEADER;
-    request.transfer_leader = &wanted;
-    return ask_once(options, &request);
+    wanted.reason = request_text(options->reason);
+    return ask_command(options, &wanted.base, NULL);
 }
 
 int run_transfer_leader(const struct options *options) {
@@ -194,12 +197,11 @@ int run_transfer_leader(const struct options *options) {
 int run_nodes_replace(const struct options *options) {
     const char *old = options->arguments[0];
     const char *new = options->arguments[1];
-    json_t *document = NULL;
-    int status = ask_document(options, "nodes", &document);
+    int status;
+    json_t *document = fetch_nodes(options, &status);
     struct seen node = find(document, old);
     if (status == EXIT_DONE && !node.is_member) {
-        complain_of_node(document, old);
-        status = EXIT_USAGE;
+        status = complain_of_node(document, old);
     } else if (status == EXIT_DONE && text_equal(old, new)) {
         (void)fprintf(stderr, "noctuactl: the new node needs another name than the old one\n");
         status = EXIT_USAGE;

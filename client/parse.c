@@ -1,7 +1,5 @@
 /* Parses the command line with argp: finds the command (commands.c), checks and stores the value of
  * each option (options.def), and refuses options that the command doesn't take. */
-#include "parse.h"
-
 #include <argp.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,7 +8,7 @@
 
 #include "base/guess.h"
 #include "base/text.h"
-#include "option_table.h"
+#include "commands.h"
 #include "pki/pki.h"
 
 #define TIMEOUT_DEFAULT_MS 10000
@@ -25,7 +23,6 @@
 
 struct parsed {
     struct options options;
-    const struct client_command *command;
     char words[WORDS_SIZE];
     bool given[OPTION_COUNT];
 };
@@ -60,7 +57,7 @@ static void take_argument(struct parsed *parsed, const char *word, struct argp_s
     char longer[2 * sizeof parsed->words];
     char unknown[GUESS_SIZE];
     struct options *options = &parsed->options;
-    const struct client_command *command = parsed->command;
+    const struct client_command *command = parsed->options.command;
     if (options->argument_count < command->most) {
         options->arguments[options->argument_count++] = word;
     } else if (command->most == 0 && is_misspelt(parsed, word)) {
@@ -80,11 +77,12 @@ static void take_word(struct parsed *parsed, const char *word, struct argp_state
                           parsed->words[0] == '\0' ? "" : " ", word);
     const struct client_command *command =
         length < (int)sizeof longer ? client_find_command(longer) : NULL;
-    if (parsed->command != NULL && (command == NULL || parsed->options.argument_count > 0)) {
+    if (parsed->options.command != NULL &&
+        (command == NULL || parsed->options.argument_count > 0)) {
         take_argument(parsed, word, state);
         return;
     }
-    parsed->command = command;
+    parsed->options.command = command;
     memcpy(parsed->words, longer, sizeof longer);
     if (command == NULL && !begins_a_command(longer)) {
         char unknown[GUESS_SIZE];
@@ -204,7 +202,7 @@ static void store_option(enum option_id id, char *value, struct options *options
 }
 
 static void check_arguments(const struct parsed *parsed, struct argp_state *state) {
-    const struct client_command *command = parsed->command;
+    const struct client_command *command = parsed->options.command;
     if (command == NULL) {
         argp_error(state, parsed->words[0] == '\0' ? "which command?" : "'%s' what?",
                    parsed->words);
@@ -239,39 +237,39 @@ static error_t parse_option(int key, char *argument, struct argp_state *state) {
     return ARGP_ERR_UNKNOWN;
 }
 
-/* History keeps overrides with their reason, so they need one. */
-static bool reason_is_missing(const struct parsed *parsed) {
+/* The history records why a person overrode the group, so these commands need --reason. So does any
+ * command but `plan` that skips a gate or declares something dead. */
+static bool reason_is_missing(const struct options *options) {
     static const char *const need[] = {"veto",    "pause",  "maintenance",
                                        "release", "cancel", "reject"};
-    const struct options *options = &parsed->options;
     bool needed = (options->skip_count > 0 || options->dead_count > 0) &&
-                  !text_equal(parsed->command->words, "plan");
+                  !text_equal(options->command->words, "plan");
     for (size_t i = 0; i < ARRAY_LENGTH(need); i++) {
-        needed = needed || text_equal(parsed->command->words, need[i]);
+        needed = needed || text_equal(options->command->words, need[i]);
     }
     return needed && (options->reason == NULL || options->reason[0] == '\0');
 }
 
-static enum exit_code check_options(const struct parsed *parsed) {
-    bool ignores_pki = client_lists(parsed->command, OPTION_IGNORE_OTHER_PKI);
+static int check_options(const struct parsed *parsed) {
+    const struct client_command *command = parsed->options.command;
+    bool ignores_pki = client_lists(command, OPTION_IGNORE_OTHER_PKI);
     for (size_t o = 0; o < OPTION_COUNT; o++) {
         const struct client_option *option = &client_options[o];
         bool ignored = ignores_pki && option->section == SECTION_PKI;
-        if (parsed->given[o] && !ignored && !client_takes(parsed->command, option)) {
-            (void)fprintf(stderr, "noctuactl: %s takes no --%s\n", parsed->command->words,
-                          option->name);
+        if (parsed->given[o] && !ignored && !client_takes(command, option)) {
+            (void)fprintf(stderr, "noctuactl: %s takes no --%s\n", command->words, option->name);
             return EXIT_USAGE;
         }
     }
-    if (parsed->options.markdown && !text_equal(parsed->command->words, "report")) {
+    if (parsed->options.markdown && !text_equal(command->words, "report")) {
         (void)fprintf(stderr,
                       "noctuactl: -o of %s is table, json or yaml; only report has markdown\n",
-                      parsed->command->words);
+                      command->words);
         return EXIT_USAGE;
     }
-    if (reason_is_missing(parsed)) {
+    if (reason_is_missing(&parsed->options)) {
         (void)fprintf(stderr, "noctuactl: %s needs --reason TEXT: it is kept in history\n",
-                      parsed->command->words);
+                      command->words);
         return EXIT_USAGE;
     }
     return EXIT_DONE;
@@ -307,15 +305,16 @@ enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
     }
     run_argp(argc, argv, &parsed);
     if (parsed.options.version) {
-        parsed.command = client_find_command("version");
-        parsed.options.endpoints = ""; /* of this program alone */
+        parsed.options.command = client_find_command("version");
+        parsed.options.endpoints = ""; /* print only this program's version */
     } else if (parsed.options.help) {
         memcpy(words, parsed.words, sizeof words);
-        parsed.command = client_find_command("help");
+        parsed.options.command = client_find_command("help");
         parsed.options.arguments[0] = words;
         parsed.options.argument_count = words[0] == '\0' ? 0 : 1;
     }
     *ret_options = parsed.options;
-    *ret_command = parsed.command;
-    return parsed.options.version || parsed.options.help ? EXIT_DONE : check_options(&parsed);
+    *ret_command = parsed.options.command;
+    return parsed.options.version || parsed.options.help ? EXIT_DONE
+                                                         : (enum exit_code)check_options(&parsed);
 }

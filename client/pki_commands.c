@@ -1,11 +1,9 @@
 /* noctuactl pki: the small certificate authority of a group. Works on files only. */
 #include <stdio.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "commands.h"
 #include "pki/pki.h"
-#include "streams.h"
 
 #define DAYS_CA 3650
 #define DAYS_CERTIFICATE 365
@@ -29,7 +27,8 @@ int run_pki_init(const struct options *options) {
                   "%s/ca.pem  the group's certificate authority for %s; keep %s/ca.key offline\n",
                   pki.directory, pki.cluster, pki.directory);
     output_result(options,
-                  json_pack("{ss+ss}", "file", pki.directory, "/ca.pem", "cluster", pki.cluster));
+                  json_pack("{ss+ss}", "file", pki.directory, "/ca.pem", "cluster", pki.cluster),
+                  NULL);
     return EXIT_DONE;
 }
 
@@ -58,14 +57,16 @@ int run_pki_issue(const struct options *options) {
     streams_note_effect();
     (void)fprintf(output_for_words(options), "%s/%s.pem  serial %s, %u days\n", out, kind, serial,
                   days);
-    output_result(options, json_pack("{ss+++sssI}", "file", out, "/", kind, ".pem", "serial",
-                                     serial, "days", (json_int_t)days));
+    output_result(options,
+                  json_pack("{ss+++sssI}", "file", out, "/", kind, ".pem", "serial", serial, "days",
+                            (json_int_t)days),
+                  NULL);
     return EXIT_DONE;
 }
 
-/* Where the new list is, and what makes it work. */
-static void tell_of_list(const struct options *options, const struct pki *pki,
-                         const struct pki_list *list) {
+/* Says where the new revocation list is, and how to put it into effect. */
+static int tell_of_list(const struct options *options, const struct pki *pki,
+                        const struct pki_list *list) {
     char end[CLOCK_TEXT_SIZE];
     streams_note_effect();
     clock_format_utc((uint64_t)list->end_s * 1000, end);
@@ -75,8 +76,11 @@ static void tell_of_list(const struct options *options, const struct pki *pki,
                   "noctuad\n"
                   "Copy it to every user's directory that has a crl.pem as well.\n",
                   pki->directory, list->revoked, end);
-    output_result(options, json_pack("{ss+sIss}", "file", pki->directory, "/crl.pem", "revoked",
-                                     (json_int_t)list->revoked, "until_at", end));
+    output_result(options,
+                  json_pack("{ss+sIss}", "file", pki->directory, "/crl.pem", "revoked",
+                            (json_int_t)list->revoked, "until_at", end),
+                  NULL);
+    return EXIT_DONE;
 }
 
 int run_pki_revoke(const struct options *options) {
@@ -86,8 +90,7 @@ int run_pki_revoke(const struct options *options) {
     if (pki_revoke(&pki, options->arguments[0], &list, &error) != ERROR_OK) {
         return complain(&error);
     }
-    tell_of_list(options, &pki, &list);
-    return EXIT_DONE;
+    return tell_of_list(options, &pki, &list);
 }
 
 int run_pki_crl(const struct options *options) {
@@ -97,6 +100,5 @@ int run_pki_crl(const struct options *options) {
     if (pki_crl(&pki, options->days, &list, &error) != ERROR_OK) {
         return complain(&error);
     }
-    tell_of_list(options, &pki, &list);
-    return EXIT_DONE;
+    return tell_of_list(options, &pki, &list);
 }

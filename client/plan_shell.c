@@ -1,6 +1,6 @@
 /* noctuactl plan --shell: a move as a script that needs no Noctua. Any one node is enough to print
  * it, also without a quorum. */
-#include <stdlib.h>
+#include <string.h>
 
 #include "base/json.h"
 #include "base/guess.h"
@@ -9,7 +9,7 @@
 #include "commands.h"
 #include "driver/by_hand.h"
 
-/* Too large for the stack. */
+/* What the script is made from: the spec, and the documents of two queries. */
 struct sources {
     struct spec spec;
     struct spec_findings findings;
@@ -18,23 +18,15 @@ struct sources {
 
 static int ask_any_node(const struct options *options, const char *what, const char *service,
                         json_t **ret_document) {
-    Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
-    Noctua__Reply *reply = NULL;
-    query.what = (char *)what;
-    query.service = (char *)service;
-    request.body_case = NOCTUA__REQUEST__BODY_QUERY;
-    request.query = &query;
-    int status = ask_for(options, &request, true, &reply);
-    if (reply == NULL) {
-        return status;
+    struct answer answer = ask_question(options, what, service, ASK_ANY_NODE);
+    *ret_document = json_incref(answer.document);
+    if (answer.document != NULL) {
+        answer.status = EXIT_DONE; /* also without a quorum */
+    } else if (answer.reply != NULL) {
+        answer.status = complain_with(answer.status == EXIT_DONE ? EXIT_INTERNAL : answer.status,
+                                      "%s", answer.message);
     }
-    *ret_document = json_loads(reply->document, 0, NULL);
-    if (*ret_document == NULL) {
-        (void)fprintf(stderr, "noctuactl: %s\n", text_make_line(reply->message));
-    }
-    noctua__reply__free_unpacked(reply, NULL);
-    return *ret_document != NULL ? EXIT_DONE : status == EXIT_DONE ? EXIT_INTERNAL : status;
+    return answer_finish(&answer);
 }
 
 static int read_sources(const struct options *options, struct sources *sources) {
@@ -53,7 +45,8 @@ static int read_sources(const struct options *options, struct sources *sources) 
     return status;
 }
 
-/* --to, else the first of the service's regions that isn't active. NONE_INDEX: said why not. */
+/* Returns the region of --to, or else the service's first region that isn't active. If there is no
+ * such region, this prints why and returns NONE_INDEX. */
 static uint32_t choose_region(const struct options *options, const struct sources *sources,
                               uint32_t service) {
     const struct spec *spec = &sources->spec;
@@ -113,8 +106,7 @@ static int print_script(const struct options *options, const struct sources *sou
     if (document == NULL) {
         return complain(&error);
     }
-    output_document(options, document, view_script);
-    json_decref(document);
+    output_result(options, document, view_script);
     return EXIT_DONE;
 }
 
@@ -124,14 +116,11 @@ int run_plan_shell(const struct options *options) {
                               "config: leave out --skip and --declare-dead\n");
         return EXIT_USAGE;
     }
-    struct sources *sources = calloc(1, sizeof *sources);
-    if (sources == NULL) {
-        return complain(&(const struct error){ERROR_NO_MEMORY, "out of memory"});
-    }
-    int status = read_sources(options, sources);
-    status = status == EXIT_DONE ? print_script(options, sources) : status;
-    json_decref(sources->version);
-    json_decref(sources->service);
-    free(sources);
+    static struct sources sources; /* too large for the stack */
+    memset(&sources, 0, sizeof sources);
+    int status = read_sources(options, &sources);
+    status = status == EXIT_DONE ? print_script(options, &sources) : status;
+    json_decref(sources.version);
+    json_decref(sources.service);
     return status;
 }

@@ -7,7 +7,6 @@
 #include "yaml/spec.h"
 #include "commands.h"
 #include "core/gate.h"
-#include "option_table.h"
 
 static const char *const section_headings[] = {
     [SECTION_EVERYWHERE] = "Everywhere",
@@ -19,8 +18,7 @@ static void print_troff(const char *text) {
     struct buffer troff;
     buffer_init(&troff, 0);
     buffer_append_troff(&troff, text);
-    (void)fputs(troff.data == NULL ? "" : troff.data, stdout);
-    buffer_finish(&troff);
+    output_buffer(&troff, stdout);
 }
 
 static void print_man_command(const struct client_command *command) {
@@ -74,12 +72,13 @@ static void print_man(void) {
                  client_exit_statuses);
 }
 
-/* Lists the gates that hold an operator's move or not, and that `--skip` takes or not. */
+/* Lists one class of gates. `is_manual` selects the gates that also block an operator's move. Among
+ * those, `is_skippable` selects the gates that `--skip` takes. */
 static void print_gates_of(const char *introduction, bool is_manual, bool is_skippable) {
     (void)printf("\n%s\n\n", introduction);
     for (unsigned g = 0; g < GATE_COUNT; g++) {
         enum gate gate = (enum gate)g;
-        bool skips = gate_is_skippable(gate) && gate != GATE_IN_PROGRESS; /* cancel that one */
+        bool skips = gate_is_skippable(gate) && gate != GATE_IN_PROGRESS; /* needs `cancel` */
         if (gate_is_manual(gate) == is_manual && (!is_manual || skips == is_skippable)) {
             (void)printf("- `%s`: %s\n", gate_word(gate), gate_doc(gate));
         }
@@ -144,8 +143,7 @@ static void print_configuration(void) {
     config_print_reference(&text);
     buffer_append_text(&text, "\n");
     spec_print_reference(&text);
-    (void)fputs(text.data == NULL ? "" : text.data, stdout);
-    buffer_finish(&text);
+    output_buffer(&text, stdout);
 }
 
 int run_reference(const struct options *options) {

@@ -7,9 +7,65 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <sys/ioctl.h>
+#include <unistd.h>
 #include <yaml.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
+
+/* --- the terminal --- */
+
+#define WIDTH_MIN 40 /* cutting cells any further makes a table unreadable */
+
+struct screen screen_of(FILE *out) {
+    struct screen screen = {0};
+    struct winsize size;
+    int fd = fileno(out);
+    if (fd < 0 || isatty(fd) == 0) {
+        return screen;
+    }
+    const char *term = getenv("TERM");
+    const char *no_color = getenv("NO_COLOR");
+    screen.colour = (no_color == NULL || no_color[0] == '\0') && term != NULL && term[0] != '\0' &&
+                    !text_equal(term, "dumb");
+    if (ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_col > 0) {
+        screen.width = size.ws_col < WIDTH_MIN ? WIDTH_MIN : size.ws_col;
+        screen.height = size.ws_row;
+    }
+    return screen;
+}
+
+static enum mood screen_mood(const char *result) {
+    static const char *const good[] = {"up", "ok", "pass", "done", "moved", "leader", NULL};
+    static const char *const care[] = {
+        "silent",      "degraded",  "unknown", "confirming", "suspect",       "moving",
+        "vetoed",      "paused",    "skipped", "warning",    "maintenance",   "released",
+        "not-adopted", "cancelled", "lapsed",  "aborted",    "waits for you", "waits for approval",
+        NULL};
+    static const char *const bad[] = {
+        "DOWN",   "down",    "looks-down",        "errors",     "FAIL",
+        "failed", "refused", "stopped",           "half-moved", "blocked",
+        "stays",  "asks",    "records-elsewhere", NULL};
+    static const char *const *const results[] = {
+        [MOOD_GOOD] = good, [MOOD_CARE] = care, [MOOD_BAD] = bad};
+    size_t length = strcspn(result, ":"); /* "blocked: cooldown" */
+    for (enum mood mood = MOOD_GOOD; mood <= MOOD_BAD; mood++) {
+        for (const char *const *word = results[mood]; *word != NULL; word++) {
+            if (strlen(*word) == length && strncmp(*word, result, length) == 0) {
+                return mood;
+            }
+        }
+    }
+    return MOOD_NONE;
+}
+
+const char *screen_colour(enum mood mood) {
+    static const char *const colours[] = {"", "\033[32m", "\033[33m", "\033[1;31m"};
+    return colours[mood];
+}
+
+/* --- tables --- */
 
 void table_init(struct table *table, uint32_t columns) {
     assert(columns > 0 && columns <= TABLE_COLUMN_MAX);
@@ -20,19 +76,13 @@ void table_add(struct table *table, const char *const *cells) {
     size_t count = (size_t)table->columns * (table->rows + 1);
     char **grown = realloc(table->cells, count * sizeof *grown);
     if (grown == NULL) {
-        table->failed = true;
-        return;
+        abort(); /* as base/allocate.h does */
     }
     table->cells = grown;
     char **row = grown + (size_t)table->columns * table->rows;
     for (uint32_t i = 0; i < table->columns; i++) {
         const char *cell = cells[i] == NULL || cells[i][0] == '\0' ? "-" : cells[i];
-        row[i] = strdup(cell);
-        if (row[i] == NULL) {
-            table->failed = true;
-        } else {
-            (void)text_make_line(row[i]);
-        }
+        row[i] = text_make_line(allocate_text(cell));
     }
     table->rows++;
 }
@@ -46,14 +96,14 @@ static size_t cell_width(const char *cell) {
 }
 
 static const char *cell_at(const struct table *table, uint32_t row, uint32_t column) {
-    const char *cell = table->cells[(size_t)row * table->columns + column];
-    return cell == NULL ? "" : cell;
+    return table->cells[(size_t)row * table->columns + column];
 }
 
 #define COLUMN_MIN 6
 #define GAP 2
 
-/* Takes from the widest column until the table fits, or nothing can be taken any more. */
+/* Narrows the widest column until the table fits the screen, or no column is wider than
+ * COLUMN_MIN. */
 static void fit(const struct table *table, unsigned screen_width, size_t *widths) {
     size_t total = GAP * (size_t)(table->columns - 1);
     for (uint32_t i = 0; i < table->columns; i++) {
@@ -72,7 +122,8 @@ static void fit(const struct table *table, unsigned screen_width, size_t *widths
     }
 }
 
-/* The cell, or as much of it as there is room for, with an ellipsis. Returns its width. */
+/* Prints the cell. A cell that is too wide is cut, and ends in an ellipsis. Returns the printed
+ * width. */
 static size_t print_cell(const char *cell, size_t width, FILE *out) {
     if (cell_width(cell) <= width) {
         (void)fputs(cell, out);
@@ -159,6 +210,8 @@ void table_finish(struct table *table) {
     free(table->cells);
     *table = (struct table){.columns = table->columns};
 }
+
+/* --- JSON and YAML --- */
 
 void render_json(const json_t *document, FILE *out) {
     (void)json_dumpf(document, out, JSON_INDENT(2) | JSON_ENCODE_ANY);
@@ -272,14 +325,16 @@ void render_yaml(const json_t *document, FILE *out) {
     yaml_emitter_delete(&emitter);
 }
 
-/* Cleaned where it lies, once: documents are read to be shown. */
+/* --- members of documents --- */
+
+/* The cleaned text replaces the JSON string, so the result lives as long as the document. */
 const char *line_of(json_t *text) {
     const char *value = json_string_value(text);
     if (value == NULL || text_is_line(value)) {
         return value == NULL ? "" : value;
     }
-    char *line = strdup(value);
-    bool cleaned = line != NULL && json_string_set(text, text_make_line(line)) == 0;
+    char *line = allocate_text(value);
+    bool cleaned = json_string_set(text, text_make_line(line)) == 0;
     free(line);
     return cleaned ? json_string_value(text) : "?";
 }

@@ -1,8 +1,6 @@
 /* noctuactl spec: validate works offline; apply and get ask the group. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "base/json.h"
 #include "base/advice.h"
@@ -10,124 +8,100 @@
 #include "base/text.h"
 #include "yaml/spec.h"
 #include "commands.h"
-#include "spec_source.h"
 #include "views.h"
 
-/* Says what is wrong, and returns whether the group would take it. */
-static bool check(const char *path, const struct spec_source *source) {
-    struct spec *spec = calloc(1, sizeof *spec);
-    struct spec_findings *findings = calloc(1, sizeof *findings);
-    bool good = false;
-    if (spec != NULL && findings != NULL) {
-        const char *bytes = source->text.data == NULL ? "" : source->text.data;
-        good = spec_parse(bytes, source->text.size_bytes, path, spec, findings) == ERROR_OK;
-        spec_source_complain(source, findings);
-    }
-    free(findings);
-    free(spec);
-    return good;
-}
+#define REWORDED_SIZE 768
+
+static struct spec checked; /* too large for the stack; only the check's result is used */
 
 int run_spec_validate(const struct options *options) {
-    struct spec_source source;
-    int status = spec_source_read(options->arguments[0], &source);
-    if (status == EXIT_DONE && check(options->arguments[0], &source)) {
+    struct buffer text;
+    int status = spec_read(options->arguments[0], &text, &checked);
+    if (status == EXIT_DONE) {
         (void)fprintf(output_for_words(options), "%s is good\n", options->arguments[0]);
-        output_result(options, json_pack("{sb}", "valid", true));
-    } else if (status == EXIT_DONE) {
-        status = EXIT_USAGE;
+        output_result(options, json_pack("{sb}", "valid", true), NULL);
     }
-    spec_source_finish(&source);
+    buffer_finish(&text);
     return status;
 }
 
-/* The leader found errors in a spec that is good here. Its own advice, `spec validate`, would not
- * help. */
-static bool tell_of_older_leader(const Noctua__Reply *reply, char *words, size_t size) {
-    json_t *document =
-        text_equal(reply->error_code, "SPEC") ? json_loads(reply->document, 0, NULL) : NULL;
-    const json_t *findings = json_object_get(document, "findings");
-    bool found = false;
-    for (size_t i = 0; i < json_array_size(findings) && !found; i++) {
+/* Replaces the answer's message if the leader found errors in a spec that has passed the check
+ * here. The leader advises `spec validate`, which would not help. */
+static void tell_of_older_leader(struct answer *answer, char words[REWORDED_SIZE]) {
+    const json_t *findings = json_object_get(answer->document, "findings");
+    for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *finding = json_array_get(findings, i);
-        found = text_equal(field_text(finding, "severity"), "error");
-        (void)snprintf(
-            words, size,
-            "the leader %s can't read this spec, which is good for noctuactl %s: "
-            "%.320s. If %s runs an older version, upgrade it first; %s shows the versions",
-            reply->leader_name, NOCTUA_VERSION, field_text(finding, "message"), reply->leader_name,
-            ADVICE(nodes));
+        const char *leader = answer->reply->leader_name;
+        if (text_equal(answer->reply->error_code, "SPEC") &&
+            text_equal(field_text(finding, "severity"), "error")) {
+            (void)snprintf(
+                words, REWORDED_SIZE,
+                "the leader %s can't read this spec, which is good for noctuactl %s: "
+                "%.320s. If %s runs an older version, upgrade it first; %s shows the versions",
+                leader, NOCTUA_VERSION, field_text(finding, "message"), leader, ADVICE(nodes));
+            answer->message = text_make_line(words);
+            return;
+        }
     }
-    json_decref(document);
-    return found;
 }
 
-/* `base`: the revision that it replaces; NULL: whichever is there. */
+/* The group applies the text only if `*base` is still its current revision; NULL means any
+ * revision. `is_checked` says that this program has found the text good. */
 static int apply(const struct options *options, const struct buffer *text, const char *name,
                  const char *reason, const uint64_t *base, bool is_checked) {
     Noctua__SpecApplyRequest wanted = NOCTUA__SPEC_APPLY_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
     wanted.text.data = (uint8_t *)(text->data == NULL ? "" : text->data);
     wanted.text.len = text->size_bytes;
     wanted.file_name = (char *)name;
     wanted.expected_index = base == NULL ? 0 : *base;
     wanted.any_index = base == NULL;
     wanted.dry_run = options->dry_run;
-    wanted.reason = (char *)reason;
-    request.body_case = NOCTUA__REQUEST__BODY_SPEC_APPLY;
-    request.spec_apply = &wanted;
-    return is_checked ? ask_reworded(options, &request, tell_of_older_leader)
-                      : ask_once(options, &request);
+    wanted.reason = request_text(reason);
+    char words[REWORDED_SIZE];
+    struct answer answer = ask_once(options, &wanted.base, ASK_COMMAND);
+    if (is_checked) {
+        tell_of_older_leader(&answer, words);
+    }
+    answer_show(options, &answer, NULL);
+    return answer_finish(&answer);
 }
 
 int run_spec_apply(const struct options *options) {
-    struct spec_source source;
-    int status = spec_source_read(options->arguments[0], &source);
-    if (status == EXIT_DONE && check(options->arguments[0], &source)) {
-        status = apply(options, &source.text, options->arguments[0],
-                       options->reason == NULL ? "" : options->reason,
+    struct buffer text;
+    int status = spec_read(options->arguments[0], &text, &checked);
+    if (status == EXIT_DONE) {
+        status = apply(options, &text, options->arguments[0], options->reason,
                        options->has_expected ? &options->expected_index : NULL, true);
-    } else if (status == EXIT_DONE) {
-        status = EXIT_USAGE;
     }
-    spec_source_finish(&source);
+    buffer_finish(&text);
     return status;
 }
 
-static void view_spec(const json_t *document, FILE *out) {
-    (void)fputs(json_member_text(document, "text"), out);
-}
-
-/* A kept revision (0: the current one), or which are kept. NULL: said why, with *ret_exit. */
+/* Returns the document of a revision (0 means the current one), or with `history` the list of kept
+ * revisions. If there is no document, this prints why and returns NULL. *ret_exit gets the exit
+ * code. */
 static json_t *fetch(const struct options *options, uint64_t revision, bool history,
                      int *ret_exit) {
     Noctua__SpecGetRequest get = NOCTUA__SPEC_GET_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
-    Noctua__Reply *reply = NULL;
-    json_t *document = NULL;
     get.index = revision;
     get.history = history;
-    request.body_case = NOCTUA__REQUEST__BODY_SPEC_GET;
-    request.spec_get = &get;
-    *ret_exit = ask_for(options, &request, true, &reply);
-    if (reply != NULL) {
-        json_error_t problem;
-        document = json_loads(reply->document, JSON_DECODE_ANY, &problem);
-        if (document == NULL || reply->message[0] != '\0') {
-            (void)fprintf(stderr, "noctuactl: %s\n",
-                          reply->message[0] == '\0' ? "there is no spec yet"
-                                                    : text_make_line(reply->message));
-        }
-        if (document != NULL && reply->stale && json_object_get(document, "stale") == NULL) {
-            /* A node below feature level 3 doesn't say so in the document. */
-            (void)json_object_set_new(document, "stale", json_true());
-            (void)fputs("noctuactl: no leader answered: this may be out of date\n", stderr);
-        }
-        if (document == NULL && *ret_exit == EXIT_DONE && reply->stale) { /* version 0.3 */
-            *ret_exit = EXIT_UNREACHABLE;
-        }
-        noctua__reply__free_unpacked(reply, NULL);
+    struct answer answer = ask_once(options, &get.base, ASK_ANY_NODE);
+    json_t *document = json_incref(answer.document);
+    bool is_stale = answer.reply != NULL && answer.reply->stale;
+    if (answer.message[0] != '\0') {
+        (void)complain_with(answer.status, "%s", answer.message);
+    } else if (document == NULL && answer.reply != NULL) {
+        (void)complain_with(answer.status, "there is no spec yet");
     }
+    if (document != NULL && is_stale && json_object_get(document, "stale") == NULL) {
+        /* A node below feature level 3 doesn't mark the document as stale. */
+        (void)json_object_set_new(document, "stale", json_true());
+        (void)complain_with(answer.status, "no leader answered: this may be out of date");
+    }
+    if (document == NULL && answer.status == EXIT_DONE && is_stale) {
+        answer.status = EXIT_UNREACHABLE; /* version 0.3 answers so when it has no quorum */
+    }
+    *ret_exit = answer_finish(&answer);
     return document;
 }
 
@@ -137,7 +111,7 @@ int run_spec_get(const struct options *options) {
     if (document != NULL && options->output == OUTPUT_JSON) {
         render_json(document, stdout);
     } else if (document != NULL) {
-        view_spec(document, stdout);
+        (void)fputs(json_member_text(document, "text"), stdout);
     }
     json_decref(document);
     return status;
@@ -154,27 +128,14 @@ int spec_fetch(const struct options *options, struct buffer *ret) {
     return status == EXIT_DONE ? EXIT_REFUSED : status;
 }
 
-int spec_read(const char *path, struct buffer *ret) {
-    struct spec_source source;
-    int status = spec_source_read(path, &source);
-    if (status == EXIT_DONE && source.text.size_bytes > 0) {
-        (void)buffer_append(ret, source.text.data, source.text.size_bytes);
-    }
-    spec_source_finish(&source);
-    return status;
-}
-
 int run_spec_history(const struct options *options) {
     int status = EXIT_INTERNAL;
-    json_t *document = fetch(options, 0, true, &status);
-    if (document != NULL) {
-        output_document(options, document, view_revisions);
-    }
-    json_decref(document);
+    output_result(options, fetch(options, 0, true, &status), view_revisions);
     return status;
 }
 
-/* The newest kept revision, and the one that was asked for, or the one before it. */
+/* Finds the current revision, and the revision to go back to: --revision, or else the previous
+ * one. */
 static int choose_revision(const struct options *options, uint64_t *ret_newest, uint64_t *ret) {
     int status = EXIT_INTERNAL;
     json_t *document = fetch(options, 0, true, &status);
@@ -192,7 +153,8 @@ static int choose_revision(const struct options *options, uint64_t *ret_newest, 
     return status;
 }
 
-/* Says what it would change, and asks. *ret_differences is the caller's. */
+/* Shows what the rollback would change, and asks for confirmation. The caller must release
+ * *ret_differences. */
 static bool may_go(const struct options *options, const struct buffer *from,
                    const struct buffer *to, uint64_t revision, json_t **ret_differences) {
     char name[48];
@@ -210,7 +172,7 @@ static bool may_go(const struct options *options, const struct buffer *from,
     return ask_to_type(options, "yes", purpose);
 }
 
-/* Applies the old text again, with all checks: only the spec goes back. */
+/* Applies an old text as a new revision, with all checks. Nothing but the spec is rolled back. */
 int run_spec_rollback(const struct options *options) {
     struct buffer from;
     struct buffer to;
@@ -243,7 +205,6 @@ int run_spec_schema(const struct options *options) {
     (void)options;
     buffer_init(&text, 0);
     spec_print_schema(&text);
-    (void)fputs(text.data == NULL ? "" : text.data, stdout);
-    buffer_finish(&text);
+    output_buffer(&text, stdout);
     return EXIT_DONE;
 }

@@ -1,10 +1,10 @@
-/* noctuactl spec diff: what one text of a spec says otherwise than another, key by key, so that
- * order, comments and layout don't matter. Offline, but for the group's own text. */
+/* noctuactl spec diff compares two texts of a spec key by key, so that order, comments and layout
+ * don't matter. It needs the group only to fetch the group's own text. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "spec_source.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "yaml/tree.h"
 #include "commands.h"
@@ -14,7 +14,7 @@
 
 struct line {
     char *path, *value;
-    bool is_derived; /* stands in no text; told only where it differs */
+    bool is_derived; /* computed, not written; shown only if both texts have it */
 };
 
 /* A spec as "services.nocturnal.policy.confirm" -> "30s", sorted by path. */
@@ -35,10 +35,8 @@ static void add_line(struct lines *lines, const char *path, const char *value, b
         lines->items = grown;
         lines->room = room;
     }
-    struct line *line = &lines->items[lines->count];
-    *line = (struct line){strdup(path), strdup(value), is_derived};
-    lines->count++;
-    lines->failed = lines->failed || line->path == NULL || line->value == NULL;
+    lines->items[lines->count++] =
+        (struct line){allocate_text(path), allocate_text(value), is_derived};
 }
 
 static void walk(struct lines *lines, const struct yaml_node *node, const char *path) {
@@ -55,7 +53,7 @@ static void walk(struct lines *lines, const struct yaml_node *node, const char *
     for (const struct yaml_node *child = node->first; child != NULL; child = child->next) {
         char below[PATH_SIZE];
         if (child->key != NULL && yaml_says_null(child) && !text_equal(path, "regions")) {
-            continue; /* as if left out; a region is there by its name alone */
+            continue; /* null counts as left out, but a region needs no value */
         }
         int length = child->key != NULL ? snprintf(below, sizeof below, "%s%s%s", path,
                                                    path[0] == '\0' ? "" : ".", child->key->text)
@@ -70,8 +68,8 @@ static bool is_witness(const struct yaml_node *region) {
     return role != NULL && role->kind == YAML_SCALAR && text_equal(role->text, "witness");
 }
 
-/* A service without `targets` moves by the order of `regions`: the one order of keys that counts.
- */
+/* A service without `targets` prefers regions in the order of `regions`. This is the only place
+ * where the order of keys matters, so add a line with that order. */
 static void add_targets(struct lines *lines, const struct yaml_node *service,
                         const struct yaml_node *regions) {
     const struct yaml_node *home =
@@ -118,45 +116,45 @@ static void lines_finish(struct lines *lines) {
     free(lines->items);
 }
 
-/* An exit code. */
+/* Returns an exit code. */
 static int lines_read(const char *name, const struct buffer *text, struct lines *ret) {
-    struct spec_findings *findings = calloc(1, sizeof *findings);
+    struct spec_findings findings;
     struct yaml_tree tree;
-    if (findings == NULL) {
-        return EXIT_INTERNAL;
-    }
-    findings_init(findings, name);
-    int status = EXIT_DONE;
+    findings_init(&findings, name);
     if (yaml_tree_read(text->data == NULL ? "" : text->data, text->size_bytes, SPEC_TEXT_MAX, &tree,
-                       findings) != ERROR_OK) {
-        spec_print_findings(findings);
-        status = EXIT_USAGE;
-    } else {
-        if (tree.root != NULL) {
-            walk(ret, tree.root, "");
-            add_derived(ret, tree.root);
-        }
-        yaml_tree_finish(&tree);
-        if (ret->failed) {
-            (void)fprintf(stderr, "noctuactl: %s: too large, or a key is too long\n", name);
-            status = EXIT_INTERNAL;
-        } else if (ret->count > 0) {
-            qsort(ret->items, ret->count, sizeof ret->items[0], compare_paths);
-        }
+                       &findings) != ERROR_OK) {
+        spec_print_findings(&findings);
+        return EXIT_USAGE;
     }
-    free(findings);
-    return status;
+    if (tree.root != NULL) {
+        walk(ret, tree.root, "");
+        add_derived(ret, tree.root);
+    }
+    yaml_tree_finish(&tree);
+    if (ret->failed) {
+        return complain_with(EXIT_INTERNAL, "%s: too large, or a key is too long", name);
+    }
+    if (ret->count > 0) {
+        qsort(ret->items, ret->count, sizeof ret->items[0], compare_paths);
+    }
+    return EXIT_DONE;
 }
 
-static void add_difference(json_t *differences, const char *path, const char *from,
-                           const char *to) {
-    json_t *row = json_object();
-    (void)json_object_set_new(row, "path", json_string(path));
-    (void)json_object_set_new(row, "from", from == NULL ? json_null() : json_string(from));
-    (void)json_object_set_new(row, "to", to == NULL ? json_null() : json_string(to));
-    (void)json_array_append_new(differences, row);
+/* Adds a row if the two lines of a path differ. One of them is NULL if only one text has the path.
+ */
+static void add_difference(json_t *differences, const struct line *from, const struct line *to) {
+    const struct line *either = from != NULL ? from : to;
+    bool differs =
+        from != NULL && to != NULL ? !text_equal(from->value, to->value) : !either->is_derived;
+    if (differs) {
+        json_t *row =
+            json_pack("{ss ss? ss?}", "path", either->path, "from",
+                      from == NULL ? NULL : from->value, "to", to == NULL ? NULL : to->value);
+        (void)json_array_append_new(differences, row);
+    }
 }
 
+/* Walks through both sorted lists at once, as a merge does. */
 static json_t *compare(const struct lines *from, const struct lines *to) {
     json_t *differences = json_array();
     size_t i = 0;
@@ -165,24 +163,9 @@ static json_t *compare(const struct lines *from, const struct lines *to) {
         int order = i == from->count ? 1
                     : j == to->count ? -1
                                      : strcmp(from->items[i].path, to->items[j].path);
-        if (order < 0) {
-            if (!from->items[i].is_derived) {
-                add_difference(differences, from->items[i].path, from->items[i].value, NULL);
-            }
-            i++;
-        } else if (order > 0) {
-            if (!to->items[j].is_derived) {
-                add_difference(differences, to->items[j].path, NULL, to->items[j].value);
-            }
-            j++;
-        } else {
-            if (!text_equal(from->items[i].value, to->items[j].value)) {
-                add_difference(differences, from->items[i].path, from->items[i].value,
-                               to->items[j].value);
-            }
-            i++;
-            j++;
-        }
+        const struct line *old = order <= 0 ? &from->items[i++] : NULL;
+        const struct line *new = order >= 0 ? &to->items[j++] : NULL;
+        add_difference(differences, old, new);
     }
     return differences;
 }
@@ -224,20 +207,16 @@ int run_spec_diff(const struct options *options) {
     struct buffer to;
     json_t *document = NULL;
     buffer_init(&from, SPEC_TEXT_MAX);
-    buffer_init(&to, SPEC_TEXT_MAX);
-    int status = spec_read(options->arguments[0], &to);
+    int status = spec_read(options->arguments[0], &to, NULL);
     if (status == EXIT_DONE) {
-        status = options->against != NULL ? spec_read(options->against, &from)
+        status = options->against != NULL ? spec_read(options->against, &from, NULL)
                                           : spec_fetch(options, &from);
     }
     if (status == EXIT_DONE) {
         status = spec_compare(options->against != NULL ? options->against : "the group's spec",
                               &from, options->arguments[0], &to, &document);
     }
-    if (document != NULL) {
-        output_document(options, document, spec_view_differences);
-    }
-    json_decref(document);
+    output_result(options, document, spec_view_differences);
     buffer_finish(&from);
     buffer_finish(&to);
     return status;

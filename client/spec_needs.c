@@ -1,13 +1,9 @@
 /* noctuactl spec needs: the rights, secrets and outbound hosts that every node needs for a spec. It
  * works offline. */
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/text.h"
 #include "yaml/spec.h"
 #include "columns.h"
 #include "commands.h"
-#include "spec_source.h"
 #include "driver/needs.h"
 
 /* --- collecting: each need once, in the order of the spec --- */
@@ -17,8 +13,8 @@ struct collection {
     bool failed; /* out of memory */
 };
 
-/* The element of the list that has all of `key`'s members; `key` itself is appended if there is
- * none. Takes `key` over. NULL: out of memory. */
+/* Returns the element of the list that has all of `key`'s members. If there is none, `key` itself
+ * is appended and returned. Takes over the reference to `key`. Returns NULL if memory ran out. */
 static json_t *find_or_append(struct collection *collection, json_t *list, json_t *key) {
     size_t i;
     json_t *element;
@@ -39,7 +35,8 @@ static json_t *find_or_append(struct collection *collection, json_t *list, json_
     return appended ? key : NULL;
 }
 
-/* The object's member of that name; `empty` becomes it if there is none. Takes `empty` over. */
+/* Returns the object's member of that name. A missing member is first set to `empty`. Takes over
+ * the reference to `empty`. */
 static json_t *member_of(json_t *object, const char *name, json_t *empty) {
     if (json_object_get(object, name) == NULL) {
         (void)json_object_set(object, name, empty);
@@ -79,7 +76,7 @@ static json_t *section(const struct collection *collection, const char *name) {
     return json_object_get(collection->document, name);
 }
 
-/* Statements with the same actions share one, with all their resources. */
+/* Needs with the same actions share one IAM statement, which lists all their resources. */
 static void on_aws(void *context, const struct aws_need *need) {
     struct collection *collection = context;
     json_t *identity = find_or_append(collection, section(collection, "aws"),
@@ -212,45 +209,19 @@ static void view_needs(const json_t *document, FILE *out) {
 
 /* --- the command --- */
 
-/* Too large for the stack. */
-struct parsed {
-    struct spec spec;
-    struct notify notify;
-    struct spec_findings findings;
-};
-
-static int show_needs(const struct options *options, const struct spec_source *source,
-                      struct parsed *parsed) {
-    const char *text = source->text.data == NULL ? "" : source->text.data;
-    size_t size_bytes = source->text.size_bytes;
-    enum error_code code =
-        spec_parse(text, size_bytes, options->arguments[0], &parsed->spec, &parsed->findings);
-    spec_source_complain(source, &parsed->findings);
-    if (code != ERROR_OK) {
-        return EXIT_USAGE;
-    }
-    json_t *document = notify_parse(text, size_bytes, &parsed->notify) == ERROR_OK
-                           ? collect(&parsed->spec, &parsed->notify)
-                           : NULL;
-    if (document == NULL) {
-        return complain(&(const struct error){ERROR_NO_MEMORY, "out of memory"});
-    }
-    output_document(options, document, view_needs);
-    json_decref(document);
-    return EXIT_DONE;
-}
-
 int run_spec_needs(const struct options *options) {
-    struct spec_source source;
-    struct parsed *parsed = calloc(1, sizeof *parsed);
-    if (parsed == NULL) {
-        return complain(&(const struct error){ERROR_NO_MEMORY, "out of memory"});
+    static struct spec spec; /* these two are too large for the stack */
+    static struct notify notify;
+    struct buffer text;
+    json_t *document = NULL;
+    int status = spec_read(options->arguments[0], &text, &spec);
+    if (status == EXIT_DONE && notify_parse(text.data, text.size_bytes, &notify) == ERROR_OK) {
+        document = collect(&spec, &notify);
     }
-    int status = spec_source_read(options->arguments[0], &source);
-    if (status == EXIT_DONE) {
-        status = show_needs(options, &source, parsed);
+    if (status == EXIT_DONE && document == NULL) {
+        status = complain_with(EXIT_INTERNAL, "out of memory");
     }
-    spec_source_finish(&source);
-    free(parsed);
+    output_result(options, document, view_needs);
+    buffer_finish(&text);
     return status;
 }

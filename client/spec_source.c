@@ -1,20 +1,41 @@
-#include "spec_source.h"
-
+/* Reads the text of a spec from a file, from standard input ("-"), or from a directory.
+ *
+ * In a directory, one main file has `regions` and any other keys. Every other file holds only
+ * `services`. These are appended to the main file's services, in the order of the files' names. A
+ * mistake in the joined text is reported with the file and line where the user wrote it. */
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 #include "base/saved_text.h"
 #include "base/text.h"
+#include "yaml/spec.h"
 #include "yaml/tree.h"
 #include "commands.h"
 #include "core/limits.h"
 
 #define INDENT_DEFAULT 2
+#define SPEC_FILE_MAX 128 /* in a directory */
+
+/* Where a line of the joined text came from. */
+struct source_line {
+    uint32_t file, line;
+    int32_t shift; /* spaces that were added in front of the line; negative if some were removed */
+};
+
+struct spec_source {
+    struct buffer text;
+    char *names[SPEC_FILE_MAX]; /* of a directory's files */
+    uint32_t file_count;
+    struct source_line *lines; /* NULL if the text is a single file */
+    uint32_t line_count, line_room;
+};
 
 /* One file of a directory. */
 struct part {
@@ -40,12 +61,12 @@ static int read_into(const char *path, struct buffer *ret) {
     if (file != stdin) {
         (void)fclose(file);
     }
-    if (broken || ret->failed) {
-        char words[64];
-        (void)snprintf(words, sizeof words, "larger than %d bytes, as a spec may be",
-                       SPEC_TEXT_MAX);
-        (void)fprintf(stderr, "noctuactl: %s: %s\n", path, broken ? strerror(reason) : words);
-        return EXIT_USAGE;
+    if (broken) {
+        return complain_with(EXIT_USAGE, "%s: %s", path, strerror(reason));
+    }
+    if (ret->failed) {
+        return complain_with(EXIT_USAGE, "%s: larger than %d bytes, as a spec may be", path,
+                             SPEC_TEXT_MAX);
     }
     struct text_flaw flaw;
     if (!saved_text_clean(ret->data, &ret->size_bytes, &flaw)) {
@@ -59,48 +80,43 @@ static int read_into(const char *path, struct buffer *ret) {
     return EXIT_DONE;
 }
 
-void spec_source_complain(const struct spec_source *source, const struct spec_findings *findings) {
+void spec_print_findings(const struct spec_findings *findings) {
     struct buffer words;
     buffer_init(&words, 0);
-    if (source->lines == NULL) {
-        findings_format(findings, &words);
-    }
-    for (uint32_t i = 0; source->lines != NULL && i < findings->count; i++) {
+    findings_format(findings, &words);
+    output_buffer(&words, stderr);
+}
+
+/* Prints findings in a directory's joined text, each with the file and line that it came from. */
+static void print_findings_by_file(const struct spec_source *source,
+                                   const struct spec_findings *findings) {
+    for (uint32_t i = 0; i < findings->count; i++) {
         const struct finding *finding = &findings->items[i];
         const char *severity = finding->severity == FINDING_ERROR ? "error" : "warning";
         bool placed = finding->line > 0 && finding->line <= source->line_count;
         if (!placed) {
-            buffer_append_format(&words, "%s: %s: %s\n", findings->file, severity,
-                                 finding->message);
+            (void)fprintf(stderr, "%s: %s: %s\n", findings->file, severity, finding->message);
             continue;
         }
         const struct source_line *line = &source->lines[finding->line - 1];
         int32_t column = (int32_t)finding->column - line->shift;
-        buffer_append_format(&words, "%s:%" PRIu32 ":%" PRId32 ": %s: %s",
-                             source->names[line->file], line->line, column > 0 ? column : 1,
-                             severity, finding->message);
+        (void)fprintf(stderr, "%s:%" PRIu32 ":%" PRId32 ": %s: %s", source->names[line->file],
+                      line->line, column > 0 ? column : 1, severity, finding->message);
         if (finding->first_line > 0 && finding->first_line <= source->line_count) {
             const struct source_line *first = &source->lines[finding->first_line - 1];
-            buffer_append_format(&words, ": first in %s, line %" PRIu32, source->names[first->file],
-                                 first->line);
+            (void)fprintf(stderr, ": first in %s, line %" PRIu32, source->names[first->file],
+                          first->line);
         }
-        buffer_append_text(&words, "\n");
+        (void)fputc('\n', stderr);
     }
-    if (source->lines != NULL && findings->left_out > 0) {
-        buffer_append_format(&words, "%s: ... and %" PRIu32 " more\n", findings->file,
-                             findings->left_out);
+    if (findings->left_out > 0) {
+        (void)fprintf(stderr, "%s: ... and %" PRIu32 " more\n", findings->file, findings->left_out);
     }
-    (void)fputs(words.data == NULL ? "" : words.data, stderr);
-    buffer_finish(&words);
-}
-
-void spec_print_findings(const struct spec_findings *findings) {
-    spec_source_complain(&(struct spec_source){.lines = NULL}, findings);
 }
 
 /* --- putting parts together --- */
 
-/* Where the next line comes from. */
+/* Records where the next line of the joined text comes from. */
 static void add_origin(struct spec_source *source, uint32_t file, uint32_t line, int32_t shift) {
     if (source->line_count == source->line_room) {
         uint32_t room = source->line_room == 0 ? 256 : 2 * source->line_room;
@@ -123,8 +139,8 @@ static void add_line(struct spec_source *source, const char *text, size_t length
     if (shift > 0 && blank < length) {
         buffer_append_format(&source->text, "%*s", shift, "");
     } else if (shift < 0) {
-        size_t cut = (size_t)-shift < blank ? (size_t)-shift : blank; /* a comment may be further
-                                                                         to the left */
+        size_t cut =
+            (size_t)-shift < blank ? (size_t)-shift : blank; /* a comment may be indented less */
         text += cut;
         length -= cut;
     }
@@ -132,7 +148,8 @@ static void add_line(struct spec_source *source, const char *text, size_t length
     buffer_append_text(&source->text, "\n");
 }
 
-/* `---` and `...`, after which the next file's lines would be another document. */
+/* Whether the line is `---` or `...`. These are left out, because the next file's lines would
+ * otherwise be another YAML document. */
 static bool is_marker(const char *line, size_t length) {
     return length >= 3 && (strncmp(line, "---", 3) == 0 || strncmp(line, "...", 3) == 0) &&
            (length == 3 || line[3] == ' ' || line[3] == '\t');
@@ -167,8 +184,8 @@ static void add_text(struct buffer *line, const struct yaml_node *scalar) {
     buffer_append_text(line, "\"");
 }
 
-/* A value of a form that no lines can be added to, as tools write it (JSON, sorted keys): the same
- * as a block, each key and item on a line. */
+/* Writes a YAML node in block style, with each key and item on its own line. This is for files that
+ * can't be joined line by line, such as JSON, or YAML whose keys a tool has sorted. */
 static void add_node(struct spec_source *source, const struct yaml_node *node, uint32_t file,
                      uint32_t indent) {
     const struct yaml_node *begin = node->key != NULL ? node->key : node;
@@ -195,40 +212,43 @@ static int say(const char *name, const struct yaml_node *node, const char *words
     return EXIT_USAGE;
 }
 
-/* Not in braces, and not behind `? `: it begins with its first key. */
+/* Whether the node is a mapping in plain block style. Such a mapping begins with its first key,
+ * unlike one in braces or after `? `. */
 static bool is_block(const struct yaml_node *node) {
     return node->kind == YAML_MAPPING && node->first != NULL &&
            node->first->key->line == node->line && node->first->key->column == node->column;
 }
 
-/* `services` as lines below their key, to which others can be added, or which can be added. */
+/* Whether the file's services stand on their own lines below the key `services`. Only then can
+ * these lines be joined with those of other files. */
 static bool has_lines(const struct part *part) {
     return is_block(part->tree.root) && is_block(part->services) &&
            part->services->line > part->services->key->line;
 }
 
 static int read_part(const char *name, struct part *part) {
-    struct spec_findings *findings = calloc(1, sizeof *findings);
+    struct spec_findings findings;
     buffer_init(&part->text, SPEC_TEXT_MAX);
-    int status = findings == NULL ? EXIT_INTERNAL : read_into(name, &part->text);
-    if (status == EXIT_DONE) {
-        findings_init(findings, name);
-        const char *text = part->text.data == NULL ? "" : part->text.data;
-        bool good = yaml_tree_read(text, part->text.size_bytes, SPEC_TEXT_MAX, &part->tree,
-                                   findings) == ERROR_OK;
-        if (!good || findings->error_count > 0) {
-            spec_print_findings(findings);
-            status = EXIT_USAGE;
-        } else if (part->tree.root != NULL && part->tree.root->kind == YAML_MAPPING) {
-            part->services = yaml_find_entry(part->tree.root, "services");
-            part->is_main = yaml_find(part->tree.root, "regions") != NULL;
-        }
+    int status = read_into(name, &part->text);
+    if (status != EXIT_DONE) {
+        return status;
     }
-    free(findings);
-    return status;
+    findings_init(&findings, name);
+    const char *text = part->text.data == NULL ? "" : part->text.data;
+    if (yaml_tree_read(text, part->text.size_bytes, SPEC_TEXT_MAX, &part->tree, &findings) !=
+            ERROR_OK ||
+        findings.error_count > 0) {
+        spec_print_findings(&findings);
+        return EXIT_USAGE;
+    }
+    if (part->tree.root != NULL && part->tree.root->kind == YAML_MAPPING) {
+        part->services = yaml_find_entry(part->tree.root, "services");
+        part->is_main = yaml_find(part->tree.root, "regions") != NULL;
+    }
+    return EXIT_DONE;
 }
 
-/* What a file that adds services may hold. */
+/* Checks a file other than the main file. It must have services, and no other key but `version`. */
 static int check_part(const char *name, const struct part *part, const char *main_name) {
     char words[512];
     if (part->services == NULL || part->services->first == NULL) {
@@ -263,7 +283,8 @@ static void add_services(struct spec_source *source, const struct part *part, ui
     }
 }
 
-/* All of the main file, with `services` at its end. Returns how far these are indented. */
+/* Adds the whole main file, with `services` as its last key. Returns the indentation of the
+ * services. */
 static uint32_t add_main(struct spec_source *source, const struct part *part, uint32_t file) {
     const struct yaml_node *root = part->tree.root, *services = part->services;
     bool is_open = services == NULL ||
@@ -324,9 +345,98 @@ static int find_main(const struct spec_source *source, const struct part *parts,
     return found == 1 ? EXIT_DONE : EXIT_USAGE;
 }
 
+/* --- which entries of a directory belong to the spec --- */
+
+#define FOLDER_DEPTH_MAX 3
+#define LOOKED_AT_BYTES 4096
+
+static bool ends_in(const char *name, const char *ending) {
+    const char *dot = strrchr(name, '.');
+    return dot != NULL && strcasecmp(dot, ending) == 0;
+}
+
+/* A filter for scandir. */
+static int is_spec_file(const struct dirent *entry) {
+    const char *name = entry->d_name;
+    return name[0] != '.' && (ends_in(name, ".yaml") || ends_in(name, ".yml"));
+}
+
+/* Whether the entry is neither hidden nor an editor's backup. */
+static int is_shown(const struct dirent *entry) {
+    const char *name = entry->d_name;
+    return name[0] != '.' && name[0] != '#' && name[strlen(name) - 1] != '~';
+}
+
+static bool has_services(const char *path) {
+    char text[LOOKED_AT_BYTES + 2] = "\n";
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return false;
+    }
+    text[1 + fread(text + 1, 1, LOOKED_AT_BYTES, file)] = '\0';
+    (void)fclose(file);
+    return strstr(text, "\nservices:") != NULL || text_starts_with(text, "\n\xef\xbb\xbfservices:");
+}
+
+/* Whether the file's name ("api.yaml.txt") or its text suggests a spec. The text of a Markdown file
+ * doesn't count, because a manual may quote a spec. */
+static bool looks_like_spec(const char *path, const char *name) {
+    return ends_in(name, ".json") || strcasestr(name, ".yaml") != NULL ||
+           strcasestr(name, ".yml") != NULL || (!ends_in(name, ".md") && has_services(path));
+}
+
+static bool folder_holds_spec(const char *path, unsigned depth);
+
+/* Returns advice about an entry that seems to hold part of a spec, or NULL for any other entry. */
+static const char *cure_for(const char *folder, const char *name, unsigned depth) {
+    char path[PATH_MAX];
+    struct stat about;
+    if (snprintf(path, sizeof path, "%s/%s", folder, name) >= (int)sizeof path ||
+        stat(path, &about) != 0) {
+        return NULL;
+    }
+    if (S_ISDIR(about.st_mode)) {
+        return depth < FOLDER_DEPTH_MAX && folder_holds_spec(path, depth + 1)
+                   ? "folders aren't read; move its .yaml files up, if they belong to the spec"
+                   : NULL;
+    }
+    return S_ISREG(about.st_mode) && looks_like_spec(path, name)
+               ? "only .yaml files are read; let its name end in .yaml, if it belongs to the spec"
+               : NULL;
+}
+
+static bool folder_holds_spec(const char *path, unsigned depth) {
+    DIR *folder = opendir(path);
+    if (folder == NULL) {
+        return false;
+    }
+    const struct dirent *entry = readdir(folder);
+    while (entry != NULL && !(is_shown(entry) && cure_for(path, entry->d_name, depth) != NULL)) {
+        entry = readdir(folder);
+    }
+    bool holds = entry != NULL;
+    (void)closedir(folder);
+    return holds;
+}
+
+/* Warns of each entry that isn't read but may hold a service. */
+static void warn_of_left_out(const char *path) {
+    struct dirent **entries = NULL;
+    int count = scandir(path, &entries, is_shown, alphasort);
+    for (int i = 0; i < count; i++) {
+        const char *name = entries[i]->d_name;
+        const char *cure = is_spec_file(entries[i]) ? NULL : cure_for(path, name, 0);
+        if (cure != NULL) {
+            (void)fprintf(stderr, "%s/%s: warning: left out: %s\n", path, name, cure);
+        }
+        free(entries[i]);
+    }
+    free((void *)entries);
+}
+
 static int list(const char *path, struct spec_source *source) {
     struct dirent **entries = NULL;
-    int count = scandir(path, &entries, spec_directory_reads, alphasort);
+    int count = scandir(path, &entries, is_spec_file, alphasort);
     int status = EXIT_DONE;
     if (count < 0) {
         (void)fprintf(stderr, "noctuactl: %s: %s\n", path, strerror(errno));
@@ -348,10 +458,10 @@ static int list(const char *path, struct spec_source *source) {
 }
 
 static int read_directory(const char *path, struct spec_source *source) {
-    struct part *parts = calloc(SPEC_FILE_MAX, sizeof *parts);
+    struct part parts[SPEC_FILE_MAX] = {0};
     uint32_t main = 0;
-    int status = parts == NULL ? EXIT_INTERNAL : list(path, source);
-    spec_directory_tell_left_out(path);
+    int status = list(path, source);
+    warn_of_left_out(path);
     for (uint32_t i = 0; status == EXIT_DONE && i < source->file_count; i++) {
         status = read_part(source->names[i], &parts[i]);
     }
@@ -362,28 +472,39 @@ static int read_directory(const char *path, struct spec_source *source) {
                       SPEC_TEXT_MAX);
         status = EXIT_USAGE;
     }
-    for (uint32_t i = 0; parts != NULL && i < source->file_count; i++) {
+    for (uint32_t i = 0; i < source->file_count; i++) {
         yaml_tree_finish(&parts[i].tree);
         buffer_finish(&parts[i].text);
     }
-    free(parts);
     return status;
 }
 
-int spec_source_read(const char *path, struct spec_source *ret) {
-    struct stat about;
+static int parse(const char *path, const struct spec_source *source, struct spec *ret) {
+    struct spec_findings findings;
+    const char *text = source->text.data == NULL ? "" : source->text.data;
     memset(ret, 0, sizeof *ret);
-    buffer_init(&ret->text, SPEC_TEXT_MAX);
-    if (!text_equal(path, "-") && stat(path, &about) == 0 && S_ISDIR(about.st_mode)) {
-        return read_directory(path, ret);
+    enum error_code code = spec_parse(text, source->text.size_bytes, path, ret, &findings);
+    if (source->lines == NULL) {
+        spec_print_findings(&findings);
+    } else {
+        print_findings_by_file(source, &findings);
     }
-    return read_into(path, &ret->text);
+    return code == ERROR_OK ? EXIT_DONE : EXIT_USAGE;
 }
 
-void spec_source_finish(struct spec_source *source) {
-    buffer_finish(&source->text);
-    for (uint32_t i = 0; i < source->file_count; i++) {
-        free(source->names[i]);
+int spec_read(const char *path, struct buffer *ret_text, struct spec *ret_spec) {
+    struct spec_source source = {0};
+    struct stat about;
+    buffer_init(&source.text, SPEC_TEXT_MAX);
+    bool is_directory = !text_equal(path, "-") && stat(path, &about) == 0 && S_ISDIR(about.st_mode);
+    int status = is_directory ? read_directory(path, &source) : read_into(path, &source.text);
+    if (status == EXIT_DONE && ret_spec != NULL) {
+        status = parse(path, &source, ret_spec);
     }
-    free(source->lines);
+    for (uint32_t i = 0; i < source.file_count; i++) {
+        free(source.names[i]);
+    }
+    free(source.lines);
+    *ret_text = source.text;
+    return status;
 }

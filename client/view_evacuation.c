@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "render.h"
 #include "views.h"
 
 /* An RTO is written as in the spec: "15m". */
@@ -80,7 +79,9 @@ struct shown {
     size_t begin, end, seen;
 };
 
-/* What is left out first: who has left long ago, then who comes last. */
+/* Chooses which rows to leave out if there is room for only `room` rows. States lose rows in the
+ * order of `states`. The first state (services that have moved) loses its first rows, and each
+ * other state loses its last rows. */
 static void choose_rows(const json_t *services, size_t room, struct shown states[], size_t count) {
     size_t total = json_array_size(services);
     for (size_t i = 0; i < count; i++) {

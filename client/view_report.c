@@ -14,7 +14,7 @@ struct page {
     bool markdown;
 };
 
-/* A paragraph. It begins with our words, and may go on with a user's. */
+/* Prints a paragraph. It may quote a user's text, but must not begin with it. */
 __attribute__((format(printf, 2, 3))) static void say(const struct page *page, const char *format,
                                                       ...) {
     char line[LINE_SIZE];
@@ -31,7 +31,8 @@ __attribute__((format(printf, 2, 3))) static void say(const struct page *page, c
     (void)fputc('\n', page->out);
 }
 
-/* Finishes the table. One without rows is left out, with its heading (NULL: none). */
+/* Prints the table and finishes it. A table without rows is left out, and so is its heading.
+ * `heading` may be NULL. */
 static void show(const struct page *page, const char *heading, struct table table) {
     if (table.rows > 1 && page->markdown) {
         (void)fprintf(page->out, "%s%s%s\n", heading == NULL ? "" : "\n## ",
@@ -56,13 +57,8 @@ static const char *cell_time(const json_t *row, const char *key, char cell[CELL_
     return cell;
 }
 
-static const char *cell_epoch(const json_t *move, char cell[CELL_SIZE]) {
-    return field_is_null(move, "epoch") ? "-" : cell_u64(field_u64(move, "epoch"), cell);
-}
-
 #define TIME(row, key) cell_time(row, key, (char[CELL_SIZE]){""})
-#define SPAN(row, key) cell_duration(json_object_get(row, key), (char[CELL_SIZE]){""})
-#define EPOCH(move) cell_epoch(move, (char[CELL_SIZE]){""})
+#define EPOCH(move) (field_is_null(move, "epoch") ? "-" : NUMBER_TEXT(move, "epoch"))
 
 /* --- the report --- */
 
@@ -230,23 +226,23 @@ static void say_impact(const struct page *page, const json_t *document) {
         text_equal(field_text(outage, "cause"), "errors") ? "failed too many requests"
                                                           : "was down");
     if (text_equal(ending, "lasts")) {
-        say(page, "The outage is not over. It has lasted %s.", SPAN(outage, "lasted_ms"));
+        say(page, "The outage is not over. It has lasted %s.", DURATION_TEXT(outage, "lasted_ms"));
     } else if (text_equal(ending, "released")) {
         say(page, "The service was released after %s. The end of the outage is not known.",
-            SPAN(outage, "lasted_ms"));
+            DURATION_TEXT(outage, "lasted_ms"));
     } else {
         say(page, "Users were served again at %s, after %s.", TIME(outage, "ended_at"),
-            SPAN(outage, "lasted_ms"));
+            DURATION_TEXT(outage, "lasted_ms"));
     }
     if (field_u64(outage, "ttl_ms") > 0) {
         say(page, "DNS may have given some users the old address for %s more.",
-            SPAN(outage, "ttl_ms"));
+            DURATION_TEXT(outage, "ttl_ms"));
     }
     if (!field_is_null(document, "rto_ms")) {
         bool is_over = field_u64(outage, "lasted_ms") + field_u64(outage, "ttl_ms") >
                        field_u64(document, "rto_ms");
         bool is_known = !text_equal(ending, "lasts") && !text_equal(ending, "released");
-        say(page, "The RTO is %s%s.", SPAN(document, "rto_ms"),
+        say(page, "The RTO is %s%s.", DURATION_TEXT(document, "rto_ms"),
             is_over    ? ", and it was missed"
             : is_known ? ", and it was met"
                        : "");
@@ -270,7 +266,7 @@ static void say_decision(const struct page *page, const json_t *document) {
         }
     }
     say(page, "Its steps were: %s. It ended after %s: %s.", field_text(move, "plan"),
-        SPAN(move, "took_ms"), ending[0] != '\0' ? ending : field_text(move, "result"));
+        DURATION_TEXT(move, "took_ms"), ending[0] != '\0' ? ending : field_text(move, "result"));
     if (json_array_size(json_object_get(move, "gates")) > 0) {
         say(page, "The decision rested on these readings:");
         show(page, NULL, table_of_gates(move));
@@ -294,7 +290,7 @@ static void say_loss(const struct page *page, const json_t *document) {
     }
     if (!field_is_null(document, "rpo_ms")) {
         bool is_over = field_u64(move, "lost_ms") > field_u64(document, "rpo_ms");
-        say(page, "The RPO is %s%s.", SPAN(document, "rpo_ms"),
+        say(page, "The RPO is %s%s.", DURATION_TEXT(document, "rpo_ms"),
             is_over ? ", and it was missed" : "");
     }
 }

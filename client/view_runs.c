@@ -4,7 +4,6 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "render.h"
 #include "views.h"
 
 /* "run backup.sh (on n2)" */
@@ -28,11 +27,10 @@ void view_run_warnings(const json_t *run, FILE *out) {
 
 static void tell_of_output(const json_t *run, FILE *out) {
     const json_t *steps = json_object_get(run, "steps");
-    char number[CELL_SIZE];
     for (size_t i = 0; i < json_array_size(steps); i++) {
         if (!field_is_null(json_array_get(steps, i), "node")) {
             (void)fprintf(out, "What the programs printed: %s\n",
-                          ADVICE(runs_output, cell_u64(field_u64(run, "number"), number)));
+                          ADVICE(runs_output, NUMBER_TEXT(run, "number")));
             return;
         }
     }
@@ -77,15 +75,14 @@ void view_run(const json_t *run, FILE *out) {
 void view_run_step(const json_t *run, size_t index, FILE *out) {
     const json_t *steps = json_object_get(run, "steps");
     const json_t *step = json_array_get(steps, index);
-    char took[CELL_SIZE], usual[CELL_SIZE], does[CELL_TEXT_SIZE];
+    char does[CELL_TEXT_SIZE];
     bool has_usual = !field_is_null(step, "usual_ms");
     const char *words = view_step_detail(step);
     (void)fprintf(out, "%zu/%zu  %s  %s  %s%s%s%s%s%s\n", index + 1, json_array_size(steps),
                   what_it_does(step, does), field_text(step, "phase"),
-                  cell_duration(json_object_get(step, "took_ms"), took),
-                  has_usual ? " (usually " : "",
-                  has_usual ? cell_duration(json_object_get(step, "usual_ms"), usual) : "",
-                  has_usual ? ")" : "", words[0] == '\0' ? "" : "  ", words);
+                  DURATION_TEXT(step, "took_ms"), has_usual ? " (usually " : "",
+                  has_usual ? DURATION_TEXT(step, "usual_ms") : "", has_usual ? ")" : "",
+                  words[0] == '\0' ? "" : "  ", words);
 }
 
 /* "3/4 restart", or "-" if the run has ended. */

@@ -91,7 +91,6 @@ static const struct column member_columns[] = {
 
 /* The line above the table of members: which member takes writes, or why none does. */
 static void print_primary(const json_t *set, FILE *out) {
-    char age[CELL_SIZE];
     char rate[CELL_SIZE];
     (void)fprintf(out, "Replica set %s: ", field_text(set, "name"));
     if (!field_true(set, "read")) {
@@ -112,8 +111,7 @@ static void print_primary(const json_t *set, FILE *out) {
             (void)fprintf(out, ", but write_check fails (%s)", field_text(set, "write_trouble"));
         }
         if (!field_is_null(set, "write_age_ms")) {
-            (void)fprintf(out, "; w:majority write %s ago",
-                          cell_duration(json_object_get(set, "write_age_ms"), age));
+            (void)fprintf(out, "; w:majority write %s ago", DURATION_TEXT(set, "write_age_ms"));
         }
         if (!field_is_null(set, "writes_per_s")) {
             (void)fprintf(out, "; %s writes/s",
@@ -193,7 +191,6 @@ void view_capacity(const json_t *document, FILE *out) {
 static const char *as_worst_check(struct cell *cell) {
     const json_t *worst = json_object_get(cell->row, cell->key);
     bool has_status = !field_is_null(worst, "http_status");
-    char failing[CELL_SIZE];
     if (!json_is_object(worst)) {
         return "";
     }
@@ -205,7 +202,7 @@ static const char *as_worst_check(struct cell *cell) {
     }
     if (field_u64(worst, "failing_ms") != 0) { /* it is 0 if the check can't be made at all */
         (void)text_append(cell->text, WORST_CHECK_SIZE, "%s%s", has_status ? " for " : " ",
-                          cell_duration(json_object_get(worst, "failing_ms"), failing));
+                          DURATION_TEXT(worst, "failing_ms"));
     }
     return cell->text;
 }

@@ -5,13 +5,12 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "render.h"
 #include "views.h"
 
 /* Nodes of the first release name no level; they write an urgent concern's word in capitals. */
 static bool is_urgent(const json_t *concern) {
     if (json_is_string(concern)) {
-        return true; /* likewise: each line about a service */
+        return true; /* a service's concerns are plain texts there, and all count as urgent */
     }
     return json_object_get(concern, "level") != NULL
                ? text_equal(field_text(concern, "level"), "now")
@@ -93,10 +92,8 @@ void view_status(const json_t *document, FILE *out) {
                   field_text(document, "cluster"), leader[0] == '\0' ? "none" : leader,
                   field_u64(nodes, "seen"), field_u64(nodes, "total"),
                   field_text(document, "automation"));
-    char cell[CELL_SIZE];
     if (field_true(document, "stale")) {
-        (void)fprintf(out, "  STALE: as of %s ago",
-                      cell_duration(json_object_get(document, "age_ms"), cell));
+        (void)fprintf(out, "  STALE: as of %s ago", DURATION_TEXT(document, "age_ms"));
     }
     (void)fputc('\n', out);
     print_concerns(json_object_get(document, "concerns"), out);

@@ -7,7 +7,6 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "render.h"
 
 /* Longer texts are cut, so that one cell doesn't take the whole line. */
 #define STEP_TARGET_SIZE 512
@@ -60,7 +59,8 @@ static const struct column step_columns[] = {
     {0},
 };
 
-/* Of a plan or an execution: "us-east-1 -> us-west-2". A lowering moves nothing. */
+/* Prints the regions of a plan or a move: "us-east-1 -> us-west-2". The kind "standby" only lowers
+ * the number of copies, so it gets other words. */
 static void print_regions(const json_t *document, FILE *out) {
     const char *from = field_text(document, "from");
     const char *to = field_text(document, "to");
@@ -182,12 +182,11 @@ void view_plan(const json_t *document, FILE *out) {
     (void)fprintf(out, "  epoch %" PRIu64 " -> %" PRIu64 "  plan %s", field_u64(epoch, "old"),
                   field_u64(epoch, "new"), field_text(document, "plan"));
     if (!field_is_null(document, "expected_ms")) {
-        (void)fprintf(out, "  expected ~%s",
-                      cell_duration(json_object_get(document, "expected_ms"), rto));
+        (void)fprintf(out, "  expected ~%s", DURATION_TEXT(document, "expected_ms"));
     }
     if (field_u64(document, "rto_ms") != 0 &&
         !text_equal(field_text(document, "kind"), "standby")) {
-        (void)fprintf(out, "  RTO %s", cell_duration(json_object_get(document, "rto_ms"), rto));
+        (void)fprintf(out, "  RTO %s", DURATION_TEXT(document, "rto_ms"));
     }
     (void)fputc('\n', out);
     if (field_u64(document, "rto_ms") != 0 && field_u64(document, "decision_ms") != 0) {
@@ -217,14 +216,12 @@ void view_plan(const json_t *document, FILE *out) {
 }
 
 void view_event(const json_t *event, FILE *out) {
-    char took[CELL_SIZE] = "";
     bool timed = !field_is_null(event, "took_ms");
     bool lowers = text_equal(field_text(event, "operation"), "standby");
     (void)fprintf(out, "%.12s  %-12s %s%s%s%s%s\n", time_of_day(field_text(event, "at")),
                   lowers ? "lowering" : field_text(event, "kind"), field_text(event, "service"),
                   field_text(event, "service")[0] == '\0' ? "" : "  ", field_text(event, "text"),
-                  timed ? "  " : "",
-                  timed ? cell_duration(json_object_get(event, "took_ms"), took) : "");
+                  timed ? "  " : "", timed ? DURATION_TEXT(event, "took_ms") : "");
 }
 
 /* A row of the history that moved nothing has no epoch. */

@@ -2,39 +2,33 @@
 #ifndef CLIENT_VIEWS_H
 #define CLIENT_VIEWS_H
 
-#include <jansson.h>
-#include <stdbool.h>
-#include <stdio.h>
-
 #include "columns.h"
-
-typedef void (*view_function)(const json_t *document, FILE *out);
 
 void view_status(const json_t *document, FILE *out);
 /* The sentence that `status` begins with, in the colour of its level. */
 void view_summary(const json_t *document, FILE *out);
-/* Of the document of view_status or view_service. */
+/* Whether the document of view_status or view_service has an urgent concern. */
 bool status_needs_person(const json_t *document);
 void view_service(const json_t *document, FILE *out);
-/* ... of which only what runs where. */
+/* Shows only the capacity of a service's document. */
 void view_capacity(const json_t *document, FILE *out);
 void view_explain(const json_t *document, FILE *out);
 void view_plan(const json_t *document, FILE *out);
 void view_history(const json_t *document, FILE *out);
-/* ... and the events, line by line. */
+/* Like view_history, followed by one line for each event. */
 void view_history_of_move(const json_t *document, FILE *out);
-/* A line a run; of a single one also its steps. */
+/* Shows one line for each run. If there is only one run, its steps are shown instead. */
 void view_runs(const json_t *document, FILE *out);
 /* One run, or a runbook before it is run, with its steps. */
 void view_run(const json_t *run, FILE *out);
 void view_run_warnings(const json_t *run, FILE *out);
-/* What became of each runbook. */
+/* Lists the runbooks of a service. */
 void view_runbooks(const json_t *document, FILE *out);
-/* The same with the results of its runs; the caller finishes the table. */
+/* A table of runbooks with the results of their runs. The caller finishes the table. */
 struct table table_of_runbooks(const json_t *document);
 /* The `gates` of a decision; the caller finishes the table. */
 struct table table_of_gates(const json_t *decision);
-/* explain/report.h. A post-mortem is Markdown, too. */
+/* These show the documents of explain/report.h. A post-mortem is always Markdown. */
 void view_report(const json_t *document, FILE *out);
 void view_report_markdown(const json_t *document, FILE *out);
 void view_post_mortem(const json_t *document, FILE *out);
@@ -45,11 +39,12 @@ void view_run_step(const json_t *run, size_t index, FILE *out);
 /* A region's services, before they are moved and on their way (evacuation.h). */
 void view_evacuation_plan(const json_t *document, FILE *out);
 void view_evacuation(const json_t *document, FILE *out);
-/* ... of which at most so many rows: those with news. */
+/* Shows at most `room` rows of an evacuation, if enough rows can go. Services that are moving
+ * stay. */
 void view_evacuation_rows(const json_t *document, size_t room, FILE *out);
 void view_nodes(const json_t *document, FILE *out);
 void view_version(const json_t *document, FILE *out);
-/* Of a row of history, or an execution: "undone" and its like, else the result. */
+/* Returns how a move ended: its `ending` (such as "undone") if it has one, or else its `result`. */
 const char *view_result(const json_t *move);
 /* One event as a line: time, kind, words. */
 void view_event(const json_t *event, FILE *out);

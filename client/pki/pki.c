@@ -1,3 +1,5 @@
+/* The operations of the certificate authority (pki/pki.h): making it, issuing certificates and
+ * revoking them. pki_x509.c builds the X.509 objects, and pki_files.c writes the files. */
 #include "pki/pki.h"
 
 #include <arpa/inet.h>
@@ -11,7 +13,6 @@
 #include <openssl/err.h>
 
 #include "base/advice.h"
-#include "base/buffer.h"
 #include "base/guess.h"
 #include "base/text.h"
 #include "net/pem.h"
@@ -30,9 +31,12 @@ struct issue {
     const char *usage;
     const char *out_directory;
     const char *name;
-    char uri[PKI_URI_SIZE];
-    struct buffer alternatives;
+    char query[PKI_URI_SIZE]; /* the end of a user's URI: "?role=..." */
+    const char *const *hosts; /* a node's DNS names and addresses */
+    size_t host_count;
     unsigned days;
+    char cluster[NAME_MAX_BYTES + 1]; /* issue_certificate fills in this and the URI */
+    char uri[PKI_URI_SIZE];
 };
 
 static int64_t now_s(const struct pki *pki) {
@@ -62,7 +66,7 @@ static enum error_code authority_open(const struct pki *pki, struct pki_authorit
     if (code == ERROR_OK) {
         code = pem_read_key(path, NULL, &authority.key, error);
     }
-    if (code == ERROR_DENIED) { /* it has a passphrase: nothing that a role is about */
+    if (code == ERROR_DENIED) { /* the key has a passphrase; DENIED would suggest a wrong role */
         code = error->code = ERROR_INVALID;
     }
     if (code == ERROR_OK && X509_check_private_key(authority.certificate, authority.key) != 1) {
@@ -132,7 +136,7 @@ enum error_code pki_init(const struct pki *pki, unsigned days, struct error *err
     code = code != ERROR_OK ? code
                             : write_new_crl(pki, &authority, NULL, NULL,
                                             pki_end_s(authority.certificate), error);
-    /* Last: where ca.pem is, the rest is, too. */
+    /* Write ca.pem last, so that its presence proves that the other files exist. */
     code = code != ERROR_OK
                ? code
                : pki_write_certificate(pki->directory, "ca.pem", authority.certificate, error);
@@ -175,7 +179,7 @@ static enum error_code check_out_files(const struct pki *pki, const struct issue
     return ERROR_OK;
 }
 
-/* ca.pem and crl.pem of the CA beside the new certificate. */
+/* Copies the CA's ca.pem and crl.pem into the new certificate's directory. */
 static enum error_code write_trust(const struct pki *pki, const struct pki_authority *authority,
                                    const char *out_directory, struct error *error) {
     char path[PATH_MAX];
@@ -225,7 +229,8 @@ static enum error_code write_issued(const struct pki *pki, const struct pki_auth
     (void)snprintf(line, sizeof line, "%s %s %s\n", serial, until, issue->uri);
     (void)snprintf(pem_name, sizeof pem_name, "%s.pem", issue->file);
     (void)snprintf(key_name, sizeof key_name, "%s.key", issue->file);
-    /* On the list before it exists: no certificate that can't be found to be revoked. */
+    /* Record the certificate in `issued` before writing it, so that every certificate can be found
+     * and revoked. */
     enum error_code code = pki_append_line(pki->directory, "issued", line, error);
     code = code != ERROR_OK ? code : write_trust(pki, authority, issue->out_directory, error);
     code = code != ERROR_OK ? code : pki_write_key(issue->out_directory, key_name, key, error);
@@ -234,14 +239,33 @@ static enum error_code write_issued(const struct pki *pki, const struct pki_auth
                : pki_write_certificate(issue->out_directory, pem_name, certificate, error);
 }
 
-/* Everything but the kind of name is the same for nodes and users. Finishes issue->alternatives. */
-static enum error_code issue_certificate(const struct pki *pki,
-                                         const struct pki_authority *authority, const char *cluster,
-                                         struct issue *issue, char *ret_serial,
-                                         struct error *error) {
+/* The name becomes part of a string that OpenSSL parses, so it may hold only the characters of DNS
+ * names. */
+static bool is_dns_name(const char *name) {
+    size_t length = strlen(name);
+    size_t plain =
+        strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.*");
+    return length > 0 && length <= DNS_NAME_MAX_BYTES && plain == length && name[0] != '.';
+}
+
+static enum error_code add_alternative(char to[ALTERNATIVES_MAX_BYTES], const char *name,
+                                       struct error *error) {
+    unsigned char address[sizeof(struct in6_addr)];
+    if (inet_pton(AF_INET, name, address) == 1 || inet_pton(AF_INET6, name, address) == 1) {
+        (void)text_append(to, ALTERNATIVES_MAX_BYTES, ",IP:%s", name);
+    } else if (is_dns_name(name)) {
+        (void)text_append(to, ALTERNATIVES_MAX_BYTES, ",DNS:%s", name);
+    } else {
+        return error_set(error, ERROR_INVALID, "'%s' is neither a DNS name nor an address", name);
+    }
+    return ERROR_OK;
+}
+
+/* `alternatives` is the certificate's subjectAltName, in OpenSSL's syntax. */
+static enum error_code sign_and_write(const struct pki *pki, const struct pki_authority *authority,
+                                      const struct issue *issue, const char *alternatives,
+                                      char *ret_serial, struct error *error) {
     char serial[PKI_SERIAL_SIZE];
-    EVP_PKEY *key = NULL;
-    X509 *certificate = NULL;
     enum error_code code = check_days(issue->days, error);
     if (code == ERROR_OK &&
         now_s(pki) + (int64_t)issue->days * 24 * 60 * 60 > pki_end_s(authority->certificate)) {
@@ -252,88 +276,71 @@ static enum error_code issue_certificate(const struct pki *pki,
     code = code != ERROR_OK ? code : pki_make_directory(issue->out_directory, error);
     code = code != ERROR_OK ? code : check_out_files(pki, issue, error);
     if (code != ERROR_OK) {
-        goto cleanup;
+        return code;
     }
-    assert(!issue->alternatives.failed);
-    const struct pki_subject subject = {.organization = cluster,
+    const struct pki_subject subject = {.organization = issue->cluster,
                                         .name = issue->name,
-                                        .alternatives = issue->alternatives.data,
+                                        .alternatives = alternatives,
                                         .usage = issue->usage};
-    key = pki_make_key();
-    if (key != NULL) {
-        certificate = pki_make_certificate(&subject, key, authority, now_s(pki), issue->days);
-    }
+    EVP_PKEY *key = pki_make_key();
+    X509 *certificate =
+        key == NULL ? NULL
+                    : pki_make_certificate(&subject, key, authority, now_s(pki), issue->days);
     if (certificate == NULL) {
         code = error_set(error, ERROR_INTERNAL, "can't make a certificate: %s", pki_reason());
-        goto cleanup;
+    } else {
+        code = write_issued(pki, authority, issue, certificate, key, serial, error);
     }
-    code = write_issued(pki, authority, issue, certificate, key, serial, error);
     if (code == ERROR_OK && ret_serial != NULL) {
         memcpy(ret_serial, serial, sizeof serial);
     }
-cleanup:
     X509_free(certificate);
     EVP_PKEY_free(key);
-    buffer_finish(&issue->alternatives);
     return code;
 }
 
-/* The text goes into OpenSSL's little language, so it may hold nothing but what names are made of.
+/* Issues the certificate of a node or a user. Its identity is the URI among its alternative names.
  */
-static bool is_dns_name(const char *name) {
-    size_t length = strlen(name);
-    size_t plain =
-        strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.*");
-    return length > 0 && length <= DNS_NAME_MAX_BYTES && plain == length && name[0] != '.';
-}
-
-static enum error_code add_alternative(struct buffer *to, const char *name, struct error *error) {
-    unsigned char address[sizeof(struct in6_addr)];
-    if (inet_pton(AF_INET, name, address) == 1 || inet_pton(AF_INET6, name, address) == 1) {
-        buffer_append_format(to, ",IP:%s", name);
-    } else if (is_dns_name(name)) {
-        buffer_append_format(to, ",DNS:%s", name);
-    } else {
-        return error_set(error, ERROR_INVALID, "'%s' is neither a DNS name nor an address", name);
+static enum error_code issue_certificate(const struct pki *pki, struct issue *issue,
+                                         char *ret_serial, struct error *error) {
+    struct pki_authority authority = {NULL, NULL};
+    char alternatives[ALTERNATIVES_MAX_BYTES] = "";
+    enum error_code code = authority_open(pki, &authority, error);
+    code = code != ERROR_OK ? code : read_cluster(pki, &authority, issue->cluster, error);
+    if (code == ERROR_OK) {
+        (void)TEXT_APPEND(issue->uri, "noctua://%s/%s/%s%s", issue->cluster, issue->file,
+                          issue->name, issue->query);
+        (void)TEXT_APPEND(alternatives, "URI:%s", issue->uri);
     }
-    return ERROR_OK;
+    for (size_t i = 0; i < issue->host_count && code == ERROR_OK; i++) {
+        code = add_alternative(alternatives, issue->hosts[i], error);
+    }
+    assert(strlen(alternatives) + 1 < sizeof alternatives); /* nothing was cut off */
+    code = code != ERROR_OK
+               ? code
+               : sign_and_write(pki, &authority, issue, alternatives, ret_serial, error);
+    authority_close(&authority);
+    return code;
 }
 
 enum error_code pki_issue_node(const struct pki *pki, const char *id, const char *const *names,
                                size_t name_count, unsigned days, const char *out_directory,
                                char ret_serial[PKI_SERIAL_SIZE], struct error *error) {
-    struct pki_authority authority = {NULL, NULL};
-    char cluster[NAME_MAX_BYTES + 1];
-    enum error_code code = check_name("node", id, error);
-    if (code == ERROR_OK && name_count > PKI_NAMES_MAX) {
-        code = error_set(error, ERROR_LIMIT, "more than %d names", PKI_NAMES_MAX);
-    }
-    code = code != ERROR_OK ? code : authority_open(pki, &authority, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
     struct issue issue = {.file = "node",
                           .usage = "serverAuth,clientAuth",
                           .out_directory = out_directory,
                           .name = id,
+                          .hosts = names,
+                          .host_count = name_count,
                           .days = days};
-    buffer_init(&issue.alternatives, ALTERNATIVES_MAX_BYTES);
-    code = read_cluster(pki, &authority, cluster, error);
-    if (code == ERROR_OK) {
-        (void)snprintf(issue.uri, sizeof issue.uri, "noctua://%s/node/%s", cluster, id);
-        buffer_append_format(&issue.alternatives, "URI:%s", issue.uri);
+    enum error_code code = check_name("node", id, error);
+    if (code == ERROR_OK && name_count > PKI_NAMES_MAX) {
+        code = error_set(error, ERROR_LIMIT, "more than %d names", PKI_NAMES_MAX);
     }
-    for (size_t i = 0; i < name_count && code == ERROR_OK; i++) {
-        code = add_alternative(&issue.alternatives, names[i], error);
-    }
-    if (code == ERROR_OK) {
-        code = issue_certificate(pki, &authority, cluster, &issue, ret_serial, error);
-    }
+    code = code != ERROR_OK ? code : issue_certificate(pki, &issue, ret_serial, error);
     if (code == ERROR_OK) {
         pki_let_daemon_read(out_directory, "node.key");
     }
-    buffer_finish(&issue.alternatives);
-    authority_close(&authority);
     return code;
 }
 
@@ -358,20 +365,10 @@ static enum error_code check_owners(const char *role, const char *const *owners,
                : ERROR_OK;
 }
 
-static void format_user_uri(char *uri, size_t size, const char *cluster, const char *name,
-                            const char *role, const char *const *owners, size_t count) {
-    (void)snprintf(uri, size, "noctua://%s/user/%s?role=%s", cluster, name, role);
-    for (size_t i = 0; i < count; i++) {
-        (void)text_append(uri, size, "&owner=%s", owners[i]);
-    }
-}
-
 enum error_code pki_issue_user(const struct pki *pki, const char *name, const char *role,
                                const char *const *owners, size_t owner_count, unsigned days,
                                const char *out_directory, char ret_serial[PKI_SERIAL_SIZE],
                                struct error *error) {
-    struct pki_authority authority = {NULL, NULL};
-    char cluster[NAME_MAX_BYTES + 1];
     enum error_code code = check_name("user", name, error);
     if (code == ERROR_OK && !text_equal(role, "viewer") && !text_equal(role, "operator") &&
         !text_equal(role, "admin")) {
@@ -381,7 +378,6 @@ enum error_code pki_issue_user(const struct pki *pki, const char *name, const ch
                          guess_sentence("role", role, roles, ARRAY_LENGTH(roles), words));
     }
     code = code != ERROR_OK ? code : check_owners(role, owners, owner_count, error);
-    code = code != ERROR_OK ? code : authority_open(pki, &authority, error);
     if (code != ERROR_OK) {
         return code;
     }
@@ -391,16 +387,11 @@ enum error_code pki_issue_user(const struct pki *pki, const char *name, const ch
                           .out_directory = out_directory,
                           .name = name,
                           .days = days};
-    buffer_init(&issue.alternatives, ALTERNATIVES_MAX_BYTES);
-    code = read_cluster(pki, &authority, cluster, error);
-    if (code == ERROR_OK) {
-        format_user_uri(issue.uri, sizeof issue.uri, cluster, name, role, owners, owner_count);
-        buffer_append_format(&issue.alternatives, "URI:%s", issue.uri);
-        code = issue_certificate(pki, &authority, cluster, &issue, ret_serial, error);
+    (void)TEXT_APPEND(issue.query, "?role=%s", role);
+    for (size_t i = 0; i < owner_count; i++) {
+        (void)TEXT_APPEND(issue.query, "&owner=%s", owners[i]);
     }
-    buffer_finish(&issue.alternatives);
-    authority_close(&authority);
-    return code;
+    return issue_certificate(pki, &issue, ret_serial, error);
 }
 
 /* --- revocation --- */
@@ -417,12 +408,13 @@ static ASN1_INTEGER *parse_serial(const char *hex) {
     return serial;
 }
 
-/* What `issued` says of certificates, a line each: serial, end, URI. */
+/* The result of a search in the file `issued`, which has a line for each certificate: serial
+ * number, expiry and URI. */
 struct issued {
-    bool there;                 /* the file is: certificates of another CA's making have none */
-    bool has;                   /* the serial is in it */
-    char near[PKI_SERIAL_SIZE]; /* one that was misspelt, perhaps; "": none */
-    char of_name[4 * PKI_SERIAL_SIZE]; /* those of a node or user of that name */
+    bool there;                        /* the file exists; a CA made by another tool has none */
+    bool has;                          /* the file lists the serial number */
+    char near[PKI_SERIAL_SIZE];        /* a similar serial number, or "" */
+    char of_name[4 * PKI_SERIAL_SIZE]; /* serial numbers of a node or user of that name */
 };
 
 static bool is_of_name(const char *uri, const char *name) {
@@ -473,7 +465,7 @@ static enum error_code read_issued(const struct pki *pki, const char *what, stru
     return ERROR_OK;
 }
 
-/* A serial number that this CA has given out. */
+/* Parses a serial number, and checks that this CA has issued it. */
 static enum error_code take_serial(const struct pki *pki, const char *what,
                                    ASN1_INTEGER **ret_serial, struct error *error) {
     struct issued issued;
@@ -501,14 +493,14 @@ static enum error_code take_serial(const struct pki *pki, const char *what,
     return ERROR_OK;
 }
 
-/* `what`: a file where there is one of that name, else a serial number. */
+/* `what` is a certificate's file if such a file exists, or else a serial number. */
 static enum error_code read_serial(const struct pki *pki, const struct pki_authority *authority,
                                    const char *what, ASN1_INTEGER **ret_serial,
                                    struct error *error) {
     X509 *certificate = NULL;
     struct stat status;
     if (stat(what, &status) == 0 && S_ISDIR(status.st_mode)) {
-        return take_serial(pki, what, ret_serial, error); /* issue makes one of the name */
+        return take_serial(pki, what, ret_serial, error); /* `pki issue` names a directory so */
     }
     enum error_code code = pem_read_certificate(what, &certificate, error);
     if (code == ERROR_OK && X509_verify(certificate, authority->key) != 1) {
@@ -523,7 +515,8 @@ static enum error_code read_serial(const struct pki *pki, const struct pki_autho
     return code;
 }
 
-/* The list that is there, signed by this CA; *ret_crl is NULL where there is none. */
+/* Reads crl.pem, and checks that this CA has signed it. *ret_crl is NULL if there is no such
+ * file. */
 static enum error_code read_own_crl(const struct pki *pki, const struct pki_authority *authority,
                                     X509_CRL **ret_crl, struct error *error) {
     char path[PATH_MAX];

@@ -1,3 +1,5 @@
+/* Reads and writes the files of the certificate authority and of the certificates that it issues.
+ */
 #include "pki_private.h"
 
 #include <errno.h>
@@ -69,8 +71,9 @@ static void sync_directory(const char *directory) {
     }
 }
 
-enum error_code pki_write_file(const char *directory, const char *name, mode_t mode,
-                               const void *bytes, size_t size_bytes, struct error *error) {
+/* Writes and syncs a temporary file, then renames it. So the name never shows a partial file. */
+static enum error_code write_file(const char *directory, const char *name, mode_t mode,
+                                  const void *bytes, size_t size_bytes, struct error *error) {
     char path[PATH_MAX];
     char beside[PATH_MAX];
     char beside_name[64];
@@ -84,7 +87,7 @@ enum error_code pki_write_file(const char *directory, const char *name, mode_t m
     if (fd < 0) {
         return error_set(error, ERROR_IO, "can't write %s: %s", path, strerror(errno));
     }
-    /* fchmod: whatever the umask took away from the readable files is wanted back. */
+    /* fchmod restores the permissions that the umask has removed. */
     bool written = write_all(fd, bytes, size_bytes) && fchmod(fd, mode) == 0 && fsync(fd) == 0;
     int reason = errno;
     if (close(fd) != 0 && written) {
@@ -110,7 +113,7 @@ void pki_let_daemon_read(const char *directory, const char *key_name) {
     if (group == NULL || pki_path(directory, key_name, path, &error) != ERROR_OK) {
         return;
     }
-    /* The owner first: a mode is for the group that the file has by then. */
+    /* Change the group before the mode, so that the old group never gets the right to read. */
     if (chown(path, (uid_t)-1, group->gr_gid) == 0) {
         (void)chmod(path, 0640);
     }
@@ -143,7 +146,7 @@ static enum error_code write_bio(const char *directory, const char *name, mode_t
     long size_bytes = bio != NULL && encoded == 1 ? BIO_get_mem_data(bio, &bytes) : 0;
     enum error_code code =
         size_bytes > 0
-            ? pki_write_file(directory, name, mode, bytes, (size_t)size_bytes, error)
+            ? write_file(directory, name, mode, bytes, (size_t)size_bytes, error)
             : error_set(error, ERROR_INTERNAL, "can't encode %s: %s", name, pki_reason());
     BIO_free(bio);
     return code;

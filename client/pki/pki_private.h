@@ -20,17 +20,14 @@ enum error_code pki_path(const char *directory, const char *name, char ret_path[
 enum error_code pki_make_directory(const char *directory, struct error *error);
 /* ERROR_EXISTS when the file is there. */
 enum error_code pki_check_absent(const char *directory, const char *name, struct error *error);
-/* Durable before it is visible; never a half file under its name. */
-enum error_code pki_write_file(const char *directory, const char *name, mode_t mode,
-                               const void *bytes, size_t size_bytes, struct error *error);
 enum error_code pki_append_line(const char *directory, const char *name, const char *line,
                                 struct error *error);
 enum error_code pki_write_certificate(const char *directory, const char *name, X509 *certificate,
                                       struct error *error);
 enum error_code pki_write_key(const char *directory, const char *name, EVP_PKEY *key,
                               struct error *error);
-/* Issued by root on a machine where the daemon is installed: its group may read the directory and
- * the key in it. Elsewhere nothing changes. */
+/* If root runs this on a machine that has the group `noctua`, that group may then read the
+ * directory and the key. Otherwise nothing changes. */
 void pki_let_daemon_read(const char *directory, const char *key_name);
 enum error_code pki_write_crl(const char *directory, X509_CRL *crl, struct error *error);
 /* *ret_crl is NULL, without an error, where there is no file. */

@@ -1,3 +1,4 @@
+/* Builds keys, certificates and revocation lists with OpenSSL. Nothing here touches a file. */
 #include "pki_private.h"
 
 #include <string.h>

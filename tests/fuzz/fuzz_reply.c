@@ -83,20 +83,26 @@ static int run_query(const struct options *options, uint8_t which) {
         view_status, view_service, view_explain, view_plan,      view_history, view_history_of_move,
         view_nodes,  view_version, view_ready,   view_revisions, NULL,
     };
-    return ask_query(options, "status", "nocturnal", true, views[which % ARRAY_LENGTH(views)]);
+    return ask_query(options, "status", "nocturnal", ASK_ANY_NODE,
+                     views[which % ARRAY_LENGTH(views)]);
 }
 
 static int run_command(const struct options *options) {
     Noctua__ResumeAutomationRequest wanted = NOCTUA__RESUME_AUTOMATION_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
-    request.body_case = NOCTUA__REQUEST__BODY_RESUME_AUTOMATION;
-    request.resume_automation = &wanted;
-    return ask_once(options, &request);
+    return ask_command(options, &wanted.base, NULL);
+}
+
+static int fetch(const struct options *options, const char *what, json_t **ret_document) {
+    struct session session = {.options = options};
+    int status;
+    *ret_document = ask_document(&session, what, "", 0, &status);
+    session_end(&session);
+    return status;
 }
 
 static int run_document(const struct options *options) {
     json_t *document = NULL;
-    int status = ask_document(options, "nodes", &document);
+    int status = fetch(options, "nodes", &document);
     json_decref(document);
     return status;
 }
@@ -107,7 +113,7 @@ static int run_evacuation(const struct options *options) {
     static char said[EVACUATION_SAID_SIZE];
     struct evacuation evacuation;
     json_t *status = NULL;
-    (void)ask_document(options, "status", &status);
+    (void)fetch(options, "status", &status);
     struct evacuation_answer answers[] = {
         {EXIT_DONE, "", status, status, true},
         {EXIT_REFUSED, "First: noctuactl x", status, status, false},

@@ -67,7 +67,6 @@ fuzz_targets = {
       '../../client/output.c',
       '../../client/spec_commands.c',
       '../../client/spec_diff.c',
-      '../../client/spec_directory.c',
       '../../client/spec_source.c',
     ],
     'link_with': client_render,

@@ -13,12 +13,13 @@ foreach name : ['render', 'views', 'yaml']
   )
 endforeach
 
-foreach name : ['advice', 'evacuate']
+foreach name : ['advice', 'evacuate', 'lost_answer']
   test(
     'client_' + name,
     executable(
       'test_client_' + name,
       'test_' + name + '.c',
+      name == 'lost_answer' ? '../operators/typed.c' : [],
       link_with: [client_commands, client_render],
       include_directories: client_include,
       dependencies: [client_command_deps, cmocka_dep],

@@ -7,7 +7,7 @@
 #include <wordexp.h>
 
 #include "base/advice.h"
-#include "parse.h"
+#include "commands.h"
 
 /* --- the line to the group --- */
 

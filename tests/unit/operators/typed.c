@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <wordexp.h>
 
-#include "parse.h"
+#include "commands.h"
 
 static typed_ask ask_group;
 
@@ -24,6 +24,9 @@ enum error_code connection_call(struct connection *connection, Noctua__Request *
                                 struct error *error) {
     (void)connection, (void)allow_stale;
     const Noctua__Reply *reply = ask_group(request, command);
+    if (reply == NULL) {
+        return error_set(error, ERROR_UNAVAILABLE, "no answer");
+    }
     size_t size = noctua__reply__get_packed_size(reply);
     uint8_t *bytes = malloc(size + 1);
     if (bytes == NULL) {
@@ -52,7 +55,7 @@ enum error_code connection_watch(struct connection *connection, Noctua__Request 
 
 const char *connection_id(const struct connection *connection) {
     (void)connection;
-    return "";
+    return TYPED_ID;
 }
 
 int type_line(const char *line, typed_ask ask) {

@@ -7,7 +7,10 @@
 
 #include "noctua.pb-c.h"
 
-/* `command`: it changes something. The reply is the callee's, until it is called again. */
+#define TYPED_ID "7-00ff" /* the ID of every command */
+
+/* `command`: it changes something. The reply is the callee's, until it is called again. NULL means
+ * that the answer was lost. */
 typedef const Noctua__Reply *(*typed_ask)(Noctua__Request *request, bool command);
 
 /* Its exit status; "yes" is said to every question. */
