@@ -459,7 +459,6 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
         .loop = node->loop,
         .clock = node->clock,
         .identity = node->identity,
-        .cluster = config->cluster,
         .host = config->listen.api.host,
         .port = config->listen.api.port,
         .calls = {.context = node,

@@ -1,6 +1,7 @@
-/* What a person says of the members of a replica set: these are dead, that one shall vote again.
- * The words are resolved against the set as it is seen now, and what is wrong with them is said
- * before anything is proposed; state_apply checks them once more. */
+/* Checks what a move's request says about members of a replica set: that some are dead
+ * (--declare-dead), or that one is to vote again (`mongo readmit`). The names are looked up in the
+ * set as it is seen now, and a mistake is refused before anything is proposed. state_apply checks
+ * them again. */
 #include <inttypes.h>
 #include <strings.h>
 
@@ -26,7 +27,8 @@ static const char *region_of(const struct declared *d, uint32_t region) {
     return region < d->state->spec.region_count ? d->state->spec.regions[region].name : "no region";
 }
 
-/* Members that the word names, as bits of their places: all of a region, or one. */
+/* Returns the members that the word names, with one bit for each index. The word is a region, or
+ * one member's host. */
 static uint32_t find_members(const struct declared *d, const char *word) {
     uint32_t region = spec_find_region(&d->state->spec, word);
     uint32_t bits = 0;
@@ -57,9 +59,8 @@ static bool refuse_word(const struct declared *d, const char *word) {
 static bool take_words(struct declared *d) {
     const Noctua__MoveRequest *move = d->request->message->move;
     if (move->n_dead > WORD_MAX) {
-        request_fail(d->request, EXIT_CODE_USAGE, "MALFORMED",
-                     "at most %d regions and members are declared dead", WORD_MAX);
-        return false;
+        return request_fail(d->request, EXIT_CODE_USAGE, "MALFORMED",
+                            "at most %d regions and members are declared dead", WORD_MAX);
     }
     for (size_t i = 0; i < move->n_dead; i++) {
         uint32_t bits = find_members(d, move->dead[i]);
@@ -71,20 +72,17 @@ static bool take_words(struct declared *d) {
     return true;
 }
 
-static bool refuse(const struct declared *d, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static bool refuse(const struct declared *d, const char *format, ...) {
+__attribute__((format(printf, 2, 3))) static bool refuse(const struct declared *d,
+                                                         const char *format, ...) {
     char text[ANSWER_MESSAGE_SIZE];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    request_fail(d->request, EXIT_CODE_REFUSED, "DECLARED", "%s", text);
-    return false;
+    return request_fail(d->request, EXIT_CODE_REFUSED, "DECLARED", "%s", text);
 }
 
-/* Whether a majority is lost at all, so that there is something to force. */
+/* Checks that the set has lost its majority. Otherwise no config needs to be forced. */
 static bool majority_is_lost(const struct declared *d) {
     const struct spec_mongo *mongo = &d->state->spec.services[d->service].mongo;
     const struct mongo_view *view = d->view;
@@ -106,7 +104,7 @@ static bool majority_is_lost(const struct declared *d) {
     return true;
 }
 
-/* Those that are declared dead, and those that don't answer, must be the same. */
+/* Checks that the members declared dead are exactly the members that don't answer. */
 static bool the_silent_are_declared(const struct declared *d) {
     const struct mongo_facts *facts = &d->view->facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {
@@ -128,20 +126,21 @@ static bool the_silent_are_declared(const struct declared *d) {
     return true;
 }
 
+static bool has_known_members(const struct declared *d) {
+    return d->view->facts.member_total > 0 ||
+           refuse(
+               d,
+               "no node has read the config of the replica set of %s, so its members aren't known",
+               d->state->spec.services[d->service].name);
+}
+
 static bool take_dead(struct declared *d, enum execution_kind kind) {
     const struct mongo_facts *facts = &d->view->facts;
-    const char *service = d->state->spec.services[d->service].name;
     if (kind != EXECUTION_FAILOVER) {
-        request_fail(d->request, EXIT_CODE_USAGE, "MALFORMED",
-                     "only a failover takes members that are declared dead");
-        return false;
+        return request_fail(d->request, EXIT_CODE_USAGE, "MALFORMED",
+                            "only a failover takes members that are declared dead");
     }
-    if (facts->member_total == 0) {
-        return refuse(
-            d, "no node has read the config of the replica set of %s, so its members aren't known",
-            service);
-    }
-    if (!take_words(d)) {
+    if (!has_known_members(d) || !take_words(d)) {
         return false;
     }
     const char *forbidden = spec_forbids_force(&d->state->spec.services[d->service].mongo);
@@ -161,7 +160,8 @@ static bool take_dead(struct declared *d, enum execution_kind kind) {
     return majority_is_lost(d) && the_silent_are_declared(d);
 }
 
-/* One that a forced config left out: no report tells of it. */
+/* Finds a member that a forced config has removed from the set. Such a member is in no node's
+ * report. */
 static const char *find_left_out(const struct declared *d, const char *word) {
     const struct service *s = &d->state->services[d->service];
     for (uint32_t i = 0; i < s->left_out_count; i++) {
@@ -174,12 +174,9 @@ static const char *find_left_out(const struct declared *d, const char *word) {
 
 static bool take_member(struct declared *d) {
     const char *word = d->request->message->move->member;
-    const char *service = d->state->spec.services[d->service].name;
     const struct mongo_facts *facts = &d->view->facts;
-    if (facts->member_total == 0) {
-        return refuse(
-            d, "no node has read the config of the replica set of %s, so its members aren't known",
-            service);
+    if (!has_known_members(d)) {
+        return false;
     }
     bool is_region = spec_find_region(&d->state->spec, word) != NONE_INDEX;
     uint32_t bits = is_region ? 0 : find_members(d, word);
@@ -204,23 +201,18 @@ bool declared_take(struct operator_request *request, const struct facts *facts, 
     struct policy_input nothing;
     policy_merge_set_view(state, document_policy_input(facts, &nothing), service, ret);
     if ((move->member[0] != '\0') != readmits) {
-        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                     readmits ? "name the member to readmit"
-                              : "only a readmission takes the name of a member");
-        return false;
+        return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                            readmits ? "name the member to readmit"
+                                     : "only a readmission takes the name of a member");
     }
     if ((move->n_dead > 0 || readmits) && !state->spec.services[service].mongo.used) {
-        request_fail(request, EXIT_CODE_USAGE, "NO_MEMBER", "%s has no replica set in its spec",
-                     state->spec.services[service].name);
-        return false;
+        return request_fail(request, EXIT_CODE_USAGE, "NO_MEMBER",
+                            "%s has no replica set in its spec",
+                            state->spec.services[service].name);
     }
     char why[REASON_SIZE];
     if (kind == EXECUTION_ADOPT && document_uri_names_no_member(facts, service, why, sizeof why)) {
-        request_fail(request, EXIT_CODE_REFUSED, "NO_MEMBER", "%s", why);
-        return false;
+        return request_fail(request, EXIT_CODE_REFUSED, "NO_MEMBER", "%s", why);
     }
-    if (move->n_dead > 0 && !take_dead(&d, kind)) {
-        return false;
-    }
-    return !readmits || take_member(&d);
+    return (move->n_dead == 0 || take_dead(&d, kind)) && (!readmits || take_member(&d));
 }

@@ -1,7 +1,7 @@
-/* Nodes that join and leave the group. What would put the quorum at risk is refused here, with the
- * numbers; one change at a time is the replica's rule. */
+/* Requests to add a node to the group, or to remove one. A change that would put the quorum at risk
+ * is refused here. The replica allows only one change at a time. A "stranger" is a configured peer
+ * that isn't a node of the group yet. */
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/advice.h"
 #include "base/guess.h"
@@ -19,15 +19,6 @@ static const struct stranger_facts *find_stranger(const struct facts *facts, con
     return NULL;
 }
 
-static uint32_t find_node(const struct facts *facts, const char *name) {
-    for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        if (text_equal(facts->state->nodes[n].name, name)) {
-            return n;
-        }
-    }
-    return NONE_INDEX;
-}
-
 void request_fail_node(struct operator_request *request, const struct facts *facts,
                        const char *wrong) {
     const char *names[NODE_MAX];
@@ -37,7 +28,7 @@ void request_fail_node(struct operator_request *request, const struct facts *fac
     request_fail_unknown(request, "NO_NODE", "node", wrong, names, facts->state->node_count);
 }
 
-/* Among those that wait to be added. "": none is near. */
+/* Returns the name of a stranger that is similar to `wrong`, or "". */
 static const char *guess_stranger(const struct facts *facts, const char *wrong) {
     const char *names[NODE_MAX];
     for (uint32_t i = 0; i < facts->stranger_count; i++) {
@@ -53,7 +44,7 @@ static bool may_add(struct operator_request *request, const struct facts *facts,
     struct quorum now = document_quorum(facts, NONE_INDEX);
     uint32_t seen = now.seen + 1;
     uint32_t need = (now.total + 1) / 2 + 1;
-    if (find_node(facts, name) != NONE_INDEX) {
+    if (state_find_node_name(facts->state, name) != NONE_INDEX) {
         request_fail(request, EXIT_CODE_REFUSED, "EXISTS", "%s belongs to the group already: %s",
                      name, ADVICE(nodes));
     } else if (stranger == NULL) {
@@ -84,7 +75,7 @@ static bool may_add(struct operator_request *request, const struct facts *facts,
 static bool may_remove(struct operator_request *request, const struct facts *facts,
                        const char *name) {
     const struct stranger_facts *stranger = find_stranger(facts, name);
-    uint32_t n = find_node(facts, name);
+    uint32_t n = state_find_node_name(facts->state, name);
     bool has_vote = n != NONE_INDEX && !facts->links[n].joining;
     struct quorum left = document_quorum(facts, n);
     if (n == NONE_INDEX && (stranger == NULL || !stranger->joining)) {
@@ -109,21 +100,20 @@ static bool may_remove(struct operator_request *request, const struct facts *fac
 }
 
 static void answer(struct operator_request *request) {
-    struct facts facts;
-    request->server->calls.facts(request->server->calls.context, &facts);
-    bool add = request->message->member->kind == NOCTUA__MEMBER_REQUEST__KIND__ADD;
+    struct facts facts = server_facts(request->server);
+    const Noctua__MemberRequest *member = request->message->member;
     struct answer answer = {.document = document_nodes(&facts),
                             .index = facts.state->applied_index};
-    if (add) {
-        (void)snprintf(answer.message, sizeof answer.message,
-                       "%s joins: it gets its vote once it has the whole log. %s shows how far it "
-                       "is",
-                       request->node_name, ADVICE(nodes));
+    if (member->kind == NOCTUA__MEMBER_REQUEST__KIND__ADD) {
+        answer_say(&answer,
+                   "%s joins: it gets its vote once it has the whole log. %s shows how far it "
+                   "is",
+                   member->node, ADVICE(nodes));
     } else {
-        (void)snprintf(answer.message, sizeof answer.message,
-                       "%s is out of the group. Stop it, and never start it again under this "
-                       "name; then take it out of `peers`",
-                       request->node_name);
+        answer_say(&answer,
+                   "%s is out of the group. Stop it, and never start it again under this "
+                   "name; then take it out of `peers`",
+                   member->node);
     }
     request_answer(request, &answer);
 }
@@ -147,17 +137,13 @@ static void on_changed(void *context, enum error_code error) {
 
 void operator_member_begin(struct operator_request *request, const struct facts *facts) {
     const Noctua__MemberRequest *member = request->message->member;
-    const struct operator_client *client = request->client;
     const struct operator_calls *calls = &request->server->calls;
     bool add = member->kind == NOCTUA__MEMBER_REQUEST__KIND__ADD;
     if ((unsigned)member->kind > NOCTUA__MEMBER_REQUEST__KIND__REMOVE) {
         request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown change");
         return;
     }
-    if (client->role < ROLE_ADMIN) {
-        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
-                     "changing the group's nodes needs the role %s; the certificate of %s says %s",
-                     role_text(ROLE_ADMIN), client->actor, role_text(client->role));
+    if (!request_has_role(request, ROLE_ADMIN, "changing the group's nodes")) {
         return;
     }
     if (!text_is_name(member->node, NAME_SIZE - 1)) {
@@ -168,9 +154,8 @@ void operator_member_begin(struct operator_request *request, const struct facts 
     if (add ? !may_add(request, facts, member->node) : !may_remove(request, facts, member->node)) {
         return;
     }
-    (void)TEXT_COPY(request->node_name, member->node);
     LOG_EVENT(MEMBERS_WANTED, LOG_TEXT("change", add ? "add" : "remove"),
-              LOG_TEXT("node", member->node), LOG_TEXT("actor", client->actor),
+              LOG_TEXT("node", member->node), LOG_TEXT("actor", request->client->actor),
               LOG_TEXT("reason", member->reason));
     request->waiting = true;
     if (!calls->change(calls->context, member->node, add, on_changed, request)) {

@@ -1,6 +1,4 @@
 /* `notify --test`: a message to each receiver of the spec, and what each of them answers. */
-#include <string.h>
-
 #include "base/log.h"
 #include "explain/document_parts.h"
 #include "server_private.h"
@@ -26,32 +24,25 @@ static void on_tried(void *context, const struct receiver_answer *answers, uint3
     if (failed > 0) {
         answer.exit_code = EXIT_CODE_REFUSED;
         answer.error_code = "NOT_READY";
-        (void)snprintf(answer.message, sizeof answer.message,
-                       "%u of %u receivers can't be reached: mend the spec's `notify`, or the "
-                       "secret that it names",
-                       (unsigned)failed, (unsigned)count);
+        answer_say(&answer,
+                   "%u of %u receivers can't be reached: mend the spec's `notify`, or the "
+                   "secret that it names",
+                   (unsigned)failed, (unsigned)count);
     }
     request_answer(request, &answer);
     request_end(request);
 }
 
 void operator_notify_begin(struct operator_request *request, const struct facts *facts) {
-    const struct operator_client *client = request->client;
     const struct operator_calls *calls = &request->server->calls;
     const char *service = request->message->notify->service;
-    if (client->role < ROLE_OPERATOR) {
-        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
-                     "notify needs the role %s; the certificate of %s says %s",
-                     role_text(ROLE_OPERATOR), client->actor, role_text(client->role));
+    if (!request_has_role(request, ROLE_OPERATOR, "notify") ||
+        !request_check_service(request, facts, service) ||
+        !request_may_act(request, facts, service)) {
         return;
     }
-    if (service[0] != '\0' && request_find_service(request, facts, service) == NONE_INDEX) {
-        return;
-    }
-    if (!request_may_act(request, facts, service)) {
-        return;
-    }
-    LOG_EVENT(MESSAGES_TRIED, LOG_TEXT("actor", client->actor), LOG_TEXT("service", service));
+    LOG_EVENT(MESSAGES_TRIED, LOG_TEXT("actor", request->client->actor),
+              LOG_TEXT("service", service));
     request->waiting = true;
     if (calls->try_messages == NULL ||
         !calls->try_messages(calls->context, service, on_tried, request)) {

@@ -1,3 +1,4 @@
+/* The exit code and the advice for each error of the core (outcome.h). */
 #include "outcome.h"
 
 #include <assert.h>
@@ -10,8 +11,8 @@
 
 static const struct {
     enum exit_code exit_code;
-    const char *next;   /* what to do ... */
-    const char *advice; /* ... by typing this, about the service; NULL: nothing */
+    const char *next;   /* the text before the advised command */
+    const char *advice; /* the command to type, or NULL */
     const char *behind;
 } outcomes[CORE_ERROR_COUNT] = {
     [CORE_OK] = {EXIT_CODE_DONE, "Nothing is left to do", NULL, ""},
@@ -82,7 +83,7 @@ enum exit_code outcome_exit_code(enum core_error error) {
 void outcome_sentence(enum core_error error, const char *service, char *text, size_t size) {
     assert((unsigned)error < CORE_ERROR_COUNT && outcomes[error].next != NULL);
     const char *advice = outcomes[error].advice;
-    /* What it takes is a file, or nothing. */
+    /* Only some commands take a service. The others take a file, or nothing. */
     bool of_service = advice != NULL && strstr(advice, "SERVICE") != NULL;
     (void)snprintf(text, size, "%s. %s%s%s", core_error_text(error), outcomes[error].next,
                    advice == NULL ? "" : ADVICE_ROW(advice, of_service ? service : ""),

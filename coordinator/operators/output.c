@@ -42,15 +42,14 @@ static void answer_from_disk(struct operator_request *request, const struct fact
 void operator_output_begin(struct operator_request *request) {
     const Noctua__OutputRequest *wanted = request->message->output;
     const struct operator_calls *calls = &request->server->calls;
-    const struct operator_client *client = request->client;
     struct facts facts;
     (calls->shown_facts != NULL ? calls->shown_facts : calls->facts)(calls->context, &facts);
     uint32_t node = state_find_node_name(facts.state, wanted->node);
-    if (client->role < ROLE_OPERATOR) { /* a program may print a secret */
-        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
-                     "a program's output needs the role operator; the certificate of %s says %s",
-                     client->actor, role_text(client->role));
-    } else if (text_equal(wanted->node, facts.node)) {
+    /* A viewer may not read the output, because a program may print a secret. */
+    if (!request_has_role(request, ROLE_OPERATOR, "a program's output")) {
+        return;
+    }
+    if (text_equal(wanted->node, facts.node)) {
         answer_from_disk(request, &facts);
     } else if (node == NONE_INDEX) {
         request_fail_node(request, &facts, wanted->node);

@@ -1,18 +1,34 @@
-/* Requests that reach a node which doesn't lead: passed on to the leader over the link between the
- * two, and its answers on the way back. So any one node is enough for an operator.
+/* A node that isn't the leader passes requests on to the leader, over the link between the two
+ * nodes, and passes the answers back. So noctuactl needs to reach only one node.
  *
- * The leader takes such a request as from a connection of its own: a client without a stream, for
- * one request. A repeated command is known by its id, whichever way it comes, so it is done once.
- * What was passed on when a link or a leader is lost gets NOT_LEADER: noctuactl asks again. */
+ * For each such request, the leader makes a client without a stream. A repeated command is
+ * recognised by its ID, whichever way it arrives, so it is applied once. If the link or the leader
+ * is lost, a passed request is answered with NOT_LEADER, and noctuactl asks again. */
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
 #include "explain/page.h"
 #include "server_private.h"
 
-#define DEPOSED_MS 2000 /* one that leads no more still answers what it was asked before */
+#define DEPOSED_MS 2000 /* a former leader has this long to answer a request */
+
+/* Encodes a PassedRequest or a PassedReply, and sends it to another node. */
+static enum error_code send_to_node(const struct operator_server *server, uint64_t node_id,
+                                    const ProtobufCMessage *message) {
+    bool is_reply = message->descriptor == &noctua__passed_reply__descriptor;
+    uint8_t *bytes = malloc(protobuf_c_message_get_packed_size(message) + 1); /* it may be empty */
+    if (bytes == NULL) {
+        return ERROR_NO_MEMORY;
+    }
+    size_t size_bytes = protobuf_c_message_pack(message, bytes);
+    enum error_code code =
+        server->calls.pass(server->calls.context, node_id, is_reply, bytes, size_bytes);
+    free(bytes);
+    return code;
+}
 
 /* --- the node that was asked --- */
 
@@ -31,27 +47,17 @@ static void forget(struct operator_request *request) {
 
 static enum error_code send_request(const struct operator_request *request, uint64_t node_id) {
     const struct operator_client *client = request->client;
-    const struct operator_calls *calls = &request->server->calls;
-    const Noctua__Request *message = request->message;
     Noctua__PassedRequest passed = NOCTUA__PASSED_REQUEST__INIT;
-    size_t inner = noctua__request__get_packed_size(message);
-    enum error_code code = ERROR_NO_MEMORY;
-    uint8_t *bytes = NULL;
     passed.number = request->passed_number;
     passed.actor = (char *)client->actor;
     passed.role = (Noctua__Role)client->role;
     passed.owners = (char *)client->owners;
-    passed.request.data = malloc(inner);
-    passed.request.len = inner;
-    if (passed.request.data != NULL) {
-        (void)noctua__request__pack(message, passed.request.data);
-        bytes = malloc(noctua__passed_request__get_packed_size(&passed));
+    passed.request.data = malloc(noctua__request__get_packed_size(request->message));
+    if (passed.request.data == NULL) {
+        return ERROR_NO_MEMORY;
     }
-    if (bytes != NULL) {
-        size_t size = noctua__passed_request__pack(&passed, bytes);
-        code = calls->pass(calls->context, node_id, false, bytes, size);
-    }
-    free(bytes);
+    passed.request.len = noctua__request__pack(request->message, passed.request.data);
+    enum error_code code = send_to_node(request->server, node_id, &passed.base);
     free(passed.request.data);
     return code;
 }
@@ -77,7 +83,8 @@ bool pass_on(struct operator_request *request, const struct facts *facts) {
     uint32_t leader = state_find_node(facts->state, facts->leader_id);
     bool to_another =
         leader != NONE_INDEX && !text_equal(facts->state->nodes[leader].name, facts->node);
-    /* A watch reads this node's own state; and nothing goes to a leader twice. */
+    /* A watch isn't passed on, because it reads this node's own state. A request that another node
+     * has passed on (it has no stream) isn't passed to the leader again. */
     return to_another && request->client->stream != NULL &&
            request->message->body_case != NOCTUA__REQUEST__BODY_WATCH &&
            pass_to(request, facts->leader_id);
@@ -86,29 +93,29 @@ bool pass_on(struct operator_request *request, const struct facts *facts) {
 static void take_answer(struct operator_server *server, uint64_t from, const uint8_t *bytes,
                         size_t size_bytes) {
     Noctua__PassedReply *answer = noctua__passed_reply__unpack(NULL, size_bytes, bytes);
+    if (answer == NULL) {
+        return;
+    }
     struct operator_request *request = server->passed;
-    while (answer != NULL && request != NULL &&
+    while (request != NULL &&
            (request->passed_number != answer->number || request->passed_to != from)) {
         request = request->next_passed;
     }
-    if (answer != NULL && request != NULL) {
+    if (request != NULL) {
         struct operator_client *client = request->client;
         if (client != NULL && !client->closing && answer->reply.len > 0) {
             request_abandon(request);
-            (client->stream != NULL ? session_send_bytes : pass_send_reply)(
-                client, answer->reply.data, answer->reply.len);
+            session_send_bytes(client, answer->reply.data, answer->reply.len);
         } else if (client != NULL) {
             operator_client_close(client);
         }
         forget(request);
     }
-    if (answer != NULL && answer->page != NULL && server->calls.hear_page != NULL) {
+    if (answer->page != NULL && server->calls.hear_page != NULL) {
         server->calls.hear_page(server->calls.context, answer->page->service,
                                 answer->page->asked_ms, answer->page->document);
     }
-    if (answer != NULL) {
-        noctua__passed_reply__free_unpacked(answer, NULL);
-    }
+    noctua__passed_reply__free_unpacked(answer, NULL);
 }
 
 static void give_up(struct operator_request *request) {
@@ -131,12 +138,11 @@ void operator_server_on_link_lost(struct operator_server *server, uint64_t id) {
 }
 
 void pass_sweep(struct operator_server *server) {
-    struct facts facts;
     struct operator_request *next;
     if (server->passed == NULL) {
         return;
     }
-    server->calls.facts(server->calls.context, &facts);
+    struct facts facts = server_facts(server);
     uint64_t now_ms = clock_boottime_ms(&server->clock);
     for (struct operator_request *request = server->passed; request != NULL; request = next) {
         next = request->next_passed;
@@ -158,56 +164,12 @@ void pass_end(struct operator_server *server) {
 /* --- the leader --- */
 
 void pass_send_reply(struct operator_client *client, const uint8_t *bytes, size_t size_bytes) {
-    const struct operator_calls *calls = &client->server->calls;
     Noctua__PassedReply answer = NOCTUA__PASSED_REPLY__INIT;
     answer.number = client->passed_number;
     answer.reply.data = (uint8_t *)bytes;
     answer.reply.len = size_bytes;
-    size_t size = noctua__passed_reply__get_packed_size(&answer);
-    uint8_t *packed = malloc(size + 1);
-    if (packed != NULL) {
-        (void)noctua__passed_reply__pack(&answer, packed);
-        (void)calls->pass(calls->context, client->passed_from, true, packed, size);
-    }
-    free(packed);
-    client->closing = true; /* it was for this one; freed by the next sweep */
-}
-
-static bool is_acceptable(const Noctua__PassedRequest *passed) {
-    return passed->role >= NOCTUA__ROLE__ROLE_VIEWER && passed->role <= NOCTUA__ROLE__ROLE_ADMIN &&
-           strlen(passed->actor) < ACTOR_SIZE && strlen(passed->owners) < TLS_OWNERS_SIZE &&
-           passed->request.len <= OPERATOR_REQUEST_MAX_BYTES;
-}
-
-static void take_request(struct operator_server *server, uint64_t from, const uint8_t *bytes,
-                         size_t size_bytes) {
-    Noctua__PassedRequest *passed = noctua__passed_request__unpack(NULL, size_bytes, bytes);
-    struct operator_client *client =
-        passed != NULL && is_acceptable(passed) ? calloc(1, sizeof *client) : NULL;
-    if (client != NULL) {
-        client->passed_from = from;
-        client->passed_number = passed->number;
-        client->role = (enum role)passed->role;
-        (void)TEXT_COPY(client->actor, passed->actor);
-        (void)TEXT_COPY(client->owners, passed->owners);
-        operator_client_add(server, client);
-        if (!session_begin(client, passed->request.data, passed->request.len)) {
-            operator_client_close(client);
-        }
-    } else if (passed != NULL && passed->page != NULL) {
-        pass_answer_page(server, from, passed->page);
-    }
-    if (passed != NULL) {
-        noctua__passed_request__free_unpacked(passed, NULL);
-    }
-}
-
-void operator_server_on_passed(struct operator_server *server, uint64_t from, bool answer,
-                               const uint8_t *bytes, size_t size_bytes) {
-    if (server->closing) {
-        return;
-    }
-    (answer ? take_answer : take_request)(server, from, bytes, size_bytes);
+    (void)send_to_node(client->server, client->passed_from, &answer.base);
+    client->closing = true; /* the client had only this request; the next sweep frees it */
 }
 
 /* The web page on a node that doesn't lead. Only the leader reads targets and hears every node, so
@@ -221,18 +183,12 @@ void operator_server_ask_for_page(struct operator_server *server, uint64_t leade
     page.service = (char *)service;
     page.asked_ms = clock_boottime_ms(&server->clock);
     request.page = &page;
-    uint8_t *bytes = malloc(noctua__passed_request__get_packed_size(&request));
-    if (bytes != NULL) {
-        size_t size_bytes = noctua__passed_request__pack(&request, bytes);
-        (void)server->calls.pass(server->calls.context, leader_id, false, bytes, size_bytes);
-    }
-    free(bytes);
+    (void)send_to_node(server, leader_id, &request.base);
 }
 
-void pass_answer_page(struct operator_server *server, uint64_t from,
-                      const Noctua__PassedPage *asked) {
-    struct facts facts;
-    server->calls.facts(server->calls.context, &facts);
+static void answer_page(struct operator_server *server, uint64_t from,
+                        const Noctua__PassedPage *asked) {
+    struct facts facts = server_facts(server);
     uint32_t asker = state_find_node(facts.state, from);
     if (!facts.leads || asker == NONE_INDEX) {
         return;
@@ -244,12 +200,45 @@ void pass_answer_page(struct operator_server *server, uint64_t from,
     page.document = document_render(
         document_page(&facts, asked->service, facts.state->nodes[asker].name), JSON_COMPACT);
     reply.page = &page;
-    bool fits = page.document != NULL && strlen(page.document) <= OPERATOR_PAGE_MAX_BYTES;
-    uint8_t *bytes = fits ? malloc(noctua__passed_reply__get_packed_size(&reply)) : NULL;
-    if (bytes != NULL) {
-        size_t size_bytes = noctua__passed_reply__pack(&reply, bytes);
-        (void)server->calls.pass(server->calls.context, from, true, bytes, size_bytes);
+    if (page.document != NULL && strlen(page.document) <= OPERATOR_PAGE_MAX_BYTES) {
+        (void)send_to_node(server, from, &reply.base);
     }
-    free(bytes);
     free(page.document);
+}
+
+static bool is_acceptable(const Noctua__PassedRequest *passed) {
+    return passed->role >= NOCTUA__ROLE__ROLE_VIEWER && passed->role <= NOCTUA__ROLE__ROLE_ADMIN &&
+           strlen(passed->actor) < ACTOR_SIZE && strlen(passed->owners) < TLS_OWNERS_SIZE &&
+           passed->request.len <= OPERATOR_REQUEST_MAX_BYTES;
+}
+
+static void take_request(struct operator_server *server, uint64_t from, const uint8_t *bytes,
+                         size_t size_bytes) {
+    Noctua__PassedRequest *passed = noctua__passed_request__unpack(NULL, size_bytes, bytes);
+    if (passed == NULL) {
+        return;
+    }
+    if (is_acceptable(passed)) {
+        struct operator_client *client = allocate_zeroed(sizeof *client);
+        client->passed_from = from;
+        client->passed_number = passed->number;
+        client->role = (enum role)passed->role;
+        (void)TEXT_COPY(client->actor, passed->actor);
+        (void)TEXT_COPY(client->owners, passed->owners);
+        operator_client_add(server, client);
+        if (!session_begin(client, passed->request.data, passed->request.len)) {
+            operator_client_close(client);
+        }
+    } else if (passed->page != NULL) {
+        answer_page(server, from, passed->page);
+    }
+    noctua__passed_request__free_unpacked(passed, NULL);
+}
+
+void operator_server_on_passed(struct operator_server *server, uint64_t from, bool answer,
+                               const uint8_t *bytes, size_t size_bytes) {
+    if (server->closing) {
+        return;
+    }
+    (answer ? take_answer : take_request)(server, from, bytes, size_bytes);
 }

@@ -1,6 +1,5 @@
 /* `dns prepare`: looks at everything that a latch needs, and does the next thing that Noctua can do
  * by itself. What needs rights that no node should have comes as a script. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,7 +8,7 @@
 #include "explain/document_parts.h"
 #include "server_private.h"
 
-/* False: answered. */
+/* Checks that the service's state allows `dns prepare`. */
 static bool may_be_prepared(struct operator_request *request, const struct facts *facts,
                             uint32_t service) {
     const struct state *state = facts->state;
@@ -53,7 +52,7 @@ static void propose(struct operator_request *request, const struct facts *facts,
         return;
     }
     while (!arms && step_kinds[c->plan.steps[c->plan.count - 1].kind].stage == STAGE_TRAFFIC) {
-        c->plan.count--; /* the object alone */
+        c->plan.count--; /* write only the latch's object, and leave the records alone */
     }
     (void)TEXT_COPY(c->service, state->services[service].name);
     (void)TEXT_COPY(c->to, state->spec.regions[home].name);
@@ -63,7 +62,7 @@ static void propose(struct operator_request *request, const struct facts *facts,
     operator_command_propose(request);
 }
 
-/* A text of a document has one line. */
+/* Splits the script into an array of lines, because a text in a document must be a single line. */
 static json_t *script_lines(const char *script) {
     json_t *lines = json_array();
     while (script != NULL && *script != '\0') {
@@ -76,7 +75,7 @@ static json_t *script_lines(const char *script) {
     return lines;
 }
 
-/* AWS ends some of its sentences. */
+/* Returns the length without a final full stop, which some messages from AWS have. */
 static int length_of(const char *words) {
     size_t length = strlen(words);
     return (int)(length > 0 && words[length - 1] == '.' ? length - 1 : length);
@@ -91,28 +90,26 @@ static void say_found(struct operator_request *request, const struct latch_answe
     document_set(answer.document, "missing", document_text(found->words));
     document_set(answer.document, "script", script_lines(found->script));
     if (is_done) {
-        (void)snprintf(answer.message, sizeof answer.message,
-                       "prepared: a failover of %s needs no control plane of Route 53", service);
+        answer_say(&answer, "prepared: a failover of %s needs no control plane of Route 53",
+                   service);
     } else {
         answer.exit_code = EXIT_CODE_REFUSED;
         answer.error_code = "NOT_READY";
-        (void)snprintf(answer.message, sizeof answer.message, "%.*s. %s, then: %s",
-                       length_of(found->words), found->words,
-                       found->next == LATCH_BY_ADMIN
-                           ? "Run the script above as an admin of the AWS account"
-                           : "Mend that, or wait a minute",
-                       ADVICE(dns_prepare, service));
+        answer_say(&answer, "%.*s. %s, then: %s", length_of(found->words), found->words,
+                   found->next == LATCH_BY_ADMIN
+                       ? "Run the script above as an admin of the AWS account"
+                       : "Mend that, or wait a minute",
+                   ADVICE(dns_prepare, service));
     }
     request_answer(request, &answer);
 }
 
 static void on_looked(void *context, const struct error *error, const struct latch_answer *found) {
     struct operator_request *request = context;
-    struct facts facts;
     if (!request_resume(request)) {
         return;
     }
-    request->server->calls.facts(request->server->calls.context, &facts);
+    struct facts facts = server_facts(request->server);
     const char *name = request->message->move->service;
     uint32_t service = state_find_service(facts.state, name);
     if (error != NULL || service == NONE_INDEX) {

@@ -1,10 +1,9 @@
-/* Questions: linearizable on the leader (a barrier each), or from this node's own state when the
- * client would rather have an old answer than none. */
+/* Answers queries. The leader answers after a barrier, so its answers are linearizable. If no
+ * leader is reachable and the client allows a stale answer, this node answers from its own
+ * state. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "explain/preview.h"
 #include "base/json.h"
 #include "base/advice.h"
 #include "base/guess.h"
@@ -31,12 +30,12 @@ bool request_only_asks(const Noctua__Request *message) {
     }
 }
 
-void request_fail_unknown(struct operator_request *request, const char *error_code,
+bool request_fail_unknown(struct operator_request *request, const char *error_code,
                           const char *kind, const char *wrong, const char *const *known,
                           uint32_t count) {
     char words[GUESS_SIZE];
-    request_fail(request, EXIT_CODE_USAGE, error_code, "%s",
-                 guess_sentence(kind, wrong, known, count, words));
+    return request_fail(request, EXIT_CODE_USAGE, error_code, "%s",
+                        guess_sentence(kind, wrong, known, count, words));
 }
 
 uint32_t request_find_region(struct operator_request *request, const struct facts *facts,
@@ -80,10 +79,15 @@ uint32_t request_find_service(struct operator_request *request, const struct fac
     return NONE_INDEX;
 }
 
-static void answer_document(struct operator_request *request, const struct facts *facts, bool stale,
-                            json_t *document) {
-    struct answer answer = {
-        .document = document, .index = facts->state->applied_index, .stale = stale};
+bool request_check_service(struct operator_request *request, const struct facts *facts,
+                           const char *name) {
+    return name[0] == '\0' || request_find_service(request, facts, name) != NONE_INDEX;
+}
+
+static void answer_version(struct operator_request *request, const struct facts *facts) {
+    struct answer answer = {.document = document_version(facts),
+                            .index = facts->state->applied_index,
+                            .stale = request->is_stale};
     request_answer(request, &answer);
 }
 
@@ -111,13 +115,13 @@ static void say_age(const struct operator_request *request, const struct facts *
     }
 }
 
-/* For people: an answer that the leader didn't give says how old it is, and one without a quorum
- * isn't a success. `status` says so itself. */
-static void answer_people(struct operator_request *request, const struct facts *facts, bool stale,
+/* Sends a document that people read. A stale answer says how old it is; the document of `status`
+ * says that itself. Without a quorum, the exit code is a failure. */
+static void answer_people(struct operator_request *request, const struct facts *facts,
                           json_t *document) {
     struct answer answer = {
-        .document = document, .index = facts->state->applied_index, .stale = stale};
-    if (stale) {
+        .document = document, .index = facts->state->applied_index, .stale = request->is_stale};
+    if (request->is_stale) {
         say_age(request, facts, &answer);
     }
     if (request->lacks_quorum) {
@@ -127,22 +131,19 @@ static void answer_people(struct operator_request *request, const struct facts *
     request_answer(request, &answer);
 }
 
-static void answer_history(struct operator_request *request, const struct facts *facts,
-                           bool stale) {
+static void answer_history(struct operator_request *request, const struct facts *facts) {
     const Noctua__QueryRequest *query = request->message->query;
-    if (query->service[0] != '\0' &&
-        request_find_service(request, facts, query->service) == NONE_INDEX) {
+    if (!request_check_service(request, facts, query->service)) {
         return;
     }
     struct history_query wanted = {.service = query->service,
                                    .epoch = query->epoch,
                                    .with_events = true,
                                    .limit = query->limit};
-    answer_people(request, facts, stale, document_history(facts, &wanted));
+    answer_people(request, facts, document_history(facts, &wanted));
 }
 
-static void answer_explain(struct operator_request *request, const struct facts *facts,
-                           bool stale) {
+static void answer_explain(struct operator_request *request, const struct facts *facts) {
     const Noctua__QueryRequest *query = request->message->query;
     uint32_t service = request_find_service(request, facts, query->service);
     if (service == NONE_INDEX) {
@@ -157,10 +158,10 @@ static void answer_explain(struct operator_request *request, const struct facts 
                      kept, ADVICE(history, facts->state->services[service].name, epoch));
         return;
     }
-    answer_people(request, facts, stale, document_explain(facts, service, NULL));
+    answer_people(request, facts, document_explain(facts, service, NULL));
 }
 
-static void answer_ready(struct operator_request *request, const struct facts *facts, bool stale) {
+static void answer_ready(struct operator_request *request, const struct facts *facts) {
     const Noctua__QueryRequest *query = request->message->query;
     const struct state *state = facts->state;
     uint32_t service = request_find_service(request, facts, query->service);
@@ -184,25 +185,23 @@ static void answer_ready(struct operator_request *request, const struct facts *f
     bool ready = false;
     struct answer answer = {.document = document_ready(facts, &preview, &ready),
                             .index = state->applied_index,
-                            .stale = stale};
+                            .stale = request->is_stale};
     answer.exit_code = ready ? EXIT_CODE_DONE : EXIT_CODE_REFUSED;
     answer.error_code = ready ? "" : "NOT_READY";
     (void)TEXT_COPY(answer.message, json_member_text(answer.document, "summary"));
     request_answer(request, &answer);
 }
 
-static void answer_service(struct operator_request *request, const struct facts *facts,
-                           bool stale) {
+static void answer_service(struct operator_request *request, const struct facts *facts) {
     uint32_t service = request_find_service(request, facts, request->message->query->service);
     if (service != NONE_INDEX) {
-        answer_people(request, facts, stale, document_service(facts, service));
+        answer_people(request, facts, document_service(facts, service));
     }
 }
 
-static void answer_runs(struct operator_request *request, const struct facts *facts, bool stale) {
+static void answer_runs(struct operator_request *request, const struct facts *facts) {
     const Noctua__QueryRequest *query = request->message->query;
-    if (query->service[0] != '\0' &&
-        request_find_service(request, facts, query->service) == NONE_INDEX) {
+    if (!request_check_service(request, facts, query->service)) {
         return;
     }
     if (query->epoch != 0 && state_find_run(facts->state, query->epoch) == NULL) {
@@ -210,11 +209,10 @@ static void answer_runs(struct operator_request *request, const struct facts *fa
                      "no run %" PRIu64 " is kept. See %s", query->epoch, ADVICE(runs));
         return;
     }
-    answer_people(request, facts, stale, document_runs(facts, query->service, query->epoch));
+    answer_people(request, facts, document_runs(facts, query->service, query->epoch));
 }
 
-static void answer_post_mortem(struct operator_request *request, const struct facts *facts,
-                               bool stale) {
+static void answer_post_mortem(struct operator_request *request, const struct facts *facts) {
     const Noctua__QueryRequest *query = request->message->query;
     uint32_t service = request_find_service(request, facts, query->service);
     if (service == NONE_INDEX) {
@@ -225,7 +223,7 @@ static void answer_post_mortem(struct operator_request *request, const struct fa
     char epoch[24];
     (void)snprintf(epoch, sizeof epoch, "%" PRIu64, query->epoch);
     if (move != NULL) {
-        answer_people(request, facts, stale, document_post_mortem(facts, service, move));
+        answer_people(request, facts, document_post_mortem(facts, service, move));
     } else if (query->epoch == s->execution.epoch) {
         request_fail(request, EXIT_CODE_USAGE, "NO_MOVE",
                      "history has no end of move %s of %s. Its events: %s", epoch, s->name,
@@ -237,42 +235,36 @@ static void answer_post_mortem(struct operator_request *request, const struct fa
     }
 }
 
-static void answer_report(struct operator_request *request, const struct facts *facts, bool stale) {
+static void answer_report(struct operator_request *request, const struct facts *facts) {
     const Noctua__QueryRequest *query = request->message->query;
     if (query->epoch != 0) {
-        answer_post_mortem(request, facts, stale);
-    } else if (query->service[0] == '\0' ||
-               request_find_service(request, facts, query->service) != NONE_INDEX) {
+        answer_post_mortem(request, facts);
+    } else if (request_check_service(request, facts, query->service)) {
         uint64_t since_ms = query->since_ms < TIME_MAX_MS ? query->since_ms : TIME_MAX_MS;
-        answer_people(request, facts, stale,
-                      document_report_since(facts, query->service, since_ms));
+        answer_people(request, facts, document_report_since(facts, query->service, since_ms));
     }
 }
 
-static void answer_query(struct operator_request *request, const struct facts *facts, bool stale) {
+static void answer_status(struct operator_request *request, const struct facts *facts) {
+    answer_people(request, facts, document_status(facts));
+}
+
+static void answer_nodes(struct operator_request *request, const struct facts *facts) {
+    answer_people(request, facts, document_nodes(facts));
+}
+
+static void answer_query(struct operator_request *request, const struct facts *facts) {
     static const struct {
         const char *what;
-        json_t *(*build)(const struct facts *);
-        void (*answer)(struct operator_request *, const struct facts *, bool, json_t *);
-    } documents[] = {{"status", document_status, answer_people},
-                     {"nodes", document_nodes, answer_people},
-                     {"version", document_version, answer_document}};
-    static const struct {
-        const char *what;
-        void (*answer)(struct operator_request *, const struct facts *, bool);
-    } questions[] = {{"service", answer_service}, {"explain", answer_explain},
-                     {"history", answer_history}, {"ready", answer_ready},
-                     {"runs", answer_runs},       {"report", answer_report}};
+        void (*answer)(struct operator_request *request, const struct facts *facts);
+    } questions[] = {
+        {"status", answer_status},   {"service", answer_service}, {"explain", answer_explain},
+        {"history", answer_history}, {"ready", answer_ready},     {"nodes", answer_nodes},
+        {"version", answer_version}, {"runs", answer_runs},       {"report", answer_report}};
     const char *what = request->message->query->what;
-    for (size_t i = 0; i < ARRAY_LENGTH(documents); i++) {
-        if (text_equal(what, documents[i].what)) {
-            documents[i].answer(request, facts, stale, documents[i].build(facts));
-            return;
-        }
-    }
     for (size_t i = 0; i < ARRAY_LENGTH(questions); i++) {
         if (text_equal(what, questions[i].what)) {
-            questions[i].answer(request, facts, stale);
+            questions[i].answer(request, facts);
             return;
         }
     }
@@ -282,25 +274,26 @@ static void answer_query(struct operator_request *request, const struct facts *f
                  what);
 }
 
-/* An old spec is a success: without a quorum, saving the spec is the first step of a recovery. */
-static void answer_spec(struct operator_request *request, const struct facts *facts, bool stale) {
+/* A stale spec is answered with success even without a quorum, because saving the spec is the first
+ * step of a recovery. */
+static void answer_spec(struct operator_request *request, const struct facts *facts) {
     const Noctua__SpecGetRequest *wanted = request->message->spec_get;
     const struct spec_revision *revision = state_find_revision(facts->state, wanted->index);
-    struct answer answer = {.index = facts->state->applied_index, .stale = stale};
+    struct answer answer = {.index = facts->state->applied_index, .stale = request->is_stale};
     if (!wanted->history && revision == NULL && wanted->index != 0) {
         request_fail(request, EXIT_CODE_USAGE, "NO_REVISION",
                      "there is no revision %" PRIu64 " (the last %d are kept). See %s",
                      wanted->index, SPEC_REVISION_MAX, ADVICE(spec_history));
         return;
     }
-    if (!wanted->history && revision == NULL && stale) { /* the group may have one */
+    if (!wanted->history && revision == NULL && request->is_stale) { /* the group may have a spec */
         request_fail(request, EXIT_CODE_REFUSED, "NO_REVISION", "there is no spec yet");
         return;
     }
     answer.document = wanted->history    ? document_revisions(facts)
                       : revision == NULL ? NULL
                                          : document_spec(revision);
-    if (stale) {
+    if (request->is_stale) {
         say_age(request, facts, &answer);
     }
     request_answer(request, &answer);
@@ -309,7 +302,9 @@ static void answer_spec(struct operator_request *request, const struct facts *fa
 static void answer_now(struct operator_request *request, bool stale) {
     const struct operator_calls *calls = &request->server->calls;
     struct facts facts;
-    /* A watch and a command's ID go by an index that is committed. */
+    request->is_stale = stale;
+    /* A watch and a command's ID need a committed index, so these two requests never use the state
+     * on disk. */
     bool is_old = stale && request->message->body_case != NOCTUA__REQUEST__BODY_WATCH &&
                   request->message->body_case != NOCTUA__REQUEST__BODY_HELLO;
     bool reads_disk = is_old && calls->shown_facts != NULL;
@@ -319,25 +314,25 @@ static void answer_now(struct operator_request *request, bool stale) {
     }
     switch (request->message->body_case) {
     case NOCTUA__REQUEST__BODY_HELLO:
-        answer_document(request, &facts, stale, document_version(&facts));
+        answer_version(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_QUERY:
-        answer_query(request, &facts, stale);
+        answer_query(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_SPEC_GET:
-        answer_spec(request, &facts, stale);
+        answer_spec(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_WATCH:
-        watch_begin(request, &facts, stale);
+        watch_begin(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_MOVE:
-        operator_command_preview_move(request, &facts, stale);
+        operator_move_preview(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_RUN:
-        operator_run_preview(request, &facts, stale);
+        operator_run_preview(request, &facts);
         break;
     default:
-        operator_command_check_spec(request, &facts, stale);
+        operator_spec_preview(request, &facts);
         break;
     }
 }
@@ -358,12 +353,10 @@ static void on_barrier(void *context, enum error_code error) {
 }
 
 void query_begin(struct operator_request *request) {
-    struct facts facts;
-    const struct operator_calls *calls = &request->server->calls;
-    calls->facts(calls->context, &facts);
+    struct facts facts = server_facts(request->server);
     if (facts.leads) {
         request->waiting = true;
-        calls->barrier(calls->context, on_barrier, request);
+        request->server->calls.barrier(request->server->calls.context, on_barrier, request);
     } else if (pass_on(request, &facts)) {
         return;
     } else if (request->message->allow_stale) {

@@ -1,6 +1,6 @@
-/* What a person is told after their command was applied, now or when they first asked. */
+/* Words the answer to a command that the log has applied, either just now or when the user first
+ * sent the command. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/advice.h"
@@ -12,7 +12,7 @@
 #include "explain/outage.h"
 #include "server_private.h"
 
-/* The service that a request is about; NONE_INDEX: none or all. */
+/* Returns the service that a request is about, or NONE_INDEX if it is about none or all. */
 static uint32_t service_of(const Noctua__Request *message, const struct facts *facts) {
     const char *name = "";
     switch (message->body_case) {
@@ -65,15 +65,15 @@ json_t *result_moved(const struct facts *facts, uint32_t service, uint64_t index
     return document;
 }
 
-/* A move home leaves the records without their latch. */
+/* After a move to the home region, the DNS records no longer follow the latch. Advise `dns
+ * prepare`. */
 static void say_unprepared(const struct state *state, uint32_t service, struct answer *answer) {
     const struct spec_service *spec = &state->spec.services[service];
     const struct execution *execution = &state->services[service].execution;
-    size_t used = strlen(answer->message);
     if (spec_has_latch(spec) && execution_kind_moves(execution->kind) &&
         execution->to == spec->home) {
-        (void)snprintf(answer->message + used, sizeof answer->message - used,
-                       "\nnot prepared for the next outage: %s", ADVICE(dns_prepare, spec->name));
+        (void)TEXT_APPEND(answer->message, "\nnot prepared for the next outage: %s",
+                          ADVICE(dns_prepare, spec->name));
     }
 }
 
@@ -83,31 +83,27 @@ static void say_moved(const struct facts *facts, uint32_t service, uint64_t inde
     const struct execution *execution = &state->services[service].execution;
     const char *name = state->services[service].name;
     if (execution->decide_index != index) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "it began at entry %" PRIu64 ", and another move came after: %s", index,
-                       ADVICE(history, name));
+        answer_say(answer, "it began at entry %" PRIu64 ", and another move came after: %s", index,
+                   ADVICE(history, name));
         return;
     }
     answer->document = result_moved(facts, service, index, repeated);
     if (execution->kind == EXECUTION_PREPARE) {
         bool arms = execution->steps[execution->step_count - 1].kind == STEP_DNS;
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "%s (epoch %" PRIu64 "). In a minute: %s",
-                       arms ? "the records are being armed" : "the latch's object is being written",
-                       execution->epoch, ADVICE(dns_prepare, name));
+        answer_say(answer, "%s (epoch %" PRIu64 "). In a minute: %s",
+                   arms ? "the records are being armed" : "the latch's object is being written",
+                   execution->epoch, ADVICE(dns_prepare, name));
     } else if (execution->kind == EXECUTION_STANDBY) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "epoch %" PRIu64 " lowers the copies in %s; %s stays active: %s",
-                       execution->epoch, document_region_name(state, execution->to),
-                       document_region_name(state, execution->from), ADVICE(capacity, name));
+        answer_say(answer, "epoch %" PRIu64 " lowers the copies in %s; %s stays active: %s",
+                   execution->epoch, document_region_name(state, execution->to),
+                   document_region_name(state, execution->from), ADVICE(capacity, name));
     } else if (execution_is_open(execution)) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "epoch %" PRIu64 " to %s is under way: %s", execution->epoch,
-                       document_region_name(state, execution->to), ADVICE(watch, name));
+        answer_say(answer, "epoch %" PRIu64 " to %s is under way: %s", execution->epoch,
+                   document_region_name(state, execution->to), ADVICE(watch, name));
     } else {
-        (void)snprintf(answer->message, sizeof answer->message, "epoch %" PRIu64 " to %s: %s",
-                       execution->epoch, document_region_name(state, execution->to),
-                       execution_result_text(execution->result));
+        answer_say(answer, "epoch %" PRIu64 " to %s: %s", execution->epoch,
+                   document_region_name(state, execution->to),
+                   execution_result_text(execution->result));
     }
     say_unprepared(state, service, answer);
 }
@@ -133,10 +129,9 @@ static json_t *override_document(const struct override *held) {
     return document;
 }
 
-/* "us-east-1 still down (31s)." of a veto in the middle of a suspicion. */
-static void say_still_down(const struct facts *facts, uint32_t service, char *text, size_t size) {
+/* Appends "us-east-1 still down (31s)." if the service's region is suspected to be down. */
+static void say_still_down(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct state *state = facts->state;
-    text[0] = '\0';
     if (service == NONE_INDEX || !state->services[service].suspect.open) {
         return;
     }
@@ -144,8 +139,9 @@ static void say_still_down(const struct facts *facts, uint32_t service, char *te
     char since[DURATION_TEXT_SIZE];
     uint64_t for_ms =
         facts->wall_ms > suspect->since_wall_ms ? facts->wall_ms - suspect->since_wall_ms : 0;
-    (void)snprintf(text, size, " %s still down (%s).", document_region_name(state, suspect->region),
-                   document_duration(for_ms, since));
+    (void)TEXT_APPEND(answer->message, " %s still down (%s).",
+                      document_region_name(state, suspect->region),
+                      document_duration(for_ms, since));
 }
 
 static void say_override(const struct facts *facts, const Noctua__OverrideRequest *request,
@@ -153,12 +149,10 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
     static const char *const words[] = {"vetoed", "paused", "in maintenance"};
     const struct override *held = find_override(facts->state, index);
     if (request->end || held == NULL) {
-        (void)snprintf(answer->message, sizeof answer->message, "%s",
-                       request->end ? "taken back" : "its time is over already");
+        answer_say(answer, "%s", request->end ? "taken back" : "its time is over already");
         return;
     }
     char until[CLOCK_TEXT_SIZE] = "taken back";
-    char still[128];
     bool sent = service != NONE_INDEX &&
                 execution_is_open(&facts->state->services[service].execution) &&
                 facts->state->services[service].execution.begun_index != 0;
@@ -174,13 +168,12 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
     if (held->until_ms != 0) {
         (void)document_clock_or_date(facts, held->until_ms, until);
     }
-    say_still_down(facts, service, still, sizeof still);
     answer->document = override_document(held);
-    (void)snprintf(answer->message, sizeof answer->message, "%s until %s by %s.%s%s",
-                   words[held->kind], until, held->actor, effect, still);
+    answer_say(answer, "%s until %s by %s.%s", words[held->kind], until, held->actor, effect);
+    say_still_down(facts, service, answer);
 }
 
-/* A cancel takes back what it can: what stands of the move by then is told. */
+/* A cancel can't undo every step, so say what remains of the move. */
 static void say_cancelled(const struct service *s, struct answer *answer) {
     const struct execution *execution = &s->execution;
     uint32_t sent = 0;
@@ -188,30 +181,26 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
         sent += execution->steps[i].attempts;
     }
     if (execution_is_open(execution)) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "cancelling epoch %" PRIu64 ": sent requests are being made ineffective. %s",
-                       execution->epoch, ADVICE(watch, s->name));
+        answer_say(answer,
+                   "cancelling epoch %" PRIu64 ": sent requests are being made ineffective. %s",
+                   execution->epoch, ADVICE(watch, s->name));
     } else if (s->half_moved) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "epoch %" PRIu64 " of %s is cancelled between two regions: some of its "
-                       "steps took effect. %s shows how to continue",
-                       execution->epoch, s->name, ADVICE(explain, s->name));
+        answer_say(answer,
+                   "epoch %" PRIu64 " of %s is cancelled between two regions: some of its "
+                   "steps took effect. %s shows how to continue",
+                   execution->epoch, s->name, ADVICE(explain, s->name));
     } else if (execution->result == RESULT_DONE || execution->result == RESULT_RELEASED) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "epoch %" PRIu64 " of %s was done before it could be cancelled",
-                       execution->epoch, s->name);
-    } else if (execution->begun_index != 0) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "epoch %" PRIu64 " of %s is cancelled. %s", execution->epoch, s->name,
-                       sent == 0 ? "Nothing was sent." : "Nothing that was sent is in effect.");
+        answer_say(answer, "epoch %" PRIu64 " of %s was done before it could be cancelled",
+                   execution->epoch, s->name);
     } else {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "epoch %" PRIu64 " of %s is cancelled. Nothing was sent.", execution->epoch,
-                       s->name);
+        bool was_sent = execution->begun_index != 0 && sent > 0;
+        answer_say(answer, "epoch %" PRIu64 " of %s is cancelled. %s", execution->epoch, s->name,
+                   was_sent ? "Nothing that was sent is in effect." : "Nothing was sent.");
     }
 }
 
-/* False: the approval was of a failover, and not of an undo or a redirection. */
+/* Words the approval of an undo or a redirection. Returns false if a failover was approved
+ * instead. */
 static bool say_turn_approved(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
@@ -220,9 +209,8 @@ static bool say_turn_approved(const struct facts *facts, uint32_t service, struc
         return false;
     }
     if (course.wait == COURSE_GATE) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name,
-                       course.why, course.purpose, course.command);
+        answer_say(answer, "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name,
+                   course.why, course.purpose, course.command);
         return true;
     }
     /* The leader may have begun it already. */
@@ -232,14 +220,14 @@ static bool say_turn_approved(const struct facts *facts, uint32_t service, struc
         return false;
     }
     uint32_t to = course.turn_to != NONE_INDEX ? course.turn_to : execution->to;
-    (void)snprintf(
-        answer->message, sizeof answer->message, "approved: Noctua %s the move of %s%s to %s. %s",
-        to == s->active ? "undoes" : "redirects", s->name, to == s->active ? ", back" : "",
-        document_region_name(facts->state, to), ADVICE(watch, s->name));
+    answer_say(answer, "approved: Noctua %s the move of %s%s to %s. %s",
+               to == s->active ? "undoes" : "redirects", s->name, to == s->active ? ", back" : "",
+               document_region_name(facts->state, to), ADVICE(watch, s->name));
     return true;
 }
 
-/* An approval reads as "done": so the answer names whatever still holds the move. */
+/* A user takes "approved" to mean that the service moves. So the answer names anything that still
+ * blocks the move. */
 static void say_approved(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct service *s = &facts->state->services[service];
     const char *to = document_region_name(facts->state, s->suspect.approved_to);
@@ -247,16 +235,14 @@ static void say_approved(const struct facts *facts, uint32_t service, struct ans
     char why[CONCERN_TEXT_SIZE] = "";
     char command[CONCERN_TEXT_SIZE];
     if (!outage_judge(facts, service, &outage) || !outage_say_why(facts, &outage, why)) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "approved: %s moves to %s once the outage is confirmed. %s", s->name, to,
-                       ADVICE(watch, s->name));
+        answer_say(answer, "approved: %s moves to %s once the outage is confirmed. %s", s->name, to,
+                   ADVICE(watch, s->name));
         return;
     }
     bool moves = outage_find_way_out(facts, &outage, command);
-    (void)snprintf(answer->message, sizeof answer->message,
-                   "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name, why,
-                   moves ? "To move it now" : "The choices",
-                   moves ? command : ADVICE(explain, s->name));
+    answer_say(answer, "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name, why,
+               moves ? "To move it now" : "The choices",
+               moves ? command : ADVICE(explain, s->name));
 }
 
 static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *request,
@@ -271,17 +257,16 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
         }
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__REJECT:
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "rejected: this suspicion won't move %s. Nothing was sent.", s->name);
+        answer_say(answer, "rejected: this suspicion won't move %s. Nothing was sent.", s->name);
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__CANCEL:
         say_cancelled(s, answer);
         break;
     default:
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "released: the result of %.64s stays open; the next move of %s settles it "
-                       "first (%" PRIu32 " open debts)",
-                       request->step, s->name, s->debt_count);
+        answer_say(answer,
+                   "released: the result of %.64s stays open; the next move of %s settles it "
+                   "first (%" PRIu32 " open debts)",
+                   request->step, s->name, s->debt_count);
         break;
     }
 }
@@ -300,15 +285,13 @@ static void say_spec(const struct facts *facts, uint64_t index, struct answer *a
     document_set(answer->document, "index", document_number(index));
     document_set(answer->document, "services", document_number(state->spec.service_count));
     document_set(answer->document, "to_adopt", to_adopt);
+    answer_say(answer, "spec %" PRIu64 " applied: %" PRIu32 " services.%s%s", index,
+               state->spec.service_count,
+               first == NULL ? "" : " Next: ", first == NULL ? "" : ADVICE(adopt, first));
     char warning[FINDING_MESSAGE_SIZE];
-    bool warns =
-        control_warn(facts->control, facts->control_count, &state->spec, warning, sizeof warning);
-    (void)snprintf(answer->message, sizeof answer->message,
-                   "spec %" PRIu64 " applied: %" PRIu32 " services.%s%s%s%s%s%s", index,
-                   state->spec.service_count,
-                   first == NULL ? "" : " Next: ", first == NULL ? "" : ADVICE(adopt, first),
-                   warns ? "\nwarning: " : "", warns ? facts->node : "", warns ? ": " : "",
-                   warns ? warning : "");
+    if (control_warn(facts->control, facts->control_count, &state->spec, warning, sizeof warning)) {
+        (void)TEXT_APPEND(answer->message, "\nwarning: %s: %s", facts->node, warning);
+    }
 }
 
 static void say_done(const struct operator_request *request, const struct facts *facts,
@@ -345,10 +328,8 @@ static void say_done(const struct operator_request *request, const struct facts 
 static void say_refused(const struct operator_request *request, const struct facts *facts,
                         enum core_error result, struct answer *answer) {
     uint32_t service = service_of(request->message, facts);
-    answer->exit_code = outcome_exit_code(result);
-    answer->error_code = core_error_name(result);
-    outcome_sentence(result, service == NONE_INDEX ? "" : facts->state->services[service].name,
-                     answer->message, sizeof answer->message);
+    answer_outcome(answer, result,
+                   service == NONE_INDEX ? "" : facts->state->services[service].name);
     if (answer->exit_code == EXIT_CODE_REFUSED && service != NONE_INDEX) {
         answer->document = document_explain(facts, service, NULL);
     }
@@ -375,10 +356,9 @@ static const char *kind_word(const Noctua__Request *message) {
 
 void result_answer(struct operator_request *request, enum core_error result, uint64_t index,
                    bool repeated) {
-    struct facts facts;
-    request->server->calls.facts(request->server->calls.context, &facts);
+    struct facts facts = server_facts(request->server);
     if (result == CORE_DUPLICATE) {
-        /* The same command was under way twice: the first one's answer is this one's. */
+        /* The same command was proposed twice. Answer with the result of the first proposal. */
         const struct client *client =
             state_find_client(facts.state, request->message->client_id.data);
         repeated = true;

@@ -1,23 +1,21 @@
-/* Who may do what, as far as it can be told without the log: a role, and for an operator whose
- * certificate names owners, the services of these. state_apply checks the role again. */
+/* Checks a client's rights before a command is proposed. The certificate must have a sufficient
+ * role. If an operator's certificate names owners, the service must belong to one of them.
+ * state_apply checks the role again. */
 #include <stdio.h>
 
 #include "base/text.h"
+#include "explain/document_parts.h"
 #include "server_private.h"
 
-bool operator_client_has_role(const struct operator_client *client, enum command_kind kind,
-                              char why[ANSWER_MESSAGE_SIZE]) {
-    if (client->role >= command_least_role(kind)) {
-        return true;
-    }
+static bool has_role(const struct operator_client *client, enum role role, const char *action,
+                     char why[ANSWER_MESSAGE_SIZE]) {
     (void)snprintf(why, ANSWER_MESSAGE_SIZE, "%s needs the role %s; the certificate of %s says %s",
-                   command_kind_text(kind), role_text(command_least_role(kind)), client->actor,
-                   role_text(client->role));
-    return false;
+                   action, role_text(role), client->actor, role_text(client->role));
+    return client->role >= role;
 }
 
-bool operator_client_owns(const struct operator_client *client, const struct facts *facts,
-                          const char *service, char why[ANSWER_MESSAGE_SIZE]) {
+static bool owns(const struct operator_client *client, const struct facts *facts,
+                 const char *service, char why[ANSWER_MESSAGE_SIZE]) {
     const struct state *state = facts->state;
     if (client->role != ROLE_OPERATOR || client->owners[0] == '\0') {
         return true;
@@ -41,12 +39,24 @@ bool operator_client_owns(const struct operator_client *client, const struct fac
     return false;
 }
 
+bool request_has_role(struct operator_request *request, enum role role, const char *action) {
+    char why[ANSWER_MESSAGE_SIZE];
+    return has_role(request->client, role, action, why) ||
+           request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE", "%s", why);
+}
+
 bool request_may_act(struct operator_request *request, const struct facts *facts,
                      const char *service) {
     char why[ANSWER_MESSAGE_SIZE];
-    if (operator_client_owns(request->client, facts, service, why)) {
-        return true;
-    }
-    request_fail(request, EXIT_CODE_NOT_AUTHORISED, "OWNER", "%s", why);
-    return false;
+    return owns(request->client, facts, service, why) ||
+           request_fail(request, EXIT_CODE_NOT_AUTHORISED, "OWNER", "%s", why);
+}
+
+json_t *request_why_not_allowed(const struct operator_request *request, const struct facts *facts,
+                                enum command_kind kind, const char *service) {
+    char why[ANSWER_MESSAGE_SIZE];
+    bool is_allowed =
+        has_role(request->client, command_least_role(kind), command_kind_text(kind), why) &&
+        owns(request->client, facts, service, why);
+    return is_allowed ? json_null() : document_text(why);
 }

@@ -30,7 +30,7 @@ static uint32_t find_runbook(struct operator_request *request, const struct spec
     return NONE_INDEX;
 }
 
-/* One value of --set. False: refused, answered. */
+/* Checks one value of --set, and copies it to `ret`. */
 static bool take_input(struct operator_request *request, const struct spec_runbook *runbook,
                        const Noctua__RunInput *given, struct run_input *ret) {
     const char *names[RUN_INPUT_MAX];
@@ -39,28 +39,24 @@ static bool take_input(struct operator_request *request, const struct spec_runbo
         names[i] = runbook->inputs[i].name;
     }
     if (runbook->input_count == 0) {
-        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                     "%s has no `inputs` in the spec: leave --set out", runbook->name);
-        return false;
+        return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                            "%s has no `inputs` in the spec: leave --set out", runbook->name);
     }
     if (place == NONE_INDEX) {
-        request_fail_unknown(request, "MALFORMED", "input", given->name, names,
-                             runbook->input_count);
-        return false;
+        return request_fail_unknown(request, "MALFORMED", "input", given->name, names,
+                                    runbook->input_count);
     }
     const struct spec_run_input *input = &runbook->inputs[place];
     if (given->value[0] == '\0' || !text_is_line(given->value) ||
         !TEXT_COPY(ret->value, given->value)) {
-        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                     "the value of %s is one line of 1 to %d bytes", input->name,
-                     RUN_INPUT_SIZE - 1);
-        return false;
+        return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                            "the value of %s is one line of 1 to %d bytes", input->name,
+                            RUN_INPUT_SIZE - 1);
     }
     if (!input_pattern_matches(input->pattern, given->value)) {
-        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                     "'%s' doesn't match the pattern of %s: %s", given->value, input->name,
-                     input->pattern);
-        return false;
+        return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                            "'%s' doesn't match the pattern of %s: %s", given->value, input->name,
+                            input->pattern);
     }
     return TEXT_COPY(ret->name, input->name);
 }
@@ -82,7 +78,7 @@ static void fail_unfilled(struct operator_request *request, const struct spec_ru
                  "with these inputs, a step has more than %d characters", RUN_TEXT_SIZE - 1);
 }
 
-/* The run as the request would start it. False: refused, answered. */
+/* Fills `ret` with the run that the request would start. */
 static bool make_run(struct operator_request *request, const struct spec_service *service,
                      const struct spec_runbook *runbook, struct run *ret) {
     const Noctua__RunRequest *wanted = request->message->run;
@@ -95,8 +91,8 @@ static bool make_run(struct operator_request *request, const struct spec_service
         }
         for (uint32_t earlier = 0; earlier < count; earlier++) {
             if (text_equal(given[earlier].name, input.name)) {
-                request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s is set twice", input.name);
-                return false;
+                return request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s is set twice",
+                                    input.name);
             }
         }
         given[count++] = input; /* each input once, so there is room */
@@ -111,11 +107,10 @@ static bool make_run(struct operator_request *request, const struct spec_service
     return true;
 }
 
-void operator_run_preview(struct operator_request *request, const struct facts *facts, bool stale) {
+void operator_run_preview(struct operator_request *request, const struct facts *facts) {
     const Noctua__RunRequest *wanted = request->message->run;
     const struct state *state = facts->state;
-    struct answer answer = {.index = state->applied_index, .stale = stale};
-    char why[ANSWER_MESSAGE_SIZE];
+    struct answer answer = {.index = state->applied_index, .stale = request->is_stale};
     uint32_t service = request_find_service(request, facts, wanted->service);
     if (service == NONE_INDEX) {
         return;
@@ -126,15 +121,16 @@ void operator_run_preview(struct operator_request *request, const struct facts *
     if (runbook == NONE_INDEX || !make_run(request, spec, &spec->runbooks[runbook], &run)) {
         return;
     }
-    bool may = operator_client_has_role(request->client, COMMAND_RUN, why) &&
-               operator_client_owns(request->client, facts, state->services[service].name, why);
     answer.document = document_runbook(facts, &run);
     document_set(answer.document, "spec_index", document_number(state->spec_index));
-    document_set(answer.document, "may_not", may ? NULL : document_text(why));
+    document_set(
+        answer.document, "may_not",
+        request_why_not_allowed(request, facts, COMMAND_RUN, state->services[service].name));
     request_answer(request, &answer);
 }
 
-/* The open run of the same runbook: whoever restores twice at once destroys both. */
+/* Finds an open run of the same runbook. A second run is refused, because two restores at once
+ * would destroy each other's work. */
 static const struct run *find_open(const struct state *state, const struct command_run *c) {
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
@@ -184,7 +180,7 @@ void operator_run_begin(struct operator_request *request, const struct facts *fa
     operator_command_propose(request);
 }
 
-/* Why the run can't be decided about so; else NULL. */
+/* Returns why the run's state doesn't allow this choice, or NULL if it does. */
 static const char *why_not(const struct run *run, enum run_choice choice, bool node_is_dead) {
     bool approves = run->phase == RUN_OPEN && run_waits_for_person(run);
     if (!run_is_open(run)) {
@@ -197,8 +193,8 @@ static const char *why_not(const struct run *run, enum run_choice choice, bool n
     return of_failure && run->phase != RUN_ASKS && !node_is_dead ? "has no failed step now" : NULL;
 }
 
-/* A second restore beside one that still runs is worse than none. So retry and skip need a person's
- * word that the step's silent node is dead. False: refused, answered. */
+/* If the step's node is silent, its program may still be running, and a second restore beside it
+ * would do harm. So retry and skip then need the user to declare that node dead. */
 static bool take_dead_node(struct operator_request *request, const struct facts *facts,
                            const struct run *run, const char *number, uint64_t *ret_id) {
     const Noctua__RunChoiceRequest *wanted = request->message->run_choice;
@@ -212,40 +208,24 @@ static bool take_dead_node(struct operator_request *request, const struct facts 
         if (!can_declare || document_unsure_node(facts, run) == NULL) {
             return true;
         }
-        request_fail(
+        return request_fail(
             request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE),
             "%s is silent, and may still run the program. If you know that its machine is off: %s",
             silent->name,
             ADVICE_ROW(retries ? advice_runs_retry_dead : advice_runs_skip_dead, number,
                        silent->name));
-        return false;
     }
     if (silent == NULL || !text_equal(silent->name, wanted->dead_node)) {
-        request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE),
-                     "'%.64s' is not a silent node with the program of run %s: %s",
-                     wanted->dead_node, number, ADVICE(runs, number));
-        return false;
+        return request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE),
+                            "'%.64s' is not a silent node with the program of run %s: %s",
+                            wanted->dead_node, number, ADVICE(runs, number));
     }
     if (!can_declare) {
-        request_fail(
+        return request_fail(
             request, EXIT_CODE_REFUSED, core_error_name(CORE_NOT_SUPPORTED),
             "--declare-dead needs this version on every node: wait for the step's timeout");
-        return false;
     }
     *ret_id = silent->id;
-    return true;
-}
-
-/* False: refused, answered. */
-static bool may_decide(struct operator_request *request, const struct run *run,
-                       enum run_choice choice) {
-    if ((choice == CHOICE_APPROVE || choice == CHOICE_SKIP) &&
-        run_needs_other_approver(run, &run->steps[run->step], request->client->actor)) {
-        request_fail(request, EXIT_CODE_NOT_AUTHORISED, core_error_name(CORE_ROLE),
-                     "%s started this run, and the step says `by: another`: ask another operator",
-                     run->actor);
-        return false;
-    }
     return true;
 }
 
@@ -284,13 +264,18 @@ void operator_run_choice_begin(struct operator_request *request, const struct fa
                      ADVICE(runs, number));
         return;
     }
+    if ((choice == CHOICE_APPROVE || choice == CHOICE_SKIP) &&
+        run_needs_other_approver(run, &run->steps[run->step], request->client->actor)) {
+        request_fail(request, EXIT_CODE_NOT_AUTHORISED, core_error_name(CORE_ROLE),
+                     "%s started this run, and the step says `by: another`: ask another operator",
+                     run->actor);
+        return;
+    }
     request->command->run_choice = (struct command_run_choice){.number = wanted->number,
                                                                .step = run->step,
                                                                .choice = choice,
                                                                .dead_node_id = dead_node_id};
-    if (may_decide(request, run, choice)) {
-        operator_command_propose(request);
-    }
+    operator_command_propose(request);
 }
 
 void operator_run_say_done(const Noctua__Request *message, const struct facts *facts,
@@ -308,6 +293,6 @@ void operator_run_say_done(const Noctua__Request *message, const struct facts *f
     char number[24];
     (void)snprintf(number, sizeof number, "%" PRIu64, run);
     answer->document = document_runs(facts, "", run);
-    (void)snprintf(answer->message, sizeof answer->message, "%s. %s shows how far it is",
-                   starts ? "started" : said[choice], ADVICE(runs, number));
+    answer_say(answer, "%s. %s shows how far it is", starts ? "started" : said[choice],
+               ADVICE(runs, number));
 }

@@ -5,20 +5,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
 #include "server_private.h"
 
 #define SWEEP_MS 500
-#define REFUSED_LOG_MS 1000 /* one line so often, whatever a scanner does */
-
-static uint64_t server_now_ms(const struct operator_server *server) {
-    return clock_boottime_ms(&server->clock);
-}
+#define REFUSED_LOG_MS 1000 /* log at most one refused connection in this time */
 
 void operator_server_settle(struct operator_server *server) {
-    if (!server->closing || server->client_count > 0 || server->request_count > 0 ||
+    if (!server->closing || server->clients != NULL || server->request_count > 0 ||
         !server->listener_closed || !server->sweep_closed) {
         return;
     }
@@ -45,14 +42,10 @@ void operator_client_close(struct operator_client *client) {
 
 void operator_client_add(struct operator_server *server, struct operator_client *client) {
     client->server = server;
-    client->active_ms = server_now_ms(server);
+    client->active_ms = clock_boottime_ms(&server->clock);
     frame_parser_init(&client->parser, FRAME_SET(FRAME_REQUEST), 0);
     client->next = server->clients;
-    if (client->next != NULL) {
-        client->next->previous = client;
-    }
     server->clients = client;
-    server->client_count++;
     server->connection_count += client->stream != NULL;
 }
 
@@ -61,15 +54,11 @@ static void remove_client(struct operator_client *client) {
     if (client->request != NULL) {
         request_abandon(client->request);
     }
-    if (client->previous == NULL) {
-        server->clients = client->next;
-    } else {
-        client->previous->next = client->next;
+    struct operator_client **at = &server->clients;
+    while (*at != client) {
+        at = &(*at)->next;
     }
-    if (client->next != NULL) {
-        client->next->previous = client->previous;
-    }
-    server->client_count--;
+    *at = client->next;
     server->connection_count -= client->stream != NULL;
     frame_parser_finish(&client->parser);
     free(client);
@@ -84,7 +73,8 @@ static void on_closed(struct tls_stream *stream, const struct error *error, void
     operator_server_settle(server);
 }
 
-/* Clients without a stream whose request is answered: nobody tells that they are gone. */
+/* Frees the clients of passed requests that have been answered. These clients have no stream, so
+ * on_closed never runs for them. */
 static void remove_answered(struct operator_server *server) {
     struct operator_client *next;
     for (struct operator_client *c = server->clients; c != NULL; c = next) {
@@ -95,12 +85,25 @@ static void remove_answered(struct operator_server *server) {
     }
 }
 
+/* Handles one whole frame. Returns false if the connection is being closed. */
+static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_bytes,
+                     void *context) {
+    struct operator_client *client = context;
+    (void)type;
+    if (!session_begin(client, payload, size_bytes)) {
+        operator_client_close(client);
+    }
+    return !client->closing;
+}
+
 static void on_data(struct tls_stream *stream, const void *bytes, size_t size_bytes,
                     void *context) {
     struct operator_client *client = context;
+    struct error error;
     (void)stream;
-    if (!client->closing) {
-        session_take(client, bytes, size_bytes);
+    if (!client->closing && frame_parser_feed(&client->parser, bytes, size_bytes, on_frame, client,
+                                              &error) != ERROR_OK) {
+        operator_client_close(client);
     }
 }
 
@@ -112,7 +115,7 @@ static enum role role_of(const struct tls_peer *peer) {
     return (unsigned)peer->role < ARRAY_LENGTH(roles) ? roles[peer->role] : ROLE_NONE;
 }
 
-/* Room for one more: the connection that has been idle longest goes. */
+/* Closes the connection that has been idle longest. Returns false if no connection is idle. */
 static bool make_room(struct operator_server *server) {
     struct operator_client *idlest = NULL;
     for (struct operator_client *c = server->clients; c != NULL; c = c->next) {
@@ -128,7 +131,7 @@ static bool make_room(struct operator_server *server) {
 }
 
 static void log_refused(struct operator_server *server, const char *address, const char *why) {
-    uint64_t now_ms = server_now_ms(server);
+    uint64_t now_ms = clock_boottime_ms(&server->clock);
     if (server->refused_logged_ms == 0 || now_ms - server->refused_logged_ms >= REFUSED_LOG_MS) {
         server->refused_logged_ms = now_ms;
         LOG_EVENT(API_CLIENT_REFUSED, LOG_TEXT("address", address), LOG_TEXT("why", why));
@@ -142,12 +145,12 @@ static void on_stream(struct tls_listener *listener, struct tls_stream *stream,
     struct operator_server *server = context;
     (void)listener;
     bool full = server->connection_count >= OPERATOR_CLIENT_MAX && !make_room(server);
-    struct operator_client *client = full || server->closing ? NULL : calloc(1, sizeof *client);
-    if (client == NULL) {
+    if (full || server->closing) {
         log_refused(server, tls_stream_address(stream), "too many connections");
         tls_stream_close(stream);
         return;
     }
+    struct operator_client *client = allocate_zeroed(sizeof *client);
     client->stream = stream;
     client->role = role_of(peer);
     (void)TEXT_COPY(client->actor, peer->name);
@@ -177,7 +180,7 @@ static void sweep_client(struct operator_client *client, uint64_t now_ms) {
 
 static void on_sweep(uv_timer_t *timer) {
     struct operator_server *server = timer->data;
-    uint64_t now_ms = server_now_ms(server);
+    uint64_t now_ms = clock_boottime_ms(&server->clock);
     for (struct operator_client *c = server->clients; c != NULL; c = c->next) {
         if (!c->closing) {
             sweep_client(c, now_ms); /* a connection's memory goes later, in on_closed */
@@ -185,7 +188,7 @@ static void on_sweep(uv_timer_t *timer) {
     }
     remove_answered(server);
     pass_sweep(server);
-    operator_server_on_applied(server); /* signs of life, and what was held back */
+    operator_server_on_applied(server); /* sends heartbeats and delayed events to watches */
 }
 
 void operator_server_on_applied(struct operator_server *server) {
@@ -199,7 +202,7 @@ void operator_server_on_applied(struct operator_server *server) {
             gathered = true;
             server->calls.facts(server->calls.context, &facts);
         }
-        watch_feed(c, &facts);
+        watch_feed(c, &facts, false);
     }
 }
 
@@ -218,15 +221,10 @@ static void on_listener_closed(void *context) {
 
 enum error_code operator_server_create(const struct operator_server_options *options,
                                        struct operator_server **ret_server, struct error *error) {
-    struct operator_server *server = calloc(1, sizeof *server);
-    if (server == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the client API");
-    }
+    struct operator_server *server = allocate_zeroed(sizeof *server);
     document_memory_watch();
-    server->loop = options->loop;
     server->clock = *options->clock;
     server->calls = options->calls;
-    (void)TEXT_COPY(server->cluster, options->cluster);
     struct tls_listener_options listen = {
         .host = options->host,
         .port = options->port,

@@ -1,7 +1,10 @@
-/* What the files of the client API's server share. All on the main loop.
+/* What the files of the server behind noctuactl share. Everything runs on the main loop.
  *
- * A client has one request at a time. The request outlives its client while a proposal or barrier
- * is under way: its callback finds `client` NULL then, and only frees it. */
+ * A client has one request at a time. A request outlives its client while it waits for a proposal
+ * or a barrier. The callback then finds that `client` is NULL, and only frees the request.
+ *
+ * A function that checks a request also sends the refusal. So if such a function returns false or
+ * NONE_INDEX, the request has been answered, and the caller must only return. */
 #ifndef OPERATORS_SERVER_PRIVATE_H
 #define OPERATORS_SERVER_PRIVATE_H
 
@@ -23,18 +26,15 @@
 #define ANSWER_AGE_SIZE 192
 
 struct operator_server {
-    uv_loop_t *loop;
     struct clock clock;
-    char cluster[NAME_SIZE];
     struct operator_calls calls;
     struct tls_listener *listener;
     uv_timer_t sweep;
     struct operator_client *clients;
-    uint32_t client_count;
     uint32_t connection_count;       /* clients with a stream */
-    struct operator_request *passed; /* on to the leader, without an answer */
-    uint64_t passed_count;           /* ever */
-    uint32_t request_count;          /* waiting for a callback */
+    struct operator_request *passed; /* requests that wait for the answer of another node */
+    uint64_t passed_count;           /* requests ever passed on; gives each its number */
+    uint32_t request_count;          /* requests that haven't been freed yet */
     uint64_t refused_logged_ms;
     bool closing, listener_closed, sweep_closed;
     void (*closed)(void *context);
@@ -43,179 +43,182 @@ struct operator_server {
 
 struct operator_watch {
     bool open;
-    uint64_t next_number;     /* event to look at next */
-    char service[NAME_SIZE];  /* "": all */
-    uint64_t epoch, sequence; /* sequence: of its Request */
-    uint64_t said_ms;         /* when it was last given something */
-    /* What it was told last of each service's step that takes its time, by place. */
+    uint64_t next_number;     /* of the next event to consider */
+    char service[NAME_SIZE];  /* "" means all services */
+    uint64_t epoch, sequence; /* `sequence` is copied from the Request into each Reply */
+    uint64_t said_ms;         /* when the last Reply was sent */
+    /* For each service, the last text that was sent about the progress of its capacity step. */
     char progress[SERVICE_MAX][REASON_SIZE];
 };
 
 struct operator_client {
-    struct operator_client *previous, *next;
+    struct operator_client *next;
     struct operator_server *server;
-    struct tls_stream *stream; /* NULL: of one request that another node passed on */
-    uint64_t passed_from, passed_number;
+    /* NULL if this client stands for a single request that another node has passed on. */
+    struct tls_stream *stream;
+    uint64_t passed_from, passed_number; /* that node's ID, and its number for the request */
     struct frame_parser parser;
     char actor[ACTOR_SIZE];
-    char owners[TLS_OWNERS_SIZE]; /* of an operator; "": every service's */
+    char owners[TLS_OWNERS_SIZE]; /* whose services an operator may act on; "" means all */
     enum role role;               /* ROLE_NODE: a node's certificate, which may not act */
     uint64_t active_ms;
-    struct operator_request *request; /* being answered */
+    struct operator_request *request; /* the request that has no answer yet, or NULL */
     struct operator_watch watch;
     bool closing;
 };
 
 struct operator_request {
     struct operator_server *server;
-    struct operator_client *client; /* NULL: gone, or told that it waited too long */
+    struct operator_client *client; /* NULL once the client has its answer, or is gone */
     Noctua__Request *message;
-    struct command *command; /* proposed; NULL: only asks */
-    struct spec *spec;       /* the command's, not parsed for a dry run */
-    struct move_preview *preview;
-    char node_name[NAME_SIZE]; /* transfer_leader: who is to lead; member: who is meant */
+    struct command *command;   /* what is proposed to the log; NULL for a query */
+    struct spec *spec;         /* parsed from the text of `spec apply` */
+    char node_name[NAME_SIZE]; /* the node that `transfer-leader` makes the leader */
     uint64_t begun_ms;
-    bool waiting; /* for a callback of propose or barrier, or for the leader's answer;
-                     else it ends where it began */
+    bool waiting; /* for a callback or for another node; request_end then keeps the request */
     struct operator_request *next_passed;
-    uint64_t passed_to, passed_number; /* the leader it was passed on to; 0: it wasn't */
-    enum error_code pass_error;        /* why it couldn't be */
-    /* Of an answer from this node's own state: how old that is, in words (else ""). */
-    char age[ANSWER_AGE_SIZE];
+    uint64_t passed_to, passed_number; /* `passed_to` is a node's ID, or 0 if not passed on */
+    enum error_code pass_error;        /* why the request couldn't be passed on */
+    bool is_stale; /* answered from this node's own state, which no leader has confirmed */
+    char age[ANSWER_AGE_SIZE]; /* how old that state is, as a sentence for the user; or "" */
     bool lacks_quorum;
 };
 
-/* One Reply. */
+/* The contents of one Reply. */
 struct answer {
     uint32_t exit_code;
-    const char *error_code; /* "": none */
+    const char *error_code; /* NULL or "" if there is no error */
     char message[ANSWER_MESSAGE_SIZE];
-    json_t *document; /* taken over */
+    json_t *document; /* released when the answer is sent */
     uint64_t index;
     bool more, stale;
 };
 
 /* server.c */
 void operator_client_add(struct operator_server *server, struct operator_client *client);
-/* Closes the connection; its memory goes when the stream has ended. */
+/* Closes the connection. The client is freed later, when its stream has ended. */
 void operator_client_close(struct operator_client *client);
-/* The server may now be free of everything: ends a close that waits. */
+/* Frees the server if it is closing and has no client, request or handle left. */
 void operator_server_settle(struct operator_server *server);
 
 /* session.c */
-void session_take(struct operator_client *client, const void *bytes, size_t size_bytes);
-/* Sends a Reply with this sequence, and drops the answer's document. */
+struct facts server_facts(const struct operator_server *server);
+/* Sets the answer's message. */
+__attribute__((format(printf, 2, 3))) void answer_say(struct answer *answer, const char *format,
+                                                      ...);
+/* Sets the exit code, error code and message that belong to an error of the core (outcome.h). */
+void answer_outcome(struct answer *answer, enum core_error error, const char *service);
+/* Sends a Reply with this sequence number, and releases the answer's document. */
 void session_send(struct operator_client *client, uint64_t sequence, struct answer *answer);
-/* A Reply that is encoded already. */
+/* Sends a Reply that is already encoded. */
 void session_send_bytes(struct operator_client *client, const uint8_t *bytes, size_t size_bytes);
-/* Begins a request; false: it is none, or there is no memory. */
+/* Decodes a request and begins to handle it. Returns false, and sends no answer, if the bytes can't
+ * be decoded or the client may not send a request now. */
 bool session_begin(struct operator_client *client, const uint8_t *payload, size_t size_bytes);
-/* Ends a request with its one answer. */
+/* Sends the request's only answer, and detaches the request from its client. */
 void request_answer(struct operator_request *request, struct answer *answer);
-void request_fail(struct operator_request *request, enum exit_code exit_code,
+/* Answers with an error. Always returns false, so that a check can return the result. */
+bool request_fail(struct operator_request *request, enum exit_code exit_code,
                   const char *error_code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 void request_fail_not_leader(struct operator_request *request);
-/* First in a callback that a request waits for. False: nobody waits any more, and it is freed. */
+/* Call this first in a callback that a request waits for. If the client no longer waits for the
+ * answer, this frees the request and returns false. */
 bool request_resume(struct operator_request *request);
 /* Frees a request that was answered or abandoned, unless it waits for a callback. */
 void request_end(struct operator_request *request);
-/* Detaches the request from a client that waits no longer. */
+/* Detaches the request from its client. */
 void request_abandon(struct operator_request *request);
 
-/* pass.c: nodes that don't lead, and the leader. */
-/* Passes the request on to the leader; false: it can't be, see request->pass_error. */
+/* pass.c */
+/* These pass the request on, to the leader or to the given node. They return false if that isn't
+ * possible, and leave the answer to the caller. request->pass_error may have the reason. */
 bool pass_on(struct operator_request *request, const struct facts *facts);
-/* The same to any other node. */
 bool pass_to(struct operator_request *request, uint64_t node_id);
-/* The answer to a client without a stream. Empty: there is none. */
+/* Sends an encoded Reply back to the node that passed the client's request on. An empty Reply makes
+ * that node close its connection to noctuactl. */
 void pass_send_reply(struct operator_client *client, const uint8_t *bytes, size_t size_bytes);
-/* Gives up what nobody waits for, and what hangs at a leader that was one. */
+/* Gives up passed requests whose client is gone, or whose receiver is no longer the leader. */
 void pass_sweep(struct operator_server *server);
 void pass_end(struct operator_server *server);
-/* Only the leader answers a request for the documents of the web page. */
-void pass_answer_page(struct operator_server *server, uint64_t from,
-                      const Noctua__PassedPage *asked);
 
-/* query.c: questions, and dry runs. */
+/* query.c */
+/* Whether the request changes nothing: a query, a watch or a dry run. */
 bool request_only_asks(const Noctua__Request *message);
 void query_begin(struct operator_request *request);
-/* The place of a service by name ("": the only one), or NONE_INDEX after a failure was answered. */
+/* Returns the index of the service. If the group has only one service, "" names that service. */
 uint32_t request_find_service(struct operator_request *request, const struct facts *facts,
                               const char *name);
-
-/* The place of a region of the spec, or NONE_INDEX after a failure was answered. */
+/* Checks that `name` is a service of the spec, or is "" for all services. */
+bool request_check_service(struct operator_request *request, const struct facts *facts,
+                           const char *name);
 uint32_t request_find_region(struct operator_request *request, const struct facts *facts,
                              const char *name);
-/* Answers that there is no such thing, and which may have been meant. */
-void request_fail_unknown(struct operator_request *request, const char *error_code,
+/* Answers that no `kind` has the name `wrong`, and suggests one of `known`. Returns false. */
+bool request_fail_unknown(struct operator_request *request, const char *error_code,
                           const char *kind, const char *wrong, const char *const *known,
                           uint32_t count);
 
 /* command.c */
-/* Takes a text of the request into a fixed array; false: refused, answered. */
+/* Copies a text of the request into an array, if the text fits and is UTF-8. */
 bool request_take_text(struct operator_request *request, const char *what, const char *text,
                        char *to, size_t to_size);
 void operator_command_begin(struct operator_request *request);
-/* Makes request->command, of this person; false: refused, answered. */
+/* Creates request->command in the name of the client's user, and checks the user's role. */
 bool operator_command_make(struct operator_request *request, enum command_kind kind,
                            const char *reason);
 void operator_command_propose(struct operator_request *request);
-/* The dry run of a move. */
-void operator_command_preview_move(struct operator_request *request, const struct facts *facts,
-                                   bool stale);
-/* rights.c */
-/* Whether the certificate's role is enough, and whether it covers the service ("": all of them);
- * else `why` says what is missing. */
-bool operator_client_has_role(const struct operator_client *client, enum command_kind kind,
-                              char why[ANSWER_MESSAGE_SIZE]);
-bool operator_client_owns(const struct operator_client *client, const struct facts *facts,
-                          const char *service, char why[ANSWER_MESSAGE_SIZE]);
-/* operator_client_owns; else refused, answered. */
-/* When "from now on" begins: no node that is right is later. */
+/* Returns the time from which a duration such as "--for 30m" counts. */
 uint64_t operator_group_time_ms(const struct facts *facts, uint64_t client_ms);
+
+/* rights.c */
+/* Checks that the client's certificate has at least this role. The refusal names `action`. */
+bool request_has_role(struct operator_request *request, enum role role, const char *action);
+/* Checks that the client's certificate covers the service. "" means all services. */
 bool request_may_act(struct operator_request *request, const struct facts *facts,
                      const char *service);
-/* declared.c: what a person says of the members of a replica set. */
-/* The service's set as it is seen now, with the request's word on it; false: refused, answered. */
+/* Returns the reason why the client may not send this command, or JSON null if it may. Anybody may
+ * ask for a dry run, so the dry run's answer tells the user this before they confirm the plan. */
+json_t *request_why_not_allowed(const struct operator_request *request, const struct facts *facts,
+                                enum command_kind kind, const char *service);
+
+/* declared.c: fills `ret` with the current view of the service's replica set, and marks the members
+ * that the request declares dead or readmits. */
 bool declared_take(struct operator_request *request, const struct facts *facts, uint32_t service,
                    enum execution_kind kind, uint32_t to, struct mongo_view *ret);
-/* runs.c: runbooks. */
+
+/* The handlers of requests, each in the file that its name suggests. A *_begin function handles a
+ * command on the leader, and a *_preview function answers that command's dry run. */
+void operator_move_begin(struct operator_request *request, const struct facts *facts);
+void operator_move_preview(struct operator_request *request, const struct facts *facts);
 void operator_run_begin(struct operator_request *request, const struct facts *facts);
+void operator_run_preview(struct operator_request *request, const struct facts *facts);
 void operator_run_choice_begin(struct operator_request *request, const struct facts *facts);
-/* On any node; in output.c. */
+void operator_spec_begin(struct operator_request *request, const struct facts *facts);
+void operator_spec_preview(struct operator_request *request, const struct facts *facts);
+void operator_transfer_begin(struct operator_request *request, const struct facts *facts);
+void operator_notify_begin(struct operator_request *request, const struct facts *facts);
+void operator_prepare_begin(struct operator_request *request, const struct facts *facts);
+void operator_member_begin(struct operator_request *request, const struct facts *facts);
+/* A request for a program's output needs no leader, so this handler runs on any node. */
 void operator_output_begin(struct operator_request *request);
-/* The dry run of a runbook: its steps. */
-void operator_run_preview(struct operator_request *request, const struct facts *facts, bool stale);
-/* After the command was applied. */
+
+/* runs.c: fills the answer to a runbook command that was applied. */
 void operator_run_say_done(const Noctua__Request *message, const struct facts *facts,
                            uint64_t index, struct answer *answer);
-/* spec.c */
-/* The dry run of a spec. */
-void operator_command_check_spec(struct operator_request *request, const struct facts *facts,
-                                 bool stale);
-/* Parses the request's spec and makes its command; false: answered. */
-bool operator_spec_build(struct operator_request *request, const struct facts *facts);
-/* transfer.c */
-void operator_transfer_begin(struct operator_request *request, const struct facts *facts);
-/* notify.c */
-void operator_notify_begin(struct operator_request *request, const struct facts *facts);
-/* prepare.c */
-void operator_prepare_begin(struct operator_request *request, const struct facts *facts);
-/* member.c */
-/* Answers that the group has no such node. */
+/* member.c: answers that the group has no node with the name `wrong`. */
 void request_fail_node(struct operator_request *request, const struct facts *facts,
                        const char *wrong);
-void operator_member_begin(struct operator_request *request, const struct facts *facts);
-/* result.c: answers to commands that were applied. */
+
+/* result.c: answers a command that was applied at `index`, successfully or not. */
 void result_answer(struct operator_request *request, enum core_error result, uint64_t index,
                    bool repeated);
-/* What `plan` has, and how the move stands. */
+/* Returns the document of a move that has begun: its plan, and its progress. */
 json_t *result_moved(const struct facts *facts, uint32_t service, uint64_t index, bool repeated);
 
 /* watch.c */
-void watch_begin(struct operator_request *request, const struct facts *facts, bool stale);
-/* Gives a watch what is new. */
-void watch_feed(struct operator_client *client, const struct facts *facts);
+void watch_begin(struct operator_request *request, const struct facts *facts);
+/* Sends the new events to a watch. With `first`, a Reply is sent even if there is no event. */
+void watch_feed(struct operator_client *client, const struct facts *facts, bool first);
 
 #endif

@@ -1,4 +1,4 @@
-/* From bytes to a request, and from an answer to bytes. */
+/* The life of a request: decoding it, handing it to its handler, and encoding its answer. */
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -6,12 +6,31 @@
 #include <string.h>
 
 #include "base/advice.h"
+#include "base/allocate.h"
 #include "base/text.h"
-#include "codec/command_codec.h"
 #include "explain/document_memory.h"
 #include "server_private.h"
 
 #define REQUEST_VERSION 1
+
+struct facts server_facts(const struct operator_server *server) {
+    struct facts facts;
+    server->calls.facts(server->calls.context, &facts);
+    return facts;
+}
+
+void answer_say(struct answer *answer, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(answer->message, sizeof answer->message, format, arguments);
+    va_end(arguments);
+}
+
+void answer_outcome(struct answer *answer, enum core_error error, const char *service) {
+    answer->exit_code = outcome_exit_code(error);
+    answer->error_code = core_error_name(error);
+    outcome_sentence(error, service, answer->message, sizeof answer->message);
+}
 
 void request_end(struct operator_request *request) {
     struct operator_server *server = request->server;
@@ -22,7 +41,6 @@ void request_end(struct operator_request *request) {
     noctua__request__free_unpacked(request->message, NULL);
     free(request->command);
     free(request->spec);
-    free(request->preview);
     free(request);
     server->request_count--;
     operator_server_settle(server);
@@ -46,8 +64,9 @@ bool request_resume(struct operator_request *request) {
     return false;
 }
 
-/* Reply.document as text, NULL for none; the caller frees it. Too large a one becomes a refusal.
- * False: no memory for all of it. */
+/* Renders the answer's document as text, which the caller frees. *ret_text is NULL if there is no
+ * document. If the text is too large, the answer becomes a refusal. Returns false if memory ran
+ * out. */
 static bool render_document(struct answer *answer, char **ret_text) {
     if (answer->document == NULL) {
         *ret_text = NULL;
@@ -71,12 +90,16 @@ static bool render_document(struct answer *answer, char **ret_text) {
 
 void session_send_bytes(struct operator_client *client, const uint8_t *bytes, size_t size_bytes) {
     uint8_t header[FRAME_HEADER_BYTES];
+    if (client->stream == NULL) {
+        pass_send_reply(client, bytes, size_bytes);
+        return;
+    }
     client->active_ms = clock_boottime_ms(&client->server->clock);
     frame_encode_header(FRAME_RESPONSE, size_bytes, header);
     uv_buf_t buffers[] = {uv_buf_init((char *)header, sizeof header),
                           uv_buf_init((char *)bytes, (unsigned)size_bytes)};
     if (tls_stream_write(client->stream, buffers, 2, NULL, NULL) != ERROR_OK) {
-        operator_client_close(client); /* gone, or it doesn't read what it asked for */
+        operator_client_close(client); /* the client is gone, or doesn't read its replies */
     }
 }
 
@@ -87,28 +110,23 @@ static void send_reply(struct operator_client *client, const Noctua__Reply *repl
         operator_client_close(client);
         return;
     }
-    (void)noctua__reply__pack(reply, bytes);
-    if (client->stream != NULL) {
-        session_send_bytes(client, bytes, size);
-    } else {
-        pass_send_reply(client, bytes, size);
-    }
+    session_send_bytes(client, bytes, noctua__reply__pack(reply, bytes));
     free(bytes);
 }
 
 void session_send(struct operator_client *client, uint64_t sequence, struct answer *answer) {
-    struct facts facts;
     if (client->closing) {
         json_decref(answer->document);
         return; /* the rest of the node may be closing, too */
     }
-    client->server->calls.facts(client->server->calls.context, &facts);
+    struct facts facts = server_facts(client->server);
     uint32_t leader = state_find_node(facts.state, facts.leader_id);
-    /* It quotes what was asked, which is any bytes and cut anywhere; a protobuf string is UTF-8. */
+    /* The message may quote any bytes of the request, and may be cut in the middle of a character.
+     * A protobuf string must be UTF-8. */
     (void)text_clean(answer->message);
     char *document = NULL;
     if (!render_document(answer, &document)) {
-        operator_client_close(client); /* half an answer would be a wrong one: it may ask again */
+        operator_client_close(client); /* never send half an answer; the client may ask again */
         return;
     }
     Noctua__Reply reply = NOCTUA__REPLY__INIT;
@@ -138,25 +156,24 @@ void request_answer(struct operator_request *request, struct answer *answer) {
     session_send(client, sequence, answer);
 }
 
-void request_fail(struct operator_request *request, enum exit_code exit_code,
+bool request_fail(struct operator_request *request, enum exit_code exit_code,
                   const char *error_code, const char *format, ...) {
     struct answer answer = {.exit_code = exit_code, .error_code = error_code};
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(answer.message, sizeof answer.message, format, arguments);
     va_end(arguments);
-    if (request->age[0] != '\0') { /* what this node lacks may well exist */
+    if (request->age[0] != '\0') { /* this node's state is old, so the error may be wrong */
         (void)TEXT_APPEND(answer.message, " (%s)", request->age);
         answer.exit_code = request->lacks_quorum ? EXIT_CODE_UNREACHABLE : exit_code;
         answer.stale = true;
     }
     request_answer(request, &answer);
+    return false;
 }
 
 void request_fail_not_leader(struct operator_request *request) {
-    struct facts facts;
-    const struct operator_calls *calls = &request->server->calls;
-    calls->facts(calls->context, &facts);
+    struct facts facts = server_facts(request->server);
     uint32_t leader = state_find_node(facts.state, facts.leader_id);
     const char *name = leader == NONE_INDEX ? NULL : facts.state->nodes[leader].name;
     if (name == NULL) {
@@ -176,7 +193,7 @@ void request_fail_not_leader(struct operator_request *request) {
     }
 }
 
-/* A command is known by client and number, so that it is done once. */
+/* A command needs a client ID and a sequence number, so that the log can apply it only once. */
 static bool has_identity(const Noctua__Request *message) {
     return message->client_id.len == sizeof((struct command_origin *)0)->client_id &&
            message->sequence > 0;
@@ -208,22 +225,17 @@ static void dispatch(struct operator_request *request) {
     }
 }
 
-/* One at a time, and none is so large: such a client is not ours. */
-static bool is_welcome(const struct operator_client *client, size_t size_bytes) {
-    return client->request == NULL && !client->watch.open &&
-           size_bytes <= OPERATOR_REQUEST_MAX_BYTES;
-}
-
 bool session_begin(struct operator_client *client, const uint8_t *payload, size_t size_bytes) {
-    struct operator_request *request =
-        is_welcome(client, size_bytes) ? calloc(1, sizeof *request) : NULL;
-    if (request != NULL) {
-        request->message = noctua__request__unpack(NULL, size_bytes, payload);
-    }
-    if (request == NULL || request->message == NULL) {
-        free(request);
+    /* noctuactl sends one request at a time, and never a larger one. */
+    if (client->request != NULL || client->watch.open || size_bytes > OPERATOR_REQUEST_MAX_BYTES) {
         return false;
     }
+    Noctua__Request *message = noctua__request__unpack(NULL, size_bytes, payload);
+    if (message == NULL) {
+        return false;
+    }
+    struct operator_request *request = allocate_zeroed(sizeof *request);
+    request->message = message;
     request->server = client->server;
     request->client = client;
     request->begun_ms = clock_boottime_ms(&client->server->clock);
@@ -233,23 +245,4 @@ bool session_begin(struct operator_client *client, const uint8_t *payload, size_
     dispatch(request);
     request_end(request);
     return true;
-}
-
-/* Handles one whole frame; false: the connection is done for. */
-static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_bytes,
-                     void *context) {
-    struct operator_client *client = context;
-    (void)type;
-    if (!session_begin(client, payload, size_bytes)) {
-        operator_client_close(client);
-    }
-    return !client->closing;
-}
-
-void session_take(struct operator_client *client, const void *bytes, size_t size_bytes) {
-    struct error error;
-    if (frame_parser_feed(&client->parser, bytes, size_bytes, on_frame, client, &error) !=
-        ERROR_OK) {
-        operator_client_close(client);
-    }
 }

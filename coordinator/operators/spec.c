@@ -1,6 +1,6 @@
-/* Specs from clients: parsed here, so that only what every node can hold gets into the log. */
+/* Handles `spec apply` and its dry run. The spec is parsed here, so that the log gets only a spec
+ * that every node can read. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,21 +9,19 @@
 #include "yaml/control.h"
 #include "yaml/spec.h"
 #include "server_private.h"
-#include "spec_levels.h"
+#include "yaml/spec_levels.h"
 
+/* "o*" leaves out a text that isn't valid UTF-8. */
 static json_t *finding_row(const struct finding *finding) {
     char text[FINDING_TEXT_SIZE];
-    json_t *row = json_object();
-    (void)json_object_set_new(
-        row, "severity", json_string(finding->severity == FINDING_ERROR ? "error" : "warning"));
-    (void)json_object_set_new(row, "line", json_integer(finding->line));
-    (void)json_object_set_new(row, "column", json_integer(finding->column));
-    (void)json_object_set_new(row, "message", json_string(finding_text(finding, text)));
-    return row;
+    return json_pack("{ss sI sI so*}", "severity",
+                     finding->severity == FINDING_ERROR ? "error" : "warning", "line",
+                     (json_int_t)finding->line, "column", (json_int_t)finding->column, "message",
+                     json_string(finding_text(finding, text)));
 }
 
-/* Both were zeroed before they were filled, so bytes compare as fields do; and a difference in
- * padding would only show one service too many to a person. */
+/* Both specs were zeroed before they were filled, so comparing bytes compares the fields. A
+ * difference in padding would only list one service too many as changed. */
 static bool service_differs(const struct spec *a, uint32_t ai, const struct spec *b, uint32_t bi) {
     // NOLINTBEGIN(bugprone-suspicious-memory-comparison,cert-exp42-c,cert-flp37-c)
     return memcmp(a->regions, b->regions, sizeof a->regions) != 0 ||
@@ -48,11 +46,7 @@ static json_t *changes(const struct spec *old, const struct spec *new) {
             (void)json_array_append_new(removed, json_string(old->services[i].name));
         }
     }
-    json_t *services = json_object();
-    (void)json_object_set_new(services, "added", added);
-    (void)json_object_set_new(services, "removed", removed);
-    (void)json_object_set_new(services, "changed", changed);
-    return services;
+    return json_pack("{so so so}", "added", added, "removed", removed, "changed", changed);
 }
 
 static json_t *findings_document(const struct facts *facts, const struct spec *spec,
@@ -61,116 +55,159 @@ static json_t *findings_document(const struct facts *facts, const struct spec *s
     for (uint32_t i = 0; i < findings->count; i++) {
         (void)json_array_append_new(rows, finding_row(&findings->items[i]));
     }
-    json_t *document = json_object();
-    (void)json_object_set_new(document, "file", json_string(findings->file));
-    (void)json_object_set_new(document, "findings", rows);
-    (void)json_object_set_new(document, "errors", json_integer(findings->error_count));
-    (void)json_object_set_new(document, "warnings", json_integer(findings->warning_count));
-    (void)json_object_set_new(document, "left_out", json_integer(findings->left_out));
-    (void)json_object_set_new(document, "services", changes(&facts->state->spec, spec));
-    return document;
+    return json_pack(
+        "{so* so sI sI sI so}", "file", json_string(findings->file), "findings", rows, "errors",
+        (json_int_t)findings->error_count, "warnings", (json_int_t)findings->warning_count,
+        "left_out", (json_int_t)findings->left_out, "services", changes(&facts->state->spec, spec));
 }
 
-static void fill_command(const struct operator_request *request, const struct facts *facts,
-                         struct command_spec *c) {
-    const Noctua__SpecApplyRequest *apply = request->message->spec_apply;
-    c->spec = request->spec;
-    c->text = (const char *)apply->text.data; /* the message lives as long as the request */
-    c->text_size = (uint32_t)apply->text.len;
-    c->expected_index = apply->any_index ? facts->state->spec_index : apply->expected_index;
-}
+#define NODES_NAMED_MAX 3
 
-/* A good text may yet be refused, as the group stands: by the rules of apply. */
-static void judge_spec_against_state(const struct operator_request *request,
-                                     const struct facts *facts, uint32_t warning_count,
-                                     struct answer *answer) {
-    struct command_spec c;
-    fill_command(request, facts, &c);
-    if (!operator_spec_is_readable(facts, &c, answer)) {
-        return;
+/* Lists the other nodes that keep the group's level from rising: those that report an older
+ * version, or with `silent` those that have reported none. Only the leader knows them. */
+static void name_nodes(const struct facts *facts, bool silent, struct buffer *out) {
+    const struct state *state = facts->state;
+    uint32_t count = 0;
+    for (uint32_t n = 0; facts->policy != NULL && n < state->node_count; n++) {
+        const struct report *report = facts->policy->reports[n];
+        const char *name = state->nodes[n].name;
+        bool is_old = report != NULL && report->feature_level <= state->feature_level;
+        if (text_equal(name, facts->node) || (silent ? report != NULL : !is_old)) {
+            continue;
+        }
+        if (++count > NODES_NAMED_MAX) {
+            buffer_append_text(out, " and more");
+            return;
+        }
+        buffer_append_format(out, "%s%s", count == 1 ? "" : ", ", name);
+        if (is_old) {
+            buffer_append_format(out, " (version %s)", report->version);
+        }
     }
-    enum core_error error = state_check_spec(facts->state, &c);
-    if (error == CORE_OK) {
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "the spec is good (%" PRIu32 " warnings); it was not applied",
-                       warning_count);
-        return;
-    }
-    answer->exit_code = outcome_exit_code(error);
-    answer->error_code = core_error_name(error);
-    outcome_sentence(error, "", answer->message, sizeof answer->message);
 }
 
-/* Parses into request->spec; false: answered, with what is wrong. With `only_check` a good one is
- * answered, too. */
-static bool parse(struct operator_request *request, const struct facts *facts, bool only_check,
-                  bool stale) {
+static void word_refusal(const struct facts *facts, const char *what, struct answer *answer) {
+    struct buffer nodes;
+    buffer_init(&nodes, 0);
+    name_nodes(facts, false, &nodes);
+    if (nodes.size_bytes > 0) {
+        answer_say(answer,
+                   "%s needs a newer version on %s. Upgrade first, or take it out of the spec",
+                   what, nodes.data);
+    } else {
+        char why[REASON_SIZE];
+        outcome_sentence(CORE_NOT_SUPPORTED, "", why, sizeof why);
+        name_nodes(facts, true, &nodes);
+        bool any = nodes.size_bytes > 0;
+        answer_say(answer, "%s: %s%s%s", what, why, any ? ". The leader has no report from " : "",
+                   any ? nodes.data : "");
+    }
+    buffer_finish(&nodes);
+}
+
+/* Whether every node of the group can read this spec. If not, `answer` gets the refusal, which
+ * names the key and the older nodes. yaml/spec/levels.c decides what each feature level can read.
+ */
+static bool is_readable_by_all(const struct facts *facts, const struct command_spec *c,
+                               struct answer *answer) {
+    struct error error = {ERROR_OK, ""};
+    enum error_code code =
+        spec_check_level(c->text, c->text_size, c->spec, facts->state->feature_level, &error);
+    if (code == ERROR_OK) {
+        return true;
+    }
+    if (code != ERROR_UNSUPPORTED) {
+        answer->exit_code = EXIT_CODE_INTERNAL;
+        answer->error_code = "LIMIT";
+        (void)TEXT_COPY(answer->message, error.message);
+        return false;
+    }
+    answer->exit_code = outcome_exit_code(CORE_NOT_SUPPORTED);
+    answer->error_code = core_error_name(CORE_NOT_SUPPORTED);
+    word_refusal(facts, error.message, answer);
+    return false;
+}
+
+/* Parses the request's text into request->spec, and fills `ret` with the command that would apply
+ * that spec. Returns false if the text is refused; `answer` then says why. */
+static bool parse(struct operator_request *request, const struct facts *facts,
+                  struct spec_findings *findings, struct command_spec *ret, struct answer *answer) {
     const Noctua__SpecApplyRequest *apply = request->message->spec_apply;
     const char *file = apply->file_name[0] == '\0' ? "spec" : apply->file_name;
-    struct spec_findings *findings = calloc(1, sizeof *findings);
+    const char *text = (const char *)apply->text.data; /* lives as long as the request */
+    enum error_code code = apply->text.len > SPEC_TEXT_MAX ? ERROR_LIMIT : ERROR_NO_MEMORY;
     request->spec = calloc(1, sizeof *request->spec);
-    if (findings == NULL || request->spec == NULL) {
-        free(findings);
-        request_fail(request, EXIT_CODE_INTERNAL, "LIMIT", "out of memory");
-        return false;
+    if (code != ERROR_LIMIT && request->spec != NULL) {
+        code = spec_parse(text, apply->text.len, file, request->spec, findings);
     }
-    enum error_code code = apply->text.len > SPEC_TEXT_MAX
-                               ? ERROR_LIMIT
-                               : spec_parse((const char *)apply->text.data, apply->text.len, file,
-                                            request->spec, findings);
-    struct answer answer = {.index = facts->state->applied_index, .stale = stale};
     if (code == ERROR_LIMIT) {
-        answer.exit_code = EXIT_CODE_USAGE;
-        answer.error_code = "LIMIT";
-        (void)snprintf(answer.message, sizeof answer.message, "the spec is over %d bytes",
-                       SPEC_TEXT_MAX);
+        answer->exit_code = EXIT_CODE_USAGE;
+        answer->error_code = "LIMIT";
+        answer_say(answer, "the spec is over %d bytes", SPEC_TEXT_MAX);
     } else if (code == ERROR_NO_MEMORY) {
-        answer.exit_code = EXIT_CODE_INTERNAL;
-        answer.error_code = "LIMIT";
-        (void)TEXT_COPY(answer.message, "out of memory");
+        answer->exit_code = EXIT_CODE_INTERNAL;
+        answer->error_code = "LIMIT";
+        answer_say(answer, "out of memory");
     } else if (code != ERROR_OK) {
-        answer.exit_code = code == ERROR_INVALID ? EXIT_CODE_USAGE : EXIT_CODE_INTERNAL;
-        answer.error_code = "SPEC";
-        answer.document = findings_document(facts, NULL, findings);
-        (void)snprintf(answer.message, sizeof answer.message, "the spec has %" PRIu32 " errors: %s",
-                       findings->error_count, ADVICE(spec_validate, file));
-    } else if (only_check) {
-        char warning[FINDING_MESSAGE_SIZE];
-        if (control_warn(facts->control, facts->control_count, request->spec, warning,
-                         sizeof warning)) {
-            findings_add(findings, FINDING_WARNING, 0, 0, "%s: %s", facts->node, warning);
-        }
-        answer.document = findings_document(facts, request->spec, findings);
-        judge_spec_against_state(request, facts, findings->warning_count, &answer);
+        answer->exit_code = code == ERROR_INVALID ? EXIT_CODE_USAGE : EXIT_CODE_INTERNAL;
+        answer->error_code = "SPEC";
+        answer->document = findings_document(facts, NULL, findings);
+        answer_say(answer, "the spec has %" PRIu32 " errors: %s", findings->error_count,
+                   ADVICE(spec_validate, file));
     }
-    free(findings);
-    if (code != ERROR_OK || only_check) {
-        request_answer(request, &answer);
-        return false;
-    }
-    return true;
+    ret->spec = request->spec;
+    ret->text = text;
+    ret->text_size = (uint32_t)apply->text.len;
+    ret->expected_index = apply->any_index ? facts->state->spec_index : apply->expected_index;
+    return code == ERROR_OK;
 }
 
-void operator_command_check_spec(struct operator_request *request, const struct facts *facts,
-                                 bool stale) {
+/* A spec without mistakes may still be refused because of the group's state. The dry run makes the
+ * check that state_apply would make. */
+static void check_against_state(const struct facts *facts, const struct command_spec *c,
+                                struct spec_findings *findings, struct answer *answer) {
+    char warning[FINDING_MESSAGE_SIZE];
+    if (control_warn(facts->control, facts->control_count, c->spec, warning, sizeof warning)) {
+        findings_add(findings, FINDING_WARNING, 0, 0, "%s: %s", facts->node, warning);
+    }
+    answer->document = findings_document(facts, c->spec, findings);
+    if (!is_readable_by_all(facts, c, answer)) {
+        return;
+    }
+    enum core_error error = state_check_spec(facts->state, c);
+    if (error == CORE_OK) {
+        answer_say(answer, "the spec is good (%" PRIu32 " warnings); it was not applied",
+                   findings->warning_count);
+    } else {
+        answer_outcome(answer, error, "");
+    }
+}
+
+void operator_spec_preview(struct operator_request *request, const struct facts *facts) {
+    struct answer answer = {.index = facts->state->applied_index, .stale = request->is_stale};
+    struct spec_findings findings = {0};
+    struct command_spec c = {0};
     char reason[REASON_SIZE];
-    if (request_take_text(request, "the reason", request->message->spec_apply->reason, reason,
-                          sizeof reason)) {
-        (void)parse(request, facts, true, stale);
+    if (!request_take_text(request, "the reason", request->message->spec_apply->reason, reason,
+                           sizeof reason)) {
+        return;
     }
+    if (parse(request, facts, &findings, &c, &answer)) {
+        check_against_state(facts, &c, &findings, &answer);
+    }
+    request_answer(request, &answer);
 }
 
-bool operator_spec_build(struct operator_request *request, const struct facts *facts) {
-    if (!parse(request, facts, false, false)) {
-        return false;
-    }
-    struct command_spec c;
+void operator_spec_begin(struct operator_request *request, const struct facts *facts) {
     struct answer answer = {.index = facts->state->applied_index};
-    fill_command(request, facts, &c);
-    if (!operator_spec_is_readable(facts, &c, &answer)) {
-        request_answer(request, &answer);
-        return false;
+    struct spec_findings findings = {0};
+    if (!operator_command_make(request, COMMAND_SPEC, request->message->spec_apply->reason)) {
+        return;
     }
-    request->command->spec = c;
-    return true;
+    struct command_spec *c = &request->command->spec;
+    if (parse(request, facts, &findings, c, &answer) && is_readable_by_all(facts, c, &answer)) {
+        operator_command_propose(request);
+    } else {
+        request_answer(request, &answer);
+    }
 }

@@ -1,22 +1,18 @@
-/* Leadership, handed over by request. Nothing of it goes into the log by itself: the heir's LEADER
- * entry is what history shows. */
+/* Handles `transfer-leader`. The request itself isn't written to the log. The history shows the
+ * LEADER entry of the new leader, which is called the heir here. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "handover/heir.h"
 #include "base/advice.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "server_private.h"
 
 static void answer(struct operator_request *request, const char *leader, const char *was) {
-    struct facts facts;
-    request->server->calls.facts(request->server->calls.context, &facts);
-    struct answer answer = {.document = json_object(), .index = facts.state->applied_index};
-    if (answer.document != NULL) {
-        (void)json_object_set_new(answer.document, "leader", json_string(leader));
-    }
-    (void)snprintf(answer.message, sizeof answer.message, "%s leads%s.", leader, was);
+    struct facts facts = server_facts(request->server);
+    struct answer answer = {.document = json_pack("{ss}", "leader", leader),
+                            .index = facts.state->applied_index};
+    answer_say(&answer, "%s leads%s.", leader, was);
     request_answer(request, &answer);
 }
 
@@ -38,11 +34,11 @@ static void on_transferred(void *context, enum error_code error) {
     request_end(request);
 }
 
-/* NONE_INDEX: refused, answered. */
+/* Returns the index of the node that is to lead. NONE_INDEX means that the request was answered. */
 static uint32_t find_heir(struct operator_request *request, const struct facts *facts) {
     const char *to = request->message->transfer_leader->to;
+    uint32_t heir = to[0] == '\0' ? heir_choose(facts) : state_find_node_name(facts->state, to);
     if (to[0] == '\0') {
-        uint32_t heir = heir_choose(facts);
         if (heir == NONE_INDEX) {
             request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
                          "no other node is up, up to date and has a correct clock, so %s stays "
@@ -51,51 +47,32 @@ static uint32_t find_heir(struct operator_request *request, const struct facts *
         }
         return heir;
     }
-    uint32_t heir = NONE_INDEX;
-    for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        if (text_equal(facts->state->nodes[n].name, to)) {
-            heir = n;
-        }
-    }
     if (heir == NONE_INDEX) {
         request_fail_node(request, facts, to);
-        return NONE_INDEX;
-    }
-    if (facts->state->nodes[heir].id == facts->leader_id) {
+    } else if (facts->state->nodes[heir].id == facts->leader_id) {
         answer(request, to, " already");
-        return NONE_INDEX;
-    }
-    if (!facts->links[heir].up) {
+    } else if (!facts->links[heir].up) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
                      "%s is silent, so it can't lead: choose another (%s)", to, ADVICE(nodes));
-        return NONE_INDEX;
-    }
-    if (heir_entries_behind(facts, heir) > HEIR_BEHIND_MAX) {
+    } else if (heir_entries_behind(facts, heir) > HEIR_BEHIND_MAX) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
                      "%s is %" PRIu64 " entries behind: wait until it has caught up (%s)", to,
                      heir_entries_behind(facts, heir), ADVICE(nodes));
-        return NONE_INDEX;
-    }
-    if (heir_has_wrong_clock(facts, heir)) {
+    } else if (heir_has_wrong_clock(facts, heir)) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
                      "the clock of %s is wrong, so it would hand leadership on at once: mend "
                      "its NTP",
                      to);
-        return NONE_INDEX;
+    } else {
+        return heir;
     }
-    return heir;
+    return NONE_INDEX;
 }
 
 void operator_transfer_begin(struct operator_request *request, const struct facts *facts) {
-    const struct operator_client *client = request->client;
     const struct operator_calls *calls = &request->server->calls;
-    if (client->role < ROLE_OPERATOR) {
-        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
-                     "transfer-leader needs the role %s; the certificate of %s says %s",
-                     role_text(ROLE_OPERATOR), client->actor, role_text(client->role));
-        return;
-    }
-    if (!request_may_act(request, facts, "")) {
+    if (!request_has_role(request, ROLE_OPERATOR, "transfer-leader") ||
+        !request_may_act(request, facts, "")) {
         return;
     }
     uint32_t heir = find_heir(request, facts);
@@ -104,7 +81,7 @@ void operator_transfer_begin(struct operator_request *request, const struct fact
     }
     memcpy(request->node_name, facts->state->nodes[heir].name, sizeof request->node_name);
     LOG_EVENT(LEADERSHIP_TRANSFER, LOG_TEXT("to", request->node_name),
-              LOG_TEXT("actor", client->actor),
+              LOG_TEXT("actor", request->client->actor),
               LOG_TEXT("reason", request->message->transfer_leader->reason));
     request->waiting = true;
     if (!calls->transfer(calls->context, facts->state->nodes[heir].id, on_transferred, request)) {

@@ -1,7 +1,6 @@
-/* Watches: events of committed state as they are applied, from the ring that state keeps. A watch
- * that falls out of the ring's end is told so and ends; one whose client doesn't read waits. */
-#include <inttypes.h>
-#include <stdio.h>
+/* A watch sends a client the events of the committed state as they are applied. The state keeps
+ * only the latest events, so a watch that falls too far behind ends with an error. While a client
+ * doesn't read, its watch waits. */
 #include <string.h>
 
 #include "base/text.h"
@@ -17,7 +16,8 @@ static bool event_fits(const struct operator_watch *watch, const struct event *e
            text_equal(watch->service, event->service);
 }
 
-/* The move that the watch waits for has ended. Nobody who waits for a repair waits for copies. */
+/* Whether the move that the watch waits for has ended. A repair counts as ended once it only
+ * continues to raise capacity. */
 static bool move_has_ended(const struct operator_watch *watch, const struct state *state) {
     uint32_t service = state_find_service(state, watch->service);
     if (watch->epoch == 0 || service == NONE_INDEX) {
@@ -28,7 +28,7 @@ static bool move_has_ended(const struct operator_watch *watch, const struct stat
     return s->epoch > watch->epoch || (s->epoch == watch->epoch && is_over);
 }
 
-/* Takes up to a batch of events that fit; those of others are passed over. */
+/* Takes at most one batch of the watch's events. Events of other services are skipped. */
 static json_t *take_events(struct operator_watch *watch, const struct state *state) {
     json_t *events = json_array();
     while (watch->next_number <= state->event_count &&
@@ -42,7 +42,8 @@ static json_t *take_events(struct operator_watch *watch, const struct state *sta
     return events;
 }
 
-/* What is under way and not in the log: "app: 3 of 12 ready". Only the leader knows it. */
+/* Adds the progress of capacity steps, such as "app: 3 of 12 ready". Progress isn't in the log, so
+ * only the leader knows it. */
 static void add_progress(struct operator_watch *watch, const struct facts *facts, json_t *events) {
     const struct state *state = facts->state;
     for (uint32_t s = 0; facts->trouble != NULL && s < state->spec.service_count; s++) {
@@ -81,14 +82,13 @@ static void end_behind(struct operator_client *client, const struct facts *facts
     struct answer answer = {.exit_code = EXIT_CODE_REFUSED,
                             .error_code = "LIMIT",
                             .index = facts->state->applied_index};
-    (void)snprintf(answer.message, sizeof answer.message,
-                   "%d events are kept, and this watch is further behind: start it again",
-                   EVENT_MAX);
+    answer_say(&answer, "%d events are kept, and this watch is further behind: start it again",
+               EVENT_MAX);
     client->watch.open = false;
     session_send(client, client->watch.sequence, &answer);
 }
 
-static void feed(struct operator_client *client, const struct facts *facts, bool first) {
+void watch_feed(struct operator_client *client, const struct facts *facts, bool first) {
     struct operator_watch *watch = &client->watch;
     const struct state *state = facts->state;
     if (watch->next_number > state->event_count + 1) {
@@ -106,7 +106,7 @@ static void feed(struct operator_client *client, const struct facts *facts, bool
         json_t *events = take_events(watch, state);
         if (document_memory_lacked()) {
             json_decref(events);
-            operator_client_close(client); /* some are missing: it begins anew from what it has */
+            operator_client_close(client); /* events are missing; the client resumes the watch */
             return;
         }
         bool all = watch->next_number > state->event_count;
@@ -125,11 +125,7 @@ static void feed(struct operator_client *client, const struct facts *facts, bool
     } while (watch->open && !client->closing && watch->next_number <= state->event_count);
 }
 
-void watch_feed(struct operator_client *client, const struct facts *facts) {
-    feed(client, facts, false);
-}
-
-/* The first kept event of an entry behind `index`. */
+/* Returns the number of the first kept event whose log index is greater than `index`. */
 static uint64_t first_behind(const struct state *state, uint64_t index) {
     uint64_t number = state->event_count + 1;
     while (number > 1) {
@@ -142,13 +138,11 @@ static uint64_t first_behind(const struct state *state, uint64_t index) {
     return number;
 }
 
-void watch_begin(struct operator_request *request, const struct facts *facts, bool stale) {
+void watch_begin(struct operator_request *request, const struct facts *facts) {
     const Noctua__WatchRequest *wanted = request->message->watch;
     struct operator_client *client = request->client;
     struct operator_watch *watch = &client->watch;
-    (void)stale; /* said in each reply */
-    if (wanted->service[0] != '\0' &&
-        request_find_service(request, facts, wanted->service) == NONE_INDEX) {
+    if (!request_check_service(request, facts, wanted->service)) {
         return;
     }
     if (wanted->epoch != 0 && wanted->service[0] == '\0') {
@@ -164,5 +158,5 @@ void watch_begin(struct operator_request *request, const struct facts *facts, bo
                                                  : first_behind(facts->state, wanted->from_index);
     watch->open = true;
     request_abandon(request);
-    feed(client, facts, true);
+    watch_feed(client, facts, true);
 }

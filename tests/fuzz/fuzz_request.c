@@ -117,7 +117,6 @@ static struct operator_server *make_server(void) {
         struct operator_server_options options = {
             .loop = &loop,
             .clock = &clock,
-            .cluster = "noctua",
             .host = "127.0.0.1",
             .calls = {.facts = facts_now,
                       .propose = propose,

@@ -75,6 +75,7 @@ if get_option('b_sanitize') == 'none'
     'session': {
       'sources': files('../../fuzz/streams.c'),
       'link_with': [endpoints_client, explain_scene],
+      'link_args': '-Wl,--wrap=allocate_zeroed',
       'dependencies': [operators_test_deps, openssl_dep],
     },
   }

@@ -37,6 +37,12 @@ static struct {
     void *context; /* NULL: for nothing */
 } call;
 
+/* A small allocation that fails ends the process, so none fails here. */
+void *__wrap_allocate_zeroed(size_t size_bytes);
+void *__wrap_allocate_zeroed(size_t size_bytes) {
+    return spared_allocate(size_bytes);
+}
+
 /* --- the rest of the node --- */
 
 static uint64_t boottime_ms(void *context) {
@@ -297,7 +303,6 @@ static int set_up(void **state) {
     struct operator_server_options options = {
         .loop = &loop,
         .clock = &clock,
-        .cluster = "prod",
         .host = "127.0.0.1",
         .calls = {.facts = facts_now, .propose = propose, .barrier = wait_for_barrier},
     };

@@ -203,7 +203,6 @@ int set_up(void **state) {
     struct operator_server_options options = {.loop = &node.loop,
                                               .clock = &test_clock,
                                               .identity = server_identity,
-                                              .cluster = "prod",
                                               .host = "127.0.0.1",
                                               .calls = {.facts = node_facts,
                                                         .propose = node_propose,

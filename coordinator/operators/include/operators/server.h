@@ -1,13 +1,15 @@
-/* The client API: length-framed protobuf Request and Reply (proto/noctua.proto) over mutual TLS on
- * a port of its own. Who asks, and what they may, comes from their certificate alone: viewer
- * queries, operator acts on services of its owner, admin also changes the spec, releases and
- * adopts. The role goes into the command and apply checks it again.
+/* The server that noctuactl talks to. It exchanges length-framed protobuf Requests and Replies
+ * (proto/noctua.proto) over mutual TLS, on its own port. It runs on the main loop.
  *
- * Only the leader takes commands; another node passes them on to it, and where it can't, answers
- * NOT_LEADER with the leader's name. Queries are answered by the leader as well, linearizable (a
- * barrier each). A node that can't reach it answers from its own state when `allow_stale` is set,
- * marked with `stale` and its age. A repeated command
- * (client id and sequence) gets the answer that it got first. Runs on the main loop. */
+ * The client's certificate alone gives its name and role. A viewer queries. An operator acts on the
+ * services of its owners. An admin also changes the spec, and adopts and releases services. The
+ * role is part of each command, and state_apply checks it again.
+ *
+ * Only the leader takes commands. Another node passes them on to the leader, or else answers
+ * NOT_LEADER with the leader's name. The leader also answers queries, each after a barrier, so they
+ * are linearizable. If the request has `allow_stale`, a node that can't reach the leader answers
+ * from its own state, and marks the answer with `stale` and its age. A repeated command, which has
+ * the same client ID and sequence number, gets the first one's answer. */
 #ifndef OPERATORS_SERVER_H
 #define OPERATORS_SERVER_H
 
@@ -24,15 +26,14 @@
 #define OPERATOR_REQUEST_MAX_BYTES (512 * 1024)
 #define OPERATOR_REPLY_MAX_BYTES (4 * 1024 * 1024)
 #define OPERATOR_PAGE_MAX_BYTES (1024 * 1024) /* of a document of the web page, between nodes */
-#define OPERATOR_CLIENT_MAX 64 /* connections; over it the one that has been idle longest goes */
-#define OPERATOR_OUTPUT_MAX_BYTES (8 * 1024 * 1024) /* unread by a client; over it: closed */
-#define OPERATOR_IDLE_MS 300000                     /* without request or watch: closed */
-#define OPERATOR_REQUEST_MS                                                                        \
-    30000 /* a command or barrier without outcome: exit 4, may yet happen                          \
-           */
-#define OPERATOR_WATCH_HEARTBEAT_MS 5000 /* a watch without events says [] so often */
+#define OPERATOR_CLIENT_MAX 64 /* connections; one more closes the one that was idle longest */
+#define OPERATOR_OUTPUT_MAX_BYTES (8 * 1024 * 1024) /* more unread output closes a client */
+#define OPERATOR_IDLE_MS 300000 /* a client without request or watch is closed */
+/* A request without an outcome gets exit code 4 after this time. It may still take effect. */
+#define OPERATOR_REQUEST_MS 30000
+#define OPERATOR_WATCH_HEARTBEAT_MS 5000 /* a watch without events gets [] this often */
 #define OPERATOR_OVERRIDE_FOR_MAX_MS UINT64_C(31622400000) /* 366 days */
-#define OPERATOR_WATCH_BATCH_MAX 256                       /* events a reply */
+#define OPERATOR_WATCH_BATCH_MAX 256                       /* events in one reply */
 
 struct operator_server;
 struct tls_identity;
@@ -47,19 +48,20 @@ typedef void (*operator_tried_cb)(void *context, const struct receiver_answer *a
 /* What a latch needs next. */
 struct latch_answer {
     enum { LATCH_BY_ADMIN, LATCH_OBJECT, LATCH_LATER, LATCH_ARMS, LATCH_DONE } next;
-    const char *words;  /* what is missing; "" */
-    const char *script; /* of BY_ADMIN; else NULL */
+    const char *words;  /* what is missing, or "" */
+    const char *script; /* for LATCH_BY_ADMIN; otherwise NULL */
 };
-/* error: what couldn't be read; the answer is NULL then. */
+/* If something couldn't be read, `error` says what, and `answer` is NULL. */
 typedef void (*operator_latch_cb)(void *context, const struct error *error,
                                   const struct latch_answer *answer);
 
-/* The rest of the node. Every callback of propose and barrier comes exactly once, and not before
- * the call has returned. */
+/* What the server needs from the rest of the node. `propose` and `barrier` call their callback
+ * exactly once, and never before they have returned. */
 struct operator_calls {
     void *context;
     void (*facts)(void *context, struct facts *ret);
-    /* For answers that no leader gives: facts.is_from_disk may hold. NULL: as `facts`. */
+    /* Like `facts`, for answers that no leader has confirmed. These facts may come from the state
+     * on disk (facts.is_from_disk). If this member is NULL, `facts` is used. */
     void (*shown_facts)(void *context, struct facts *ret);
     /* `command` stays valid until `callback`. ERROR_NOT_LEADER: not proposed. ERROR_UNKNOWN: it may
      * yet be applied. ERROR_OK: applied with `result` at `index`. */
@@ -67,12 +69,14 @@ struct operator_calls {
                     void *callback_context);
     /* ERROR_OK: everything committed before the call is applied, and this node led throughout. */
     void (*barrier)(void *context, operator_barrier_cb callback, void *callback_context);
-    /* Hands leadership to the node. ERROR_OK: it leads; else this node may go on. False, and no
-     * callback: one is under way. */
+    /* Hands the leadership to the node. The callback gets ERROR_OK if that node leads; after an
+     * error, this node may still lead. Returns false, without a callback, if a transfer is already
+     * under way. */
     bool (*transfer)(void *context, uint64_t node_id, operator_barrier_cb callback,
                      void *callback_context);
-    /* Adds the node to the group, or removes it. ERROR_OK: committed; ERROR_EXISTS,
-     * ERROR_NOT_FOUND, ERROR_NOT_LEADER, ERROR_UNKNOWN. False as above. */
+    /* Adds the node to the group, or removes it. The callback gets ERROR_OK if the change is
+     * committed, or else ERROR_EXISTS, ERROR_NOT_FOUND, ERROR_NOT_LEADER or ERROR_UNKNOWN. Returns
+     * false, without a callback, if a change is already under way. */
     bool (*change)(void *context, const char *node, bool add, operator_barrier_cb callback,
                    void *callback_context);
     /* Sends bytes to another node, whose operator_server_on_passed gets them. ERROR_UNAVAILABLE: no
@@ -81,8 +85,8 @@ struct operator_calls {
                             size_t size_bytes);
     /* The answer to operator_server_ask_for_page, which was called at `asked_ms`. May be NULL. */
     void (*hear_page)(void *context, const char *service, uint64_t asked_ms, const char *document);
-    /* Sends a test message to each receiver of the spec. False, and no callback: it has none. May
-     * be NULL. */
+    /* Sends a test message to each receiver of the spec. Returns false, without a callback, if the
+     * spec has no receiver. May be NULL. */
     bool (*try_messages)(void *context, const char *service, operator_tried_cb callback,
                          void *callback_context);
     /* Reads all that belongs to a service's latch. May be NULL. */
@@ -98,22 +102,22 @@ struct operator_server_options {
     uv_loop_t *loop;
     const struct clock *clock;
     struct tls_identity *identity; /* takes a reference */
-    const char *cluster;
-    const char *host; /* IP literal */
-    uint16_t port;    /* 0: any free one */
+    const char *host;              /* IP literal */
+    uint16_t port;                 /* 0: any free one */
     struct operator_calls calls;
 };
 
 enum error_code operator_server_create(const struct operator_server_options *options,
                                        struct operator_server **ret_server, struct error *error);
 uint16_t operator_server_port(const struct operator_server *server);
-/* New connections are proved against this one; those that stand, and whose certificate it doesn't
- * believe any more (revoked, another CA), are closed. Takes a reference. */
+/* Verifies new connections with this identity, and closes existing connections whose certificate it
+ * doesn't trust (revoked, or from another CA). Takes a reference. */
 void operator_server_set_identity(struct operator_server *server, struct tls_identity *identity);
 /* Requests that have no answer yet. */
 uint32_t operator_server_request_count(const struct operator_server *server);
 
-/* After each apply: watches are given the new events. Not after operator_server_close. */
+/* Call this after each applied entry, to send the new events to watches. Don't call it after
+ * operator_server_close. */
 void operator_server_on_applied(struct operator_server *server);
 
 /* Asks the leader for the web page's document of a service ("": of the group). The answer comes by
