@@ -179,8 +179,8 @@ static bool on_events(void *context, const Noctua__Reply *reply) {
     }
     (void)fflush(stdout);
     json_decref(events);
-    return watching->is_of_move ||
-           ferror(stdout) == 0; /* a plain watch ends when its output fails */
+    /* A plain watch exists only for its output, so it ends when the output fails. */
+    return watching->is_of_move || ferror(stdout) == 0;
 }
 
 static void resume_events(void *context, Noctua__Request *request) {
@@ -347,8 +347,7 @@ int ask_whether_allowed(const struct options *options, const json_t *document, i
         return status;
     }
     (void)fflush(stdout);
-    (void)fprintf(stderr, "noctuactl: %s\n", may_not);
-    return EXIT_NOT_AUTHORISED;
+    return complain_with(EXIT_NOT_AUTHORISED, "%s", may_not);
 }
 
 /* Shows the plan and the gates of a dry run. Returns EXIT_DONE if the move could begin. */

@@ -48,8 +48,7 @@ static int watch_status(const struct options *options) {
 
 static int run_status(const struct options *options) {
     if (options->wait && !options->watch) {
-        (void)fprintf(stderr, "noctuactl: status takes --wait together with -w\n");
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "status takes --wait together with -w");
     }
     return options->watch ? watch_status(options) : show_status(options);
 }
@@ -168,8 +167,7 @@ static int run_capacity(const struct options *options) {
     }
     if (options->to != NULL || options->reason != NULL || options->yes || options->dry_run ||
         options->wait || options->skip_count > 0 || options->plan_hash != NULL) {
-        (void)fprintf(stderr, "noctuactl: capacity takes these options together with --standby\n");
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "capacity takes these options together with --standby");
     }
     return ask_query(options, "service", options->arguments[0], ASK_ANY_NODE, view_capacity);
 }
@@ -181,11 +179,10 @@ static int run_release(const struct options *options) {
         return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__RELEASE, options->service);
     }
     if (service == NULL || options->step == NULL || options->service != NULL) {
-        (void)fprintf(stderr,
-                      "noctuactl: either SERVICE --step NAME (%s), or --service SERVICE for all of "
-                      "it\n",
-                      ADVICE(status, "SERVICE"));
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE,
+                             "either SERVICE --step NAME (%s), or --service SERVICE for all of "
+                             "it",
+                             ADVICE(status, "SERVICE"));
     }
     return run_choice(options);
 }
@@ -212,9 +209,8 @@ static int run_notify(const struct options *options) {
     Noctua__NotifyRequest wanted = NOCTUA__NOTIFY_REQUEST__INIT;
     struct options patient = *options;
     if (!options->test) {
-        (void)fprintf(stderr, "noctuactl: moves are told by themselves. To send a test message to "
-                              "each receiver, add --test\n");
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "moves are told by themselves. To send a test message to "
+                                         "each receiver, add --test");
     }
     if (patient.timeout_ms < ANSWERS_WITHIN_MS) {
         patient.timeout_ms = ANSWERS_WITHIN_MS;

@@ -308,9 +308,8 @@ int run_completion(const struct options *options) {
     } else if (count == 1 && text_equal(shell, "zsh")) {
         print_zsh();
     } else {
-        (void)fprintf(stderr, "noctuactl: completion takes bash or zsh, not '%s'\n",
-                      options->arguments[count - 1]);
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "completion takes bash or zsh, not '%s'",
+                             options->arguments[count - 1]);
     }
     return EXIT_DONE;
 }

@@ -204,8 +204,7 @@ int run_help(const struct options *options) {
         is_group = is_group || stands_for(beginning, &client_commands[i]);
     }
     if (command == NULL && !is_group) {
-        (void)fprintf(stderr, "noctuactl: %s\n", client_unknown_command(words, unknown));
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "%s", client_unknown_command(words, unknown));
     }
     if (command != NULL) {
         print_command(command);

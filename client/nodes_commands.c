@@ -167,11 +167,10 @@ static int add_and_wait(const struct options *options, const char *name) {
         }
         uint64_t passed_ms = clock_boottime_ms(&clock_system) - begun_ms;
         if (options->wait_ms > 0 && passed_ms >= options->wait_ms) {
-            (void)fprintf(stderr,
-                          "noctuactl: %s has no vote yet, and nothing was removed. Repeat the "
-                          "command to continue\n",
-                          name);
-            return EXIT_STILL_RUNNING;
+            return complain_with(EXIT_STILL_RUNNING,
+                                 "%s has no vote yet, and nothing was removed. Repeat the "
+                                 "command to continue",
+                                 name);
         }
         (void)fprintf(output_for_words(options), "%s joins: %" PRIu64 " entries behind\n", name,
                       node.behind);
@@ -203,8 +202,7 @@ int run_nodes_replace(const struct options *options) {
     if (status == EXIT_DONE && !node.is_member) {
         status = complain_of_node(document, old);
     } else if (status == EXIT_DONE && text_equal(old, new)) {
-        (void)fprintf(stderr, "noctuactl: the new node needs another name than the old one\n");
-        status = EXIT_USAGE;
+        status = complain_with(EXIT_USAGE, "the new node needs another name than the old one");
     }
     json_decref(document);
     if (status != EXIT_DONE) {

@@ -257,20 +257,17 @@ static int check_options(const struct parsed *parsed) {
         const struct client_option *option = &client_options[o];
         bool ignored = ignores_pki && option->section == SECTION_PKI;
         if (parsed->given[o] && !ignored && !client_takes(command, option)) {
-            (void)fprintf(stderr, "noctuactl: %s takes no --%s\n", command->words, option->name);
-            return EXIT_USAGE;
+            return complain_with(EXIT_USAGE, "%s takes no --%s", command->words, option->name);
         }
     }
     if (parsed->options.markdown && !text_equal(command->words, "report")) {
-        (void)fprintf(stderr,
-                      "noctuactl: -o of %s is table, json or yaml; only report has markdown\n",
-                      command->words);
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE,
+                             "-o of %s is table, json or yaml; only report has markdown",
+                             command->words);
     }
     if (reason_is_missing(&parsed->options)) {
-        (void)fprintf(stderr, "noctuactl: %s needs --reason TEXT: it is kept in history\n",
-                      command->words);
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "%s needs --reason TEXT: it is kept in history",
+                             command->words);
     }
     return EXIT_DONE;
 }
@@ -315,6 +312,6 @@ enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
     }
     *ret_options = parsed.options;
     *ret_command = parsed.options.command;
-    return parsed.options.version || parsed.options.help ? EXIT_DONE
-                                                         : (enum exit_code)check_options(&parsed);
+    bool only_informs = parsed.options.version || parsed.options.help;
+    return only_informs ? EXIT_DONE : (enum exit_code)check_options(&parsed);
 }

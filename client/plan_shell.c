@@ -37,9 +37,8 @@ static int read_sources(const struct options *options, struct sources *sources) 
     status = status == EXIT_DONE ? spec_fetch(options, &text) : status;
     if (status == EXIT_DONE && spec_parse(text.data == NULL ? "" : text.data, text.size_bytes,
                                           "spec", &sources->spec, &sources->findings) != ERROR_OK) {
-        (void)fprintf(stderr, "noctuactl: this version can't read the group's spec: use the "
-                              "version that the nodes run\n");
-        status = EXIT_USAGE;
+        status = complain_with(EXIT_USAGE, "this version can't read the group's spec: use the "
+                                           "version that the nodes run");
     }
     buffer_finish(&text);
     return status;
@@ -87,8 +86,7 @@ static int print_script(const struct options *options, const struct sources *sou
                            .service = spec_find_service(&sources->spec, name)};
     if (move.service == NONE_INDEX ||
         json_array_size(capacities) != sources->spec.services[move.service].capacity_count) {
-        (void)fprintf(stderr, "noctuactl: the spec has changed meanwhile: try again\n");
-        return EXIT_PLAN_CHANGED;
+        return complain_with(EXIT_PLAN_CHANGED, "the spec has changed meanwhile: try again");
     }
     move.to = choose_region(options, sources, move.service);
     if (move.to == NONE_INDEX) {
@@ -112,9 +110,8 @@ static int print_script(const struct options *options, const struct sources *sou
 
 int run_plan_shell(const struct options *options) {
     if (options->skip_count > 0 || options->dead_count > 0) {
-        (void)fprintf(stderr, "noctuactl: the script of --shell checks no gate and forces no "
-                              "config: leave out --skip and --declare-dead\n");
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "the script of --shell checks no gate and forces no "
+                                         "config: leave out --skip and --declare-dead");
     }
     static struct sources sources; /* too large for the stack */
     memset(&sources, 0, sizeof sources);

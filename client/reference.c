@@ -155,9 +155,8 @@ int run_reference(const struct options *options) {
     } else if (text_equal(form, "configuration")) {
         print_configuration();
     } else {
-        (void)fprintf(
-            stderr, "noctuactl: reference takes man, markdown or configuration, not '%s'\n", form);
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "reference takes man, markdown or configuration, not '%s'",
+                             form);
     }
     return EXIT_DONE;
 }

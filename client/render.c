@@ -6,9 +6,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-
 #include <sys/ioctl.h>
 #include <unistd.h>
+
 #include <yaml.h>
 
 #include "base/allocate.h"

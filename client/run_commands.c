@@ -78,8 +78,8 @@ static int follow(struct session *session, uint64_t number) {
         status = exit_of_run(run);
         bool asks = status < 0 && field_true(run, "waits") && field_u64(run, "step") != asked_step;
         bool had_choices = has_choices;
-        has_choices =
-            json_array_size(json_object_get(run, "choices")) > 0; /* also if a node is silent */
+        /* A run also offers choices while the node of its current step is silent. */
+        has_choices = json_array_size(json_object_get(run, "choices")) > 0;
         if (is_table && (status == EXIT_STOPPED || asks || (has_choices && !had_choices))) {
             view_run(run, stdout);
             (void)fflush(stdout);
@@ -104,8 +104,7 @@ static int follow(struct session *session, uint64_t number) {
 
 /* --- starting one --- */
 
-/* Shows the steps that a dry run has returned. Returns EXIT_DONE if the runbook could be started.
- */
+/* Shows the steps of a dry run. Returns EXIT_DONE if the runbook could be started. */
 static int show_runbook(const struct options *options, const struct answer *plan) {
     if (plan->status != EXIT_DONE) {
         return plan->reply == NULL ? plan->status
@@ -138,9 +137,8 @@ static int list_runbooks(const struct options *options) {
      * script would believe that it has started a run. */
     if (options->yes || options->wait || options->dry_run || options->reason != NULL ||
         options->input_count > 0) {
-        (void)fprintf(stderr, "noctuactl: run needs SERVICE RUNBOOK; %s lists the runbooks\n",
-                      ADVICE(runbooks, options->arguments[0]));
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "run needs SERVICE RUNBOOK; %s lists the runbooks",
+                             ADVICE(runbooks, options->arguments[0]));
     }
     return ask_query(options, "report", options->arguments[0], ASK_ANY_NODE, view_runbooks);
 }
@@ -247,10 +245,9 @@ static int show_output(const struct options *options, uint64_t number, uint32_t 
         }
     }
     if (status == EXIT_DONE && json_array_size(rows) == 0) {
-        (void)fprintf(
-            stderr, "noctuactl: run %" PRIu64 " has started no program%s on a node of the group\n",
-            number, step == 0 ? "" : " in this step");
-        status = EXIT_REFUSED;
+        status = complain_with(EXIT_REFUSED,
+                               "run %" PRIu64 " has started no program%s on a node of the group",
+                               number, step == 0 ? "" : " in this step");
     }
     if (json_array_size(rows) > 0) {
         output_result(options, json_pack("{sIsO}", "number", (json_int_t)number, "steps", rows),
@@ -295,9 +292,8 @@ int run_runs(const struct options *options) {
         return show_output(options, wanted.epoch, step);
     }
     if (options->full_output || step != 0) {
-        (void)fprintf(stderr, "noctuactl: to read what a run's programs printed: %s\n",
-                      ADVICE(runs_output));
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "to read what a run's programs printed: %s",
+                             ADVICE(runs_output));
     }
     return ask_query(&wanted, "runs", NULL, ASK_ANY_NODE, view_runs);
 }
@@ -318,8 +314,7 @@ int run_runs_choice(const struct options *options) {
         return EXIT_USAGE;
     }
     if (options->dead_count > 1) {
-        (void)fprintf(stderr, "noctuactl: --declare-dead takes the name of the step's node\n");
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "--declare-dead takes the name of the step's node");
     }
     wanted.dead_node = request_text(options->dead[0]);
     wanted.choice = (Noctua__RunChoice)options->command->kind;

@@ -144,11 +144,9 @@ static int choose_revision(const struct options *options, uint64_t *ret_newest, 
     *ret = options->revision != 0 ? options->revision : field_u64(json_array_get(rows, 1), "index");
     json_decref(document);
     if (status == EXIT_DONE && *ret == 0) {
-        (void)fprintf(stderr, "noctuactl: there is no revision before the current one\n");
-        status = EXIT_REFUSED;
+        status = complain_with(EXIT_REFUSED, "there is no revision before the current one");
     } else if (status == EXIT_DONE && *ret == *ret_newest) {
-        (void)fprintf(stderr, "noctuactl: revision %" PRIu64 " is the current one\n", *ret);
-        status = EXIT_REFUSED;
+        status = complain_with(EXIT_REFUSED, "revision %" PRIu64 " is the current one", *ret);
     }
     return status;
 }

@@ -140,8 +140,7 @@ static int lines_read(const char *name, const struct buffer *text, struct lines 
     return EXIT_DONE;
 }
 
-/* Adds a row if the two lines of a path differ. One of them is NULL if only one text has the path.
- */
+/* Adds a row if the two lines of a path differ. A line is NULL if its text lacks the path. */
 static void add_difference(json_t *differences, const struct line *from, const struct line *to) {
     const struct line *either = from != NULL ? from : to;
     bool differs =

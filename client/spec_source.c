@@ -50,8 +50,7 @@ static int read_into(const char *path, struct buffer *ret) {
     char chunk[8192];
     size_t got;
     if (file == NULL) {
-        (void)fprintf(stderr, "noctuactl: %s: %s\n", path, strerror(errno));
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "%s: %s", path, strerror(errno));
     }
     while ((got = fread(chunk, 1, sizeof chunk, file)) > 0 && !ret->failed) {
         (void)buffer_append(ret, chunk, got);
@@ -139,8 +138,8 @@ static void add_line(struct spec_source *source, const char *text, size_t length
     if (shift > 0 && blank < length) {
         buffer_append_format(&source->text, "%*s", shift, "");
     } else if (shift < 0) {
-        size_t cut =
-            (size_t)-shift < blank ? (size_t)-shift : blank; /* a comment may be indented less */
+        /* Remove only blanks: a comment may be indented less than the lines around it. */
+        size_t cut = (size_t)-shift < blank ? (size_t)-shift : blank;
         text += cut;
         length -= cut;
     }
@@ -439,12 +438,10 @@ static int list(const char *path, struct spec_source *source) {
     int count = scandir(path, &entries, is_spec_file, alphasort);
     int status = EXIT_DONE;
     if (count < 0) {
-        (void)fprintf(stderr, "noctuactl: %s: %s\n", path, strerror(errno));
-        return EXIT_USAGE;
+        return complain_with(EXIT_USAGE, "%s: %s", path, strerror(errno));
     }
     if (count > SPEC_FILE_MAX) {
-        (void)fprintf(stderr, "noctuactl: %s has more than %d .yaml files\n", path, SPEC_FILE_MAX);
-        status = EXIT_USAGE;
+        status = complain_with(EXIT_USAGE, "%s has more than %d .yaml files", path, SPEC_FILE_MAX);
     }
     for (int i = 0; i < count; i++) {
         char *name = NULL;
@@ -468,9 +465,8 @@ static int read_directory(const char *path, struct spec_source *source) {
     status = status == EXIT_DONE ? find_main(source, parts, path, &main) : status;
     status = status == EXIT_DONE ? join(source, parts, main) : status;
     if (status == EXIT_DONE && source->text.failed) {
-        (void)fprintf(stderr, "noctuactl: %s: the files are larger than %d bytes\n", path,
-                      SPEC_TEXT_MAX);
-        status = EXIT_USAGE;
+        status = complain_with(EXIT_USAGE, "%s: the files are larger than %d bytes", path,
+                               SPEC_TEXT_MAX);
     }
     for (uint32_t i = 0; i < source->file_count; i++) {
         yaml_tree_finish(&parts[i].tree);

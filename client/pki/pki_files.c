@@ -1,5 +1,4 @@
-/* Reads and writes the files of the certificate authority and of the certificates that it issues.
- */
+/* Reads and writes the files of the certificate authority and of its certificates. */
 #include "pki_private.h"
 
 #include <errno.h>

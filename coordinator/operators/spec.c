@@ -106,8 +106,7 @@ static void word_refusal(const struct facts *facts, const char *what, struct ans
 }
 
 /* Whether every node of the group can read this spec. If not, `answer` gets the refusal, which
- * names the key and the older nodes. yaml/spec/levels.c decides what each feature level can read.
- */
+ * names the key and the older nodes. yaml/spec/levels.c has the rules of each feature level. */
 static bool is_readable_by_all(const struct facts *facts, const struct command_spec *c,
                                struct answer *answer) {
     struct error error = {ERROR_OK, ""};
