@@ -1,3 +1,4 @@
+/* The exit code and the advice for each error of the core (outcome.h). */
 #include "outcome.h"
 
 #include <assert.h>
@@ -10,8 +11,8 @@
 
 static const struct {
     enum exit_code exit_code;
-    const char *next;   /* what to do ... */
-    const char *advice; /* ... by typing this, about the service; NULL: nothing */
+    const char *next;   /* the text before the advised command */
+    const char *advice; /* the command to type, or NULL */
     const char *behind;
 } outcomes[CORE_ERROR_COUNT] = {
     [CORE_OK] = {EXIT_CODE_DONE, "Nothing is left to do", NULL, ""},
