@@ -114,6 +114,13 @@ int ask_command(const struct options *options, ProtobufCMessage *body, view_func
     return answer_finish(&answer);
 }
 
+int ask_unlogged_command(const struct options *options, ProtobufCMessage *body,
+                         view_function view) {
+    struct answer answer = ask_once(options, body, ASK_NEXT_COMMAND);
+    answer_show(options, &answer, view);
+    return answer_finish(&answer);
+}
+
 struct answer ask_question(const struct options *options, const char *what, const char *service,
                            enum asking how) {
     Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;

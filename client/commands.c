@@ -216,7 +216,7 @@ static int run_notify(const struct options *options) {
         patient.timeout_ms = ANSWERS_WITHIN_MS;
     }
     wanted.service = request_text(options->arguments[0]);
-    return ask_command(&patient, &wanted.base, view_answers);
+    return ask_unlogged_command(&patient, &wanted.base, view_answers);
 }
 
 /* A command's list of its own options (options.def). */

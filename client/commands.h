@@ -172,7 +172,7 @@ enum asking {
     ASK_LEADER,       /* a query or a dry run that only the leader may answer */
     ASK_ANY_NODE,     /* a query that any node may answer from its own state if no leader does */
     ASK_COMMAND,      /* the session's only command; if its answer is lost, --id is advised */
-    ASK_NEXT_COMMAND, /* one of several commands of the session; --id can't repeat it */
+    ASK_NEXT_COMMAND, /* a command that --id can't repeat, such as one of a session's several */
 };
 
 struct answer {
@@ -195,6 +195,9 @@ struct answer session_ask(struct session *session, ProtobufCMessage *body, enum 
 struct answer ask_once(const struct options *options, ProtobufCMessage *body, enum asking how);
 /* Sends a command in a session of its own, and prints its answer. */
 int ask_command(const struct options *options, ProtobufCMessage *body, view_function view);
+/* The same for a command that writes no log entry with the client's ID. The leader can't recognise
+ * a repeat of such a command, so a lost answer doesn't advise --id. */
+int ask_unlogged_command(const struct options *options, ProtobufCMessage *body, view_function view);
 /* Sends the query `what`, with the values of --epoch, --limit, --since and --to. `service` may be
  * NULL. The caller finishes the answer. */
 struct answer ask_question(const struct options *options, const char *what, const char *service,

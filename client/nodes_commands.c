@@ -184,7 +184,7 @@ static int hand_over(const struct options *options, const char *to) {
     Noctua__TransferLeaderRequest wanted = NOCTUA__TRANSFER_LEADER_REQUEST__INIT;
     wanted.to = (char *)to;
     wanted.reason = request_text(options->reason);
-    return ask_command(options, &wanted.base, NULL);
+    return ask_unlogged_command(options, &wanted.base, NULL);
 }
 
 int run_transfer_leader(const struct options *options) {

@@ -87,7 +87,7 @@ void streams_note_effect(void) {
     has_effect = true;
 }
 
-/*  head`|Whether the reader has closed the pipe, as `head` does. That needs no message. */
+/* Whether the reader has closed the pipe, as `head` does. That needs no message. */
 static bool reader_has_gone(void) {
     struct pollfd output = {.fd = STDOUT_FILENO};
     return poll(&output, 1, 0) == 1 && (output.revents & POLLERR) != 0;

@@ -27,7 +27,11 @@ static bool advises_id(const char *line) {
 TEST(test_a_command_advises_its_id) {
     assert_true(advises_id("noctuactl unveto nocturnal"));
     assert_true(advises_id("noctuactl dns prepare nocturnal"));
-    assert_true(advises_id("noctuactl notify --test"));
+}
+
+TEST(test_a_command_that_would_take_effect_twice_advises_no_id) {
+    assert_false(advises_id("noctuactl notify --test"));
+    assert_false(advises_id("noctuactl transfer-leader"));
 }
 
 TEST(test_a_question_advises_no_id) {
