@@ -604,6 +604,20 @@ void runs_note_spec(struct apply *a, const struct spec *spec) {
     }
 }
 
+/* Stored states have this between the two fields of a program's detail, so it must never change. */
+#define DETAIL_SEPARATOR ": "
+
+void run_detail_write(char detail[REASON_SIZE], const char *own_words, const char *output) {
+    detail[0] = '\0';
+    (void)text_append(detail, REASON_SIZE, "%.120s%s%s", own_words,
+                      output[0] == '\0' ? "" : DETAIL_SEPARATOR, output);
+}
+
+int run_detail_own_length(const char *detail) {
+    const char *separator = strstr(detail, DETAIL_SEPARATOR);
+    return (int)(separator == NULL ? strlen(detail) : (size_t)(separator - detail));
+}
+
 bool run_gave_way(const struct run *run) {
     bool gave = false;
     for (uint32_t i = 0; i < run->step_count; i++) {

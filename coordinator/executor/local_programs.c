@@ -225,8 +225,7 @@ static bool read_record(const struct local_programs *programs, const struct run 
         return true;
     }
     (void)program_last_line(&report, line, sizeof line);
-    (void)snprintf(ret->detail, sizeof ret->detail, "%.120s%s%s", program_describe(&report, words),
-                   line[0] == '\0' ? "" : ": ", line);
+    run_detail_write(ret->detail, program_describe(&report, words), line);
     if (report.state == PROGRAM_ENDED && report.end != PROGRAM_INTERRUPTED) {
         ret->phase = program_succeeded(&report) ? RUN_STEP_DONE : RUN_STEP_FAILED;
     } else if (report.state != PROGRAM_RUNNING) {

@@ -90,8 +90,7 @@ def test_the_http_port_shows_no_output_of_the_runbook(group, world):
     assert "hunter2" in wait_for_concern(group, "RUNBOOK FAILED")["text"]
     for node in group.nodes.values():
         for path in "/status", "/page/group", "/page/services/nocturnal":
-            failure = "): failed" if path == "/status" else '"phase":"failed"'
-            text = noctua.wait_until(lambda: failure in (text := node.get(path)[1]) and text, 30,
+            text = noctua.wait_until(lambda: "ended with status 1" in (text := node.get(path)[1]) and text, 30,
                                      f"{path} of {node.name} tells of the failure")
             assert "hunter2" not in text, text
     step = next(step for step in json.loads(text)["operation"]["steps"] if step["kind"] == "before_switch")

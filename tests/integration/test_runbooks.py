@@ -177,13 +177,13 @@ def test_the_http_port_never_shows_what_a_program_printed(group):
         group.ctl("run", "nocturnal", "restore", "--yes")
         for stream in events:
             asks = next(line for line in stream if b'"kind":"run-asks"' in line)
-            assert b"restore" in asks and b"hunter2" not in asks
+            assert b"status 3" in asks and b"hunter2" not in asks
     assert "hunter2" in group.ctl("status").stdout
 
     def read(node, path):
         text = node.get(path)[1]
         assert "hunter2" not in text and "latest" not in text, path
-        return ("): failed" if path == "/status" else '"phase":"failed"') in text
+        return "status 3" in text
 
     for node in group.nodes.values():
         for path in ("/status", "/page/group", "/page/services/nocturnal"):

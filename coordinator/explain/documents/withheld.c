@@ -1,9 +1,8 @@
 /* Removes possible secrets from the JSON that the HTTP port serves. That port asks for no client
  * certificate, so anybody who reaches it can read the JSON, and a runbook's program may print a
- * password. Therefore the port shows a program's name and the phase of its step, but none of the
- * step's other texts, because any of them may quote the program's output. The kind of the step
- * decides this, never its wording. Of the URL in a runbook's step, the port shows only the host.
- * The functions are declared in withheld.h and explain/page.h. */
+ * password. Therefore the port shows how a program ended, but never the program's output or
+ * arguments. Of the URL in a runbook's step, it shows only the host. The functions are declared in
+ * withheld.h and explain/page.h. */
 #include "withheld.h"
 
 #include <stdio.h>
@@ -13,9 +12,9 @@
 #include "base/text.h"
 #include "explain/page.h"
 
-const char *document_shown_detail(const struct facts *facts, const struct run_step *step) {
-    return facts->for_http && step->what.kind == RUN_PROGRAM ? run_step_phase_text(step->phase)
-                                                             : step->detail;
+int document_shown_length(const struct facts *facts, const struct run_step *step) {
+    bool hides_output = facts->for_http && step->what.kind == RUN_PROGRAM;
+    return hides_output ? run_detail_own_length(step->detail) : (int)strlen(step->detail);
 }
 
 json_t *document_status_for_http(const struct facts *facts) {
@@ -24,11 +23,11 @@ json_t *document_status_for_http(const struct facts *facts) {
     return document_status(&shown);
 }
 
-/* Whether the event's `detail` may contain the output of a runbook's program. Only the event that
- * asks a person copies a step's text into its detail, and it doesn't say from which step. So the
- * detail counts as output, unless it is an exact copy from a step that runs no program. */
+/* Whether the event's `detail` may contain the output of a runbook's program. An event about a run
+ * doesn't say which step its detail came from. So the detail counts as a program's, unless it is an
+ * exact copy of the text or the detail of one of the run's steps that runs no program. */
 static bool may_quote_output(const struct state *state, const struct event *event) {
-    if (event->kind != EVENT_RUN_ASKS) {
+    if (event->kind != EVENT_RUN_ASKS && event->kind != EVENT_RUN_ENDED) {
         return false;
     }
     const struct run *run = state_find_run(state, event->value);
@@ -47,7 +46,7 @@ json_t *document_event_for_http(const struct state *state, uint64_t number) {
     if (!may_quote_output(state, &event)) {
         return document_timed_event(state, number);
     }
-    event.detail[0] = '\0';
+    event.detail[run_detail_own_length(event.detail)] = '\0';
     json_t *row = document_event(&event, number);
     document_set(row, "took_ms", NULL);
     return row;
@@ -75,6 +74,10 @@ static json_t *host_of(const char *url) {
     return document_format("%.*s", (int)(host + length - from), from);
 }
 
+static json_t *without_output(const char *detail) {
+    return document_format("%.*s", run_detail_own_length(detail), detail);
+}
+
 static json_t *step_for_http(const json_t *step) {
     json_t *row = document_pick(step, "index kind text phase detail trouble took_ms usual_ms");
     const char *kind = json_member_text(step, "kind");
@@ -83,8 +86,8 @@ static json_t *step_for_http(const json_t *step) {
         document_set(row, "text", host_of(text));
     } else if (text_equal(kind, run_step_kind_text(RUN_PROGRAM))) {
         document_set(row, "text", document_format("%.*s", (int)strcspn(text, " \t\n"), text));
-        document_set(row, "detail", NULL);
-        document_set(row, "trouble", NULL);
+        document_set(row, "detail", without_output(json_member_text(step, "detail")));
+        document_set(row, "trouble", without_output(json_member_text(step, "trouble")));
     }
     return row;
 }

@@ -63,23 +63,23 @@ static struct run *fail_a_program(enum run_phase phase) {
     run->asked_wall_ms = run->ended_wall_ms = group.wall_ms;
     run->steps[0] = (struct run_step){.what = {.kind = RUN_PROGRAM, .text = "dump.sh -p hunter2"},
                                       .phase = RUN_STEP_FAILED,
-                                      .detail = "hunter2 comes before any colon: " OUTPUT};
+                                      .detail = "ended with status 3: " OUTPUT};
     run->steps[1].what = (struct spec_run_step){
         .kind = RUN_HTTP, .text = "https://me:hunter2@example.com:8443/hunter2?key=hunter2"};
     s->events[s->event_count++ % EVENT_MAX] = (struct event){
-        .kind = EVENT_RUN_ASKS, .value = 7, .detail = "hunter2 comes before any colon: " OUTPUT};
+        .kind = EVENT_RUN_ASKS, .value = 7, .detail = "ended with status 3: " OUTPUT};
     return run;
 }
 
 static const char *last_line(const void *context, uint64_t number) {
     (void)context, (void)number;
-    return "running, " OUTPUT;
+    return "running: " OUTPUT;
 }
 
-/* Takes the document over. It must mention `shown`. */
-static void expect_withheld(json_t *made, const char *shown) {
+/* Takes the document over. */
+static void expect_withheld(json_t *made) {
     char *text = json_dumps(made, 0);
-    assert_non_null(strstr(text, shown));
+    assert_non_null(strstr(text, "ended with status 3"));
     assert_null(strstr(text, "hunter2"));
     free(text);
     keep(made);
@@ -95,15 +95,15 @@ TEST(test_output_and_arguments_are_withheld, SHOWN) {
         facts.run_trouble = last_line;
         keep(document_status(&facts));
         assert_non_null(strstr(json_string_value(at("concerns.0.text")), OUTPUT));
-        expect_withheld(document_status_for_http(&facts), "step 1 (run): failed");
-        expect_withheld(document_event_for_http(group.state, group.state->event_count), "run-asks");
-        expect_withheld(document_page(&facts, "nocturnal", "n1"), "dump.sh");
-        expect_withheld(document_page(&facts, "", "n1"), "dump.sh");
+        expect_withheld(document_status_for_http(&facts));
+        expect_withheld(document_event_for_http(group.state, group.state->event_count));
+        expect_withheld(document_page(&facts, "nocturnal", "n1"));
+        expect_withheld(document_page(&facts, "", "n1"));
         expect_text("runs.0.steps.0.text", "dump.sh");
         expect_text("runs.0.steps.1.text", "example.com:8443");
     }
     group.state->run_count = 0; /* the event outlives its run */
-    expect_withheld(document_event_for_http(group.state, group.state->event_count), "run-asks");
+    expect_withheld(document_event_for_http(group.state, group.state->event_count));
 }
 
 TEST(test_a_question_keeps_its_colon, SHOWN) {

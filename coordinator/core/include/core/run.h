@@ -151,6 +151,13 @@ const char *run_phase_text(enum run_phase phase);
 /* Whether a stopped run was ended by a move, a release or a new spec, and not by a failure. */
 bool run_gave_way(const struct run *run);
 
+/* The `detail` of a step that runs a program holds two fields in one text: Noctua's own words about
+ * the program, and the last line of the program's output, which may hold a secret. Only these two
+ * functions know the stored format. Whatever the own words are, the length that
+ * run_detail_own_length returns covers none of the output. */
+void run_detail_write(char detail[REASON_SIZE], const char *own_words, const char *output);
+int run_detail_own_length(const char *detail);
+
 /* --- run_inputs.c --- */
 
 /* The characters that an input's name may have. */

@@ -22,8 +22,9 @@ json_t *document_status_for_http(const struct facts *facts);
 /* Like document_timed_event, but without the output of runbooks' programs. */
 json_t *document_event_for_http(const struct state *state, uint64_t number);
 
-/* Returns step->detail, if the reader may see it. A reader on the HTTP port (facts->for_http) gets
- * only the word for the step's phase if the step runs a program. */
-const char *document_shown_detail(const struct facts *facts, const struct run_step *step);
+/* Returns how many bytes of step->detail the reader may see, as a precision for "%.*s". If the
+ * reader uses the HTTP port (facts->for_http), the count stops before the output of the step's
+ * program. */
+int document_shown_length(const struct facts *facts, const struct run_step *step);
 
 #endif
