@@ -2,7 +2,6 @@
 #include "base_test.h"
 
 #include "base/advice.h"
-#include "base/text.h"
 
 TEST(test_arguments) {
     assert_string_equal(ADVICE(nodes), "noctuactl nodes");
@@ -44,8 +43,7 @@ TEST(test_placeholders) {
     assert_string_equal(ADVICE(spec_apply, "\xe2\x80\xae\xe2\x80\xac"),
                         "noctuactl spec apply FILE");
     assert_string_equal(ADVICE(spec_apply, name), "noctuactl spec apply FILE");
-    struct buffer line;
-    buffer_init(&line, 0);
+    struct buffer line = {0};
     ADVICE_APPEND(&line, spec_apply, name);
     assert_int_equal(line.size_bytes, strlen("noctuactl spec apply ") + sizeof name - 1);
     buffer_finish(&line);

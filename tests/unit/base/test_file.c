@@ -1,8 +1,7 @@
 /* Files that a person names: read whole, within their limit, or refused with the cause. */
 #include "base/file.h"
+#include "base/allocate.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,8 +12,7 @@ struct scene {
 };
 
 static int make_scene(void **state) {
-    struct scene *scene = calloc(1, sizeof *scene);
-    assert_non_null(scene);
+    struct scene *scene = allocate_zeroed(sizeof *scene);
     (void)snprintf(scene->directory, sizeof scene->directory, "/tmp/noctua-file-XXXXXX");
     assert_non_null(mkdtemp(scene->directory));
     (void)snprintf(scene->path, sizeof scene->path, "%s/f", scene->directory);

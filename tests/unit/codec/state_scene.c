@@ -7,6 +7,7 @@
 #include "test.h"
 #include "fill.h"
 #include "tables.h"
+#include "base/allocate.h"
 
 static void set_name(char *name, size_t size, const char *word, uint32_t number) {
     memset(name, 0, size);
@@ -88,8 +89,7 @@ static void repair_runs(struct state *state) {
 }
 
 struct state *state_scene_create(uint64_t seed, uint32_t most) {
-    struct state *state = calloc(1, sizeof *state);
-    assert_non_null(state);
+    struct state *state = allocate_zeroed(sizeof *state);
     /* One service at least has everything, before the rest is filled by their count. */
     for (;;) {
         uint64_t random = seed;
@@ -104,8 +104,7 @@ struct state *state_scene_create(uint64_t seed, uint32_t most) {
         }
         seed += 1000003;
     }
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
+    struct spec *spec = allocate_zeroed(sizeof *spec);
     memcpy(spec, &state->spec, sizeof *spec);
     fill_struct(&state_table, state, most, &seed);
     /* The filling chose another spec: services beyond ours are not in use. */

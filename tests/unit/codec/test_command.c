@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "codec/command_codec.h"
 #include "fill.h"
@@ -12,8 +13,7 @@
 #include "../same.h"
 
 static struct command *make_command(unsigned kind, uint64_t seed) {
-    struct command *command = calloc(1, sizeof *command);
-    assert_non_null(command);
+    struct command *command = allocate_zeroed(sizeof *command);
     command->kind = (enum command_kind)kind;
     command->term = 7;
     command->wall_ms = 1790000000000;
@@ -21,8 +21,7 @@ static struct command *make_command(unsigned kind, uint64_t seed) {
         fill_struct(&origin_table, &command->origin, 3, &seed);
     }
     if (kind == COMMAND_SPEC) {
-        struct spec *spec = calloc(1, sizeof *spec);
-        assert_non_null(spec);
+        struct spec *spec = allocate_zeroed(sizeof *spec);
         fill_struct(&spec_table, spec, 3, &seed);
         command->spec.spec = spec;
         command->spec.text = strdup("version: 1\n");
@@ -100,8 +99,7 @@ TEST(bytes_are_those_of_the_proto) {
     tick.tick.count = 2;
     tick.tick.clock_ms[0] = 300;
     const struct command *commands[] = {&tick};
-    struct buffer bytes;
-    buffer_init(&bytes, 0);
+    struct buffer bytes = {0};
     assert_int_equal(codec_encode_batch(commands, 1, &bytes, NULL), ERROR_OK);
     static const uint8_t expected[] = {
         0x08, 0x01,                   /* version 1 */
@@ -140,8 +138,7 @@ TEST(encoding_appends_and_never_half) {
 }
 
 TEST(nobody_writes_what_nobody_reads) {
-    struct buffer bytes;
-    buffer_init(&bytes, 0);
+    struct buffer bytes = {0};
     static struct command c;
     const struct command *commands[CODEC_BATCH_COMMAND_MAX + 1];
     for (size_t i = 0; i < ARRAY_LENGTH(commands); i++) {
@@ -279,8 +276,7 @@ TEST(more_than_fits_is_refused) {
 }
 
 TEST(a_spec_text_ends_at_its_limit) {
-    char *text = malloc(SPEC_TEXT_MAX + 1);
-    assert_non_null(text);
+    char *text = allocate_zeroed(SPEC_TEXT_MAX + 1);
     memset(text, 'a', SPEC_TEXT_MAX + 1);
     Noctua__Spec spec = NOCTUA__SPEC__INIT;
     Noctua__SpecCommand body = NOCTUA__SPEC_COMMAND__INIT;
@@ -294,8 +290,7 @@ TEST(a_spec_text_ends_at_its_limit) {
     command.spec = &body;
     body.spec = &spec;
     body.text.data = (uint8_t *)text;
-    uint8_t *bytes = malloc(SPEC_TEXT_MAX + 100);
-    assert_non_null(bytes);
+    uint8_t *bytes = allocate_zeroed(SPEC_TEXT_MAX + 100);
     struct command_batch decoded;
     body.text.len = SPEC_TEXT_MAX;
     assert_int_equal(codec_decode_batch(bytes, noctua__batch__pack(&batch, bytes), &decoded, NULL),
@@ -356,8 +351,7 @@ TEST(damaged_batches_never_crash) {
         struct command_batch batch;
         struct error error;
         if (codec_decode_batch(damaged, size, &batch, &error) == ERROR_OK) {
-            struct buffer again;
-            buffer_init(&again, 0);
+            struct buffer again = {0};
             assert_int_equal(codec_encode_batch((const struct command *const *)batch.commands,
                                                 batch.count, &again, &error),
                              ERROR_OK);

@@ -60,8 +60,7 @@ TEST(broken_bytes_are_refused_or_mean_themselves) {
         size_t size_bytes = 0;
         uint8_t *broken = mutate_bytes(bytes.data, bytes.size_bytes, &seed, &size_bytes);
         if (codec_decode_lease(broken, size_bytes, &into, &error) == ERROR_OK) {
-            struct buffer again;
-            buffer_init(&again, 0);
+            struct buffer again = {0};
             assert_int_equal(codec_encode_lease(&into, &again, &error), ERROR_OK);
             assert_int_equal(again.size_bytes, size_bytes);
             assert_memory_equal(again.data, broken, size_bytes);

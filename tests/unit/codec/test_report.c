@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "codec/report_codec.h"
 #include "fill.h"
@@ -11,8 +12,7 @@
 #include "../same.h"
 
 static struct report *make_report(uint64_t seed) {
-    struct report *report = calloc(1, sizeof *report);
-    assert_non_null(report);
+    struct report *report = allocate_zeroed(sizeof *report);
     fill_struct(&report_head_table, report, 3, &seed);
     for (uint32_t s = 0; s < report->service_count; s++) {
         if (random_below(&seed, 3) == 0) {
@@ -39,8 +39,7 @@ static void encode(const struct report *report, struct buffer *ret) {
 }
 
 TEST(reports_come_back) {
-    struct report *into = calloc(1, sizeof *into);
-    assert_non_null(into);
+    struct report *into = allocate_zeroed(sizeof *into);
     for (uint64_t seed = 1; seed <= 100; seed++) {
         struct report *report = make_report(seed);
         struct buffer bytes;
@@ -59,8 +58,7 @@ TEST(reports_come_back) {
 
 TEST(unused_places_are_not_sent) {
     struct report *report = make_report(3);
-    struct report *into = calloc(1, sizeof *into);
-    assert_non_null(into);
+    struct report *into = allocate_zeroed(sizeof *into);
     report->service_count = 2;
     report->region_count = 2;
     memset(report->windows, 0x5a, sizeof report->windows);
@@ -97,8 +95,7 @@ TEST(nothing_else_is_read) {
     Noctua__ReportOpinion second = NOCTUA__REPORT_OPINION__INIT;
     Noctua__ReportOpinion *opinions[] = {&first, &second};
     Noctua__NodeReport wire = NOCTUA__NODE_REPORT__INIT;
-    struct report *into = calloc(1, sizeof *into);
-    assert_non_null(into);
+    struct report *into = allocate_zeroed(sizeof *into);
     memset(into, 0x5a, sizeof *into);
     uint8_t bytes[512];
     struct error error;
@@ -138,8 +135,7 @@ TEST(nothing_else_is_read) {
     content.worst_check = "Not A Name";
     assert_int_equal(DECODE(), ERROR_INVALID);
     content.worst_check = "";
-    struct report *empty = calloc(1, sizeof *empty);
-    assert_non_null(empty);
+    struct report *empty = allocate_zeroed(sizeof *empty);
     assert_same(into, empty, sizeof *into);
     free(empty);
     second.service = 1;
@@ -150,8 +146,7 @@ TEST(nothing_else_is_read) {
 
 /* The largest that a node can have to tell must get through. */
 TEST(the_largest_report_fits) {
-    struct report *report = calloc(1, sizeof *report);
-    assert_non_null(report);
+    struct report *report = allocate_zeroed(sizeof *report);
     report->service_count = SERVICE_MAX;
     report->region_count = REGION_MAX;
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
@@ -175,8 +170,7 @@ TEST(the_largest_report_fits) {
 }
 
 TEST(damaged_reports_never_crash) {
-    struct report *into = calloc(1, sizeof *into);
-    assert_non_null(into);
+    struct report *into = allocate_zeroed(sizeof *into);
     struct buffer bytes[8];
     for (uint64_t i = 0; i < ARRAY_LENGTH(bytes); i++) {
         struct report *report = make_report(500 + i);

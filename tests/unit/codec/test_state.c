@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "test.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "codec/state_codec.h"
 #include "core/command.h"
@@ -25,8 +26,7 @@ static void encode(const struct state *state, struct buffer *ret) {
 }
 
 TEST(states_come_back) {
-    struct state *into = malloc(sizeof *into);
-    assert_non_null(into);
+    struct state *into = allocate_zeroed(sizeof *into);
     memset(into, 0x5a, sizeof *into); /* nothing of what was there may stay */
     for (uint64_t seed = 1; seed <= 12; seed++) {
         struct state *original = state_scene_create(seed, seed == 12 ? 5000 : 4);
@@ -52,7 +52,7 @@ TEST(states_come_back) {
 }
 
 TEST(an_empty_state_comes_back) {
-    struct state *original = calloc(1, sizeof *original);
+    struct state *original = allocate_zeroed(sizeof *original);
     struct state *into = calloc(1, sizeof *into);
     assert_true(original != NULL && into != NULL);
     state_init(original);
@@ -109,7 +109,7 @@ TEST(every_value_is_in_the_digest) {
 
 /* The order of an array is part of the state, and so is the place of a ring's beginning. */
 TEST(rings_keep_their_order) {
-    struct state *original = calloc(1, sizeof *original);
+    struct state *original = allocate_zeroed(sizeof *original);
     struct state *into = calloc(1, sizeof *into);
     assert_true(original != NULL && into != NULL);
     state_init(original);
@@ -143,12 +143,10 @@ static enum error_code decode_changed(const struct state *state,
     assert_non_null(wire);
     change(wire);
     size_t size = noctua__snapshot__get_packed_size(wire);
-    uint8_t *changed = malloc(size);
-    assert_non_null(changed);
+    uint8_t *changed = allocate_zeroed(size);
     noctua__snapshot__pack(wire, changed);
     noctua__snapshot__free_unpacked(wire, NULL);
-    struct state *into = calloc(1, sizeof *into);
-    assert_non_null(into);
+    struct state *into = allocate_zeroed(sizeof *into);
     enum error_code code = codec_decode_state(changed, size, into, error);
     free(into);
     free(changed);
@@ -222,8 +220,7 @@ TEST(a_state_that_nobody_could_read_is_not_written) {
     struct state *original = state_scene_create(6, 3);
     memset(original->services[1].execution.actor, 0xff,
            sizeof original->services[1].execution.actor);
-    struct buffer bytes;
-    buffer_init(&bytes, 0);
+    struct buffer bytes = {0};
     struct error error;
     assert_int_equal(codec_encode_state(original, &bytes, &error), ERROR_INTERNAL);
     assert_non_null(strstr(error.message, "services: [1]: execution: actor: "));
@@ -277,7 +274,7 @@ TEST(untouched_pages_stay_untouched) {
 }
 
 TEST(damaged_snapshots_never_crash) {
-    struct state *into = calloc(1, sizeof *into);
+    struct state *into = allocate_zeroed(sizeof *into);
     struct buffer bytes[4];
     for (uint64_t i = 0; i < ARRAY_LENGTH(bytes); i++) {
         struct state *original = state_scene_create(31 + i, 2);
@@ -322,15 +319,13 @@ TEST(damaged_parts_never_crash) {
     uint64_t seed = 4711;
     for (uint32_t round = 0; round < 20000; round++) {
         const struct bind_table *table = tables[round % ARRAY_LENGTH(tables)];
-        void *core = calloc(1, table->core_size);
-        assert_non_null(core);
+        void *core = allocate_zeroed(table->core_size);
         uint64_t fill = round % 50;
         fill_struct(table, core, 2, &fill);
         struct arena arena;
         arena_init(&arena, 64 * 1024 * 1024);
         ProtobufCMessage *message;
-        struct buffer bytes;
-        buffer_init(&bytes, 0);
+        struct buffer bytes = {0};
         assert_int_equal(bind_to_wire(table, &arena, core, true, &message, NULL), ERROR_OK);
         assert_int_equal(bind_pack(message, 1 << 20, &bytes, NULL), ERROR_OK);
         size_t size;
@@ -371,8 +366,7 @@ TEST(the_rings_of_recent_times_have_a_bounded_index) {
     struct state *damaged = state_scene_create(1, 4);
     uint32_t *const indexes[] = {&damaged->services[0].recent_move_next,
                                  &damaged->services[0].unsuspect_next};
-    struct buffer bytes;
-    buffer_init(&bytes, 0);
+    struct buffer bytes = {0};
     *indexes[0] = *indexes[1] = RECENT_MOVE_MAX - 1;
     assert_int_equal(codec_encode_state(damaged, &bytes, NULL), ERROR_OK);
     for (size_t i = 0; i < 2; i++) {

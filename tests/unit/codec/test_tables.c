@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "core/command.h"
 #include "core/lease.h"
@@ -178,8 +179,7 @@ static bool is_alignment(const unsigned char *covered, size_t size, size_t at) {
 
 static void assert_covers(const struct bind_table *table, const unsigned char *used, size_t size,
                           bool large, const char *name) {
-    unsigned char *covered = calloc(1, size);
-    assert_non_null(covered);
+    unsigned char *covered = allocate_zeroed(size);
     assert_int_equal(table->core_size, size);
     cover(table, covered);
     for (size_t i = 0; i < size; i++) {
@@ -291,8 +291,7 @@ static void assert_round_trip(const struct bind_table *table, uint64_t seed) {
     struct arena arena;
     struct error error = {0};
     arena_init(&arena, ARENA_LIMIT);
-    struct buffer bytes;
-    buffer_init(&bytes, 0);
+    struct buffer bytes = {0};
     ProtobufCMessage *message;
     const ProtobufCMessage *read;
     if (bind_to_wire(table, &arena, before, true, &message, &error) != ERROR_OK ||

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 
 #define START_MS UINT64_C(1700000000000)
@@ -11,10 +12,10 @@
 const enum opinion_value all_up[REGION_MAX] = {OPINION_UP, OPINION_UP};
 const enum opinion_value east_down[REGION_MAX] = {OPINION_DOWN, OPINION_UP};
 const enum opinion_value both_down[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN};
+const char *const group_regions[] = {"us-east-1", "us-west-2", "eu-west-1", NULL};
 
 struct spec *spec_example(void) {
-    struct spec *spec = calloc(1, sizeof *spec);
-    assert(spec != NULL);
+    struct spec *spec = allocate_zeroed(sizeof *spec);
     static const char *const regions[] = {"us-east-1", "us-west-2", "eu-west-1"};
     for (uint32_t r = 0; r < 3; r++) {
         (void)TEXT_COPY(spec->regions[r].name, regions[r]);
@@ -117,8 +118,7 @@ enum core_error group_ask(struct group *group, struct command *command) {
 }
 
 struct command *group_new(enum command_kind kind) {
-    struct command *command = calloc(1, sizeof *command);
-    assert(command != NULL);
+    struct command *command = allocate_zeroed(sizeof *command);
     command->kind = kind;
     return command;
 }
@@ -228,6 +228,11 @@ enum core_error group_spec(struct group *group, const struct spec *spec) {
     return group_do(group, command);
 }
 
+static void must_succeed(enum core_error error) {
+    assert(error == CORE_OK);
+    (void)error;
+}
+
 static void apply_nodes(struct group *group, const char *const *regions) {
     struct command *command = group_new(COMMAND_NODES);
     (void)TEXT_COPY(command->nodes.cluster, "prod");
@@ -240,31 +245,24 @@ static void apply_nodes(struct group *group, const char *const *regions) {
         memset(command->nodes.nodes[n].storage, (int)n + 1, 16);
     }
     command->nodes.count = n;
-    enum core_error error = group_do(group, command);
-    assert(error == CORE_OK);
-    (void)error;
+    must_succeed(group_do(group, command));
 }
 
 void group_open_with(struct group *group, const struct spec *spec, const char *const *regions) {
     memset(group, 0, sizeof *group);
-    group->state = calloc(1, sizeof *group->state);
-    assert(group->state != NULL);
+    group->state = allocate_zeroed(sizeof *group->state);
     state_init(group->state);
     group->state->feature_level = group->supports = FEATURE_LEVEL_NEWEST;
     group->now_ms = 1000000;
     group->wall_ms = START_MS;
     apply_nodes(group, regions);
-    enum core_error error = group_leader(group, 2);
-    assert(error == CORE_OK);
-    error = group_spec(group, spec);
-    assert(error == CORE_OK);
-    (void)error;
+    must_succeed(group_leader(group, 2));
+    must_succeed(group_spec(group, spec));
 }
 
 void group_open(struct group *group) {
     struct spec *spec = spec_example();
-    group_open_with(group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
+    group_open_with(group, spec, group_regions);
     free(spec);
 }
 
@@ -290,9 +288,7 @@ void group_adopt_all(struct group *group) {
         command->move.spec_index = state->spec_index;
         command->move.epoch = state->services[s].epoch + 1;
         (void)policy_plan(state, s, EXECUTION_ADOPT, home, 0, NULL, &command->move.plan);
-        enum core_error error = group_do(group, command);
-        assert(error == CORE_OK);
-        (void)error;
+        must_succeed(group_do(group, command));
         group_carry_out_service(group, s);
         assert(state->services[s].adopted);
     }
@@ -304,9 +300,14 @@ void group_adopt_all(struct group *group) {
     }
 }
 
-void group_open_adopted(struct group *group) {
-    group_open(group);
+void group_open_adopted_with(struct group *group, struct spec *spec) {
+    group_open_with(group, spec, group_regions);
+    free(spec);
     group_adopt_all(group);
+}
+
+void group_open_adopted(struct group *group) {
+    group_open_adopted_with(group, spec_example());
 }
 
 void group_close(struct group *group) {
@@ -416,8 +417,7 @@ void group_report(struct group *group, uint32_t living, const enum opinion_value
             continue;
         }
         if (group->reports[n] == NULL) {
-            group->reports[n] = calloc(1, sizeof *group->reports[n]);
-            assert(group->reports[n] != NULL);
+            group->reports[n] = allocate_zeroed(sizeof *group->reports[n]);
         }
         struct report *report = group->reports[n];
         const struct node *node = &group->state->nodes[n];
@@ -626,9 +626,7 @@ void group_carry_out_service(struct group *group, uint32_t service) {
         if (command == NULL) {
             return;
         }
-        enum core_error error = group_do(group, command);
-        assert(error == CORE_OK);
-        (void)error;
+        must_succeed(group_do(group, command));
     }
     assert(false);
 }

@@ -20,6 +20,9 @@ extern const enum opinion_value all_up[REGION_MAX];
 extern const enum opinion_value east_down[REGION_MAX];
 extern const enum opinion_value both_down[REGION_MAX];
 
+/* The regions of the usual three nodes, for group_open_with(). */
+extern const char *const group_regions[];
+
 struct group {
     struct state *state;
     uint32_t supports; /* feature level, all nodes */
@@ -49,6 +52,8 @@ void group_open_adopted(struct group *group);
 /* Another group: a node in each of `regions` (NULL ends them), "n1", "n2", ... with ids from 1; its
  * leader is n2. The spec is copied. Nothing is adopted. */
 void group_open_with(struct group *group, const struct spec *spec, const char *const *regions);
+/* Opens the usual three nodes with this spec, frees the spec, and adopts every service. */
+void group_open_adopted_with(struct group *group, struct spec *spec);
 /* Adopts every service at its home, and lets all nodes see everything up. */
 void group_adopt_all(struct group *group);
 void group_close(struct group *group);

@@ -1,5 +1,9 @@
 core_group = static_library('test_core_group', 'group.c', dependencies: core_dep)
-core_play = static_library('test_core_play', 'play.c', dependencies: [core_dep, cmocka_dep])
+core_play = static_library(
+  'test_core_play',
+  ['core_test.c', 'play.c'],
+  dependencies: [core_dep, cmocka_dep],
+)
 
 foreach name : [
   'alike',

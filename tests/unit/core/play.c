@@ -51,8 +51,7 @@ struct group *play_open(uint32_t features) {
     struct group *group = &the_group;
     struct spec *spec = spec_with(features);
     (void)play_teardown(NULL);
-    group_open_with(group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
+    group_open_with(group, spec, group_regions);
     group_adopt_all(group);
     memset(seen, 0, sizeof seen);
     for (uint32_t r = 0; r < spec->region_count; r++) {
@@ -174,10 +173,7 @@ enum core_error play_turn(struct group *group, uint32_t to) {
 }
 
 void play_lift(struct group *group, enum override_kind kind, const char *region) {
-    struct command *command = group_new(COMMAND_OVERRIDE_END);
-    command->override = (struct command_override){.kind = kind, .service = "nocturnal"};
-    (void)TEXT_COPY(command->override.region, region);
-    assert_int_equal(group_do(group, command), CORE_OK);
+    assert_int_equal(group_do(group, group_new_override_end(kind, region)), CORE_OK);
 }
 
 const struct step *play_step(const struct group *group, enum step_kind kind) {
@@ -186,17 +182,17 @@ const struct step *play_step(const struct group *group, enum step_kind kind) {
     return step;
 }
 
-static uint32_t place_of(const struct group *group, enum step_kind kind) {
+uint32_t play_place_of(const struct group *group, enum step_kind kind) {
     return (uint32_t)(play_step(group, kind) - group_execution(group)->steps);
 }
 
 enum core_error play_start(struct group *group, enum step_kind kind) {
-    const struct command_step fields = {.step = place_of(group, kind)};
+    const struct command_step fields = {.step = play_place_of(group, kind)};
     return group_step(group, kind == STEP_SWITCH ? COMMAND_SWITCH : COMMAND_INTENT, &fields);
 }
 
 enum core_error play_end(struct group *group, enum step_kind kind, enum step_phase outcome) {
-    const struct command_step fields = {.step = place_of(group, kind), .outcome = outcome};
+    const struct command_step fields = {.step = play_place_of(group, kind), .outcome = outcome};
     return group_step(group, COMMAND_OUTCOME, &fields);
 }
 
@@ -251,10 +247,7 @@ const struct run *play_begin_run(struct group *group) {
 
 enum core_error play_run_step(struct group *group, const struct run *run,
                               enum run_step_phase phase) {
-    struct command *command = group_new(COMMAND_RUN_STEP);
-    command->run_step = (struct command_run_step){
-        .number = run->number, .step = run->step, .phase = phase, .node_id = EU + 1};
-    return group_do(group, command);
+    return group_tell_run(group, run, phase, EU + 1);
 }
 
 void play_program(struct group *group, const struct run *run, enum run_step_phase end) {

@@ -62,6 +62,7 @@ enum core_error play_turn(struct group *group, uint32_t to);
 void play_lift(struct group *group, enum override_kind kind, const char *region);
 
 const struct step *play_step(const struct group *group, enum step_kind kind);
+uint32_t play_place_of(const struct group *group, enum step_kind kind);
 /* Starts a step that has no fence, out of the plan's order. */
 enum core_error play_start(struct group *group, enum step_kind kind);
 enum core_error play_end(struct group *group, enum step_kind kind, enum step_phase outcome);

@@ -1,9 +1,7 @@
 /* Runbooks that moves start: `before_switch`, and `after`. */
 #include "apply/apply.h"
-#include "core/lease.h"
 #include "core/run_nodes.h"
-#include "core/schedule.h"
-#include "core_test.h"
+#include "play.h"
 #include "plan_rules.h"
 
 enum { BEFORE, VERIFY, BACKUP };
@@ -26,8 +24,7 @@ static int setup_moves(void **state) {
     struct spec_service *service = &spec->services[0];
     (void)spec_add_capacity(spec, "app");
     service->policy.lease_ms = 5000;
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
+    group_open_with(&group, spec, group_regions);
     group_adopt_all(&group);
     group.state->feature_level = 3;
     add_runbook(service, "prepare");
@@ -47,37 +44,17 @@ static int setup_moves(void **state) {
 
 #define MOVES setup_moves, teardown_group
 
-static uint32_t place_of(const struct group *group, enum step_kind kind) {
-    for (uint32_t i = 0; i < group_execution(group)->step_count; i++) {
-        if (group_execution(group)->steps[i].kind == kind) {
-            return i;
-        }
-    }
-    return NONE_INDEX;
-}
-
-static const struct step *step_of(const struct group *group, enum step_kind kind) {
-    assert_int_not_equal(place_of(group, kind), NONE_INDEX);
-    return &group_execution(group)->steps[place_of(group, kind)];
-}
-
 static enum core_error send(struct group *group, enum command_kind kind, enum step_kind step,
                             enum step_phase outcome) {
-    struct command_step fields = {
-        .epoch = group_service(group)->epoch, .step = place_of(group, step), .outcome = outcome};
+    struct command_step fields = {.epoch = group_service(group)->epoch,
+                                  .step = play_place_of(group, step),
+                                  .outcome = outcome};
     return group_step(group, kind, &fields);
-}
-
-/* All that the move can do without the run. */
-static void carry_on(struct group *group) {
-    for (struct command *next; (next = group_next_step(group, 0)) != NULL;) {
-        assert_int_equal(group_do(group, next), CORE_OK);
-    }
 }
 
 static const struct run *move(struct group *group, const char *to, enum execution_kind kind) {
     assert_int_equal(group_move(group, to, kind, 0), CORE_OK);
-    carry_on(group);
+    group_carry_out(group);
     const struct run *run = state_find_before_switch(group->state, 0);
     assert_non_null(run);
     return run;
@@ -85,10 +62,7 @@ static const struct run *move(struct group *group, const char *to, enum executio
 
 static enum core_error tell_on(struct group *group, const struct run *run,
                                enum run_step_phase phase, uint32_t node) {
-    struct command *command = group_new(COMMAND_RUN_STEP);
-    command->run_step = (struct command_run_step){
-        .number = run->number, .step = run->step, .phase = phase, .node_id = node + 1};
-    return group_do(group, command);
+    return group_tell_run(group, run, phase, node + 1);
 }
 
 static void do_step(struct group *group, const struct run *run, enum run_step_phase end) {
@@ -102,30 +76,14 @@ static void finish(struct group *group, const struct run *run) {
     }
 }
 
-static enum core_error choose(struct group *group, const struct run *run, enum run_choice choice) {
-    struct command *command = group_new(COMMAND_RUN_CHOICE);
-    command->run_choice =
-        (struct command_run_choice){.number = run->number, .step = run->step, .choice = choice};
-    return group_do(group, command);
-}
-
-static const struct run *start(struct group *group, const char *runbook) {
-    struct command *command = group_new(COMMAND_RUN);
-    (void)TEXT_COPY(command->run.service, "nocturnal");
-    (void)TEXT_COPY(command->run.runbook, runbook);
-    command->run.spec_index = group->state->spec_index;
-    assert_int_equal(group_do(group, command), CORE_OK);
-    return state_find_run(group->state, group->index);
-}
-
 TEST(test_users_follow_when_the_run_is_done, MOVES) {
     struct group *group = *state;
-    const struct run *other = start(group, "verify");
+    const struct run *other = group_start_run(group, "verify");
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(send(group, COMMAND_INTENT, STEP_BEFORE_SWITCH, 0), CORE_NEEDS);
-    assert_int_equal(step_of(group, STEP_BEFORE_SWITCH)->needs, UINT64_C(1)
-                                                                    << place_of(group, STEP_LEASE));
-    carry_on(group);
+    assert_int_equal(play_step(group, STEP_BEFORE_SWITCH)->needs,
+                     UINT64_C(1) << play_place_of(group, STEP_LEASE));
+    group_carry_out(group);
     const struct run *run = state_find_before_switch(group->state, 0);
     assert_string_equal(run->from, "us-east-1");
     assert_string_equal(run->actor, "before_switch");
@@ -137,8 +95,8 @@ TEST(test_users_follow_when_the_run_is_done, MOVES) {
     assert_int_equal(group_leader(group, 3), CORE_OK);
     do_step(group, run, RUN_STEP_FAILED); /* on_failure: continue */
     assert_string_equal(run->steps[1].region, "us-west-2");
-    assert_int_equal(step_of(group, STEP_BEFORE_SWITCH)->phase, STEP_DONE);
-    carry_on(group);
+    assert_int_equal(play_step(group, STEP_BEFORE_SWITCH)->phase, STEP_DONE);
+    group_carry_out(group);
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
     assert_int_equal(lease_region(group->state, 0), WEST);
 }
@@ -152,12 +110,12 @@ TEST(test_a_failover_goes_on_after_any_failure, MOVES) {
         do_step(group, run, ends[i]);
         assert_int_equal(run->phase, RUN_STOPPED);
         assert_false(run_gave_way(run)); /* so it pages */
-        carry_on(group);
+        group_carry_out(group);
         assert_int_equal(group_execution(group)->result, RESULT_DONE);
     }
     const struct run *run = move(group, "us-east-1", EXECUTION_FAILOVER);
     assert_int_equal(tell_on(group, run, RUN_STEP_FAILED, 0), CORE_OK); /* no node is up */
-    carry_on(group);
+    group_carry_out(group);
     assert_int_equal(group_service(group)->active, EAST);
 }
 
@@ -165,17 +123,18 @@ TEST(test_a_switchover_asks_after_any_failure, MOVES) {
     static const enum run_step_phase ends[] = {RUN_STEP_FAILED, RUN_STEP_UNKNOWN, RUN_STEP_LAPSED};
     struct group *group = *state;
     const struct run *run = move(group, "us-west-2", EXECUTION_SWITCHOVER);
-    assert_true(step_of(group, STEP_BEFORE_SWITCH)->needs >> place_of(group, STEP_CAPACITY) & 1);
+    assert_true(play_step(group, STEP_BEFORE_SWITCH)->needs >> play_place_of(group, STEP_CAPACITY) &
+                1);
     for (size_t i = 0; i < ARRAY_LENGTH(ends); i++) {
         do_step(group, run, ends[i]);
         assert_int_equal(run->phase, RUN_ASKS);
         assert_null(group_next_step(group, 0));
         group->wall_ms += 100000;
-        assert_int_equal(choose(group, run, i < 2 ? CHOICE_RETRY : CHOICE_SKIP), CORE_OK);
+        assert_int_equal(group_choose(group, run, i < 2 ? CHOICE_RETRY : CHOICE_SKIP), CORE_OK);
         assert_int_equal(run->timed_wall_ms, group->wall_ms);
     }
     do_step(group, run, RUN_STEP_FAILED); /* on_failure: continue */
-    carry_on(group);
+    group_carry_out(group);
     assert_int_equal(group_service(group)->active, WEST);
 }
 
@@ -206,7 +165,7 @@ TEST(test_the_run_counts_as_a_promotion, MOVES) {
     do_step(group, run, RUN_STEP_FAILED);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "before_switch"), CORE_OK);
     assert_int_equal(run->phase, RUN_ABORTED);
-    carry_on(group);
+    group_carry_out(group);
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
@@ -225,7 +184,7 @@ TEST(test_no_run_begins_for_a_region_that_is_down_while_home_is_alive, MOVES) {
     assert_true(group_run(group, EVERYBODY, east_down, 60, 1000, has_decided));
     assert_int_equal(send(group, COMMAND_INTENT, STEP_LEASE, 0), CORE_OK);
     (void)group_run(group, EVERYBODY, only_home, 2, 1000, NULL);
-    carry_on(group);
+    group_carry_out(group);
     assert_int_equal(send(group, COMMAND_INTENT, STEP_BEFORE_SWITCH, 0), CORE_GATE);
     (void)group_run(group, EVERYBODY, only_home, 60, 1000, NULL);
     assert_true(group_execution(group)->withdrawn);
@@ -234,7 +193,7 @@ TEST(test_no_run_begins_for_a_region_that_is_down_while_home_is_alive, MOVES) {
 TEST(test_a_move_that_has_begun_the_run_is_not_withdrawn, MOVES) {
     struct group *group = *state;
     assert_true(group_run(group, EVERYBODY, east_down, 60, 1000, has_decided));
-    carry_on(group);
+    group_carry_out(group);
     (void)group_run(group, EVERYBODY, only_home, 60, 1000, NULL);
     assert_int_equal(group_execution(group)->phase, EXECUTION_RUNNING);
 }
@@ -267,16 +226,13 @@ TEST(test_the_run_comes_after_the_new_primary, ADOPTED) {
     struct group *group = *state;
     struct mongo_facts facts = mongo_example();
     group_add_set(group);
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     spec->services[0].runbook_count = 0;
     add_runbook(&spec->services[0], "prepare");
     spec->services[0].runbooks[0].step_count = 1;
     spec->services[0].runbooks[0].timeout_ms = 1000;
     (void)TEXT_COPY(spec->services[0].before_switch, "prepare");
     assert_int_equal(group_spec(group, spec), CORE_OK);
-    free(spec);
     group_tell(group, &facts);
     struct command *command = group_new_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0);
     for (uint32_t i = 1; i < command->move.plan.count; i++) {
@@ -306,12 +262,12 @@ TEST(test_where_programs_run, MOVES) {
 
 TEST(test_the_run_always_has_room, MOVES) {
     struct group *group = *state;
-    const struct run *by_hand = start(group, "prepare");
+    const struct run *by_hand = group_start_run(group, "prepare");
     assert_string_equal(by_hand->to, "us-east-1");
     finish(group, move(group, "us-west-2", EXECUTION_FAILOVER));
     assert_true(by_hand->phase == RUN_STOPPED && run_gave_way(by_hand));
-    carry_on(group);
-    struct run working = *start(group, "verify");
+    group_carry_out(group);
+    struct run working = *group_start_run(group, "verify");
     assert_string_equal(working.from, "us-east-1");
     for (uint32_t i = 0; i < RUN_MAX; i++) {
         group->state->runs[i] = working;
@@ -328,45 +284,28 @@ TEST(test_the_run_always_has_room, MOVES) {
 
 TEST(test_rules_of_the_spec, MOVES) {
     struct group *group = *state;
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     struct spec_service *service = &spec->services[0];
     struct spec_runbook *before = &service->runbooks[BEFORE];
     const struct spec_run_step moves = {
         .kind = RUN_SWITCHOVER, .text = "us-west-2", .on_failure = FAILURE_STOP};
-#define BREAKS(change)                                                                             \
-    do {                                                                                           \
-        change;                                                                                    \
-        assert_non_null(spec_broken_rule(spec));                                                   \
-        *service = group->state->spec.services[0];                                                 \
-    } while (0)
-    BREAKS(service->before_switch[0] = 'x');
-    BREAKS(before->timeout_ms = 0);
-    BREAKS(before->timeout_ms = DAY_MS + 1);
-    BREAKS(before->steps[0].kind = RUN_APPROVE);
-    BREAKS(before->steps[0].on_failure = FAILURE_ASK);
-    BREAKS(before->steps[0] = moves);
-    BREAKS(before->input_count = 1);
-    BREAKS((before->moves = MOVES_HOLD, before->expect_ms = 1000));
-    BREAKS(service->runbooks[VERIFY].steps[0] = moves);
+    ASSERT_BREAKS(spec, service->before_switch[0] = 'x');
+    ASSERT_BREAKS(spec, before->timeout_ms = 0);
+    ASSERT_BREAKS(spec, before->timeout_ms = DAY_MS + 1);
+    ASSERT_BREAKS(spec, before->steps[0].kind = RUN_APPROVE);
+    ASSERT_BREAKS(spec, before->steps[0].on_failure = FAILURE_ASK);
+    ASSERT_BREAKS(spec, before->steps[0] = moves);
+    ASSERT_BREAKS(spec, before->input_count = 1);
+    ASSERT_BREAKS(spec, (before->moves = MOVES_HOLD, before->expect_ms = 1000));
+    ASSERT_BREAKS(spec, service->runbooks[VERIFY].steps[0] = moves);
     assert_non_null(spec_beyond_level(spec, 2));
     (void)move(group, "us-west-2", EXECUTION_FAILOVER);
     service->before_switch[0] = '\0';
     before->timeout_ms = 0;
     assert_int_equal(group_spec(group, spec), CORE_SPEC_IN_USE);
-    free(spec);
 }
 
 /* --- after --- */
-
-static void pass(struct group *group, uint64_t time_ms) {
-    group->wall_ms += time_ms;
-    for (uint32_t i = 0; i < 6; i++) {
-        group_report(group, EVERYBODY, all_up);
-        (void)group_policy(group);
-    }
-}
 
 static uint32_t count_runs(const struct group *group, const char *runbook) {
     uint32_t count = 0;
@@ -385,17 +324,17 @@ static void switch_to(struct group *group, const char *to, enum execution_kind k
 TEST(test_each_move_begins_one_run_of_its_kind, MOVES) {
     struct group *group = *state;
     switch_to(group, "us-west-2", EXECUTION_FAILOVER);
-    pass(group, 1000);
+    group_pass(group, 1000);
     assert_int_equal(count_runs(group, "verify"), 0); /* the records come first */
-    carry_on(group);
-    pass(group, 1000);
+    group_carry_out(group);
+    group_pass(group, 1000);
     assert_int_equal(group_leader(group, 3), CORE_OK);
-    pass(group, 1000);
+    group_pass(group, 1000);
     assert_int_equal(count_runs(group, "verify"), 1);
     assert_int_equal(count_runs(group, "backup"), 1);
     switch_to(group, "us-east-1", EXECUTION_SWITCHOVER);
-    carry_on(group);
-    pass(group, 1000);
+    group_carry_out(group);
+    group_pass(group, 1000);
     assert_int_equal(count_runs(group, "verify"), 1);
     assert_int_equal(count_runs(group, "backup"), 2);
 }
@@ -403,13 +342,13 @@ TEST(test_each_move_begins_one_run_of_its_kind, MOVES) {
 TEST(test_after_does_not_wait_for_dead_dns, MOVES) {
     struct group *group = *state;
     switch_to(group, "us-west-2", EXECUTION_FAILOVER);
-    pass(group, AFTER_WAITS_MS);
+    group_pass(group, AFTER_WAITS_MS);
     assert_int_equal(count_runs(group, "verify"), 1);
-    carry_on(group);
+    group_carry_out(group);
     group->wall_ms += DAY_MS; /* the clocks are ahead at the switch */
     switch_to(group, "us-east-1", EXECUTION_FAILOVER);
     group->wall_ms -= DAY_MS;
-    pass(group, 0);
+    group_pass(group, 0);
     assert_int_equal(count_runs(group, "verify"), 2);
 }
 
@@ -428,19 +367,19 @@ TEST(test_a_run_that_cannot_follow_is_missed, MOVES) {
     struct group *group = *state;
     const struct runbook_record *record = &group_service(group)->records[VERIFY];
     switch_to(group, "us-west-2", EXECUTION_FAILOVER);
-    carry_on(group);
+    group_carry_out(group);
     switch_to(group, "us-east-1", EXECUTION_FAILOVER);
-    carry_on(group);
+    group_carry_out(group);
     assert_int_equal(record->missed, 1);
     uint64_t moved_ms = record->moved_wall_ms;
     assert_int_equal(tell_after(group, moved_ms, SLOT_NOTED), CORE_MALFORMED);
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
-    pass(group, 1000);
+    group_pass(group, 1000);
     assert_int_equal(count_runs(group, "backup"), 1);
-    pass(group, SLOT_LATE_MS);
+    group_pass(group, SLOT_LATE_MS);
     assert_int_equal(record->missed, 2);
     assert_int_equal(record->missed_ms, moved_ms);
     assert_int_equal(tell_after(group, moved_ms, SLOT_BEGUN), CORE_CHANGED);
-    (void)start(group, "verify");
+    (void)group_start_run(group, "verify");
     assert_int_equal(record->missed_ms, 0);
 }

@@ -1,12 +1,10 @@
 /* How much runs in a region: what a move raises, what it waits for, and what gives way to what. */
 #include "core/capacity.h"
-#include "core/lease.h"
 #include "core/restart_strategy.h"
-#include "core_test.h"
+#include "play.h"
 #include "plan_rules.h"
 
 static int setup_scaled(void **state) {
-    static struct group group;
     struct spec *spec = spec_example();
     struct spec_capacity *app = spec_add_capacity(spec, "app");
     app->minimum = 2;
@@ -14,12 +12,7 @@ static int setup_scaled(void **state) {
     app->standby = 1;
     (void)spec_add_capacity(spec, "worker");
     spec->services[0].policy.lease_ms = 15000;
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(&group);
-    *state = &group;
-    return 0;
+    return setup_with_spec(state, spec);
 }
 
 #define SCALED setup_scaled, teardown_group
@@ -30,33 +23,18 @@ static enum core_error peak(struct group *group, uint32_t capacity, uint32_t cop
     return group_do(group, command);
 }
 
-static const struct step *find_step(const struct group *group, const char *name) {
-    const struct execution *execution = group_execution(group);
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        if (text_equal(execution->steps[i].name, name)) {
-            return &execution->steps[i];
-        }
-    }
-    fail_msg("no step %s", name);
-    return NULL;
-}
-
-static uint32_t place_of(const struct group *group, const char *name) {
-    return (uint32_t)(find_step(group, name) - group_execution(group)->steps);
-}
-
 static enum core_error step(struct group *group, enum command_kind kind, const char *name,
                             enum step_phase outcome) {
-    const struct step *at = find_step(group, name);
+    const struct step *at = group_find_step(group, name);
     struct command_step fields = {.epoch = group_service(group)->epoch,
-                                  .step = place_of(group, name),
+                                  .step = group_place_of(group, name),
                                   .attempt = at->attempts + 1,
                                   .outcome = outcome};
     return group_step(group, kind, &fields);
 }
 
 static bool needs(const struct group *group, const char *step_name, const char *needed) {
-    return (find_step(group, step_name)->needs >> place_of(group, needed) & 1) != 0;
+    return (group_find_step(group, step_name)->needs >> group_place_of(group, needed) & 1) != 0;
 }
 
 TEST(test_wanted_is_the_peak_or_more, SCALED) {
@@ -92,9 +70,7 @@ TEST(test_a_new_spec_keeps_the_peaks, SCALED) {
     struct group *group = *state;
     assert_int_equal(peak(group, 0, 12), CORE_OK);
     assert_int_equal(peak(group, 1, 7), CORE_OK);
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     struct spec_service *service = &spec->services[0];
     service->capacity[0] = service->capacity[1];
     memset(&service->capacity[1], 0, sizeof service->capacity[1]);
@@ -105,7 +81,6 @@ TEST(test_a_new_spec_keeps_the_peaks, SCALED) {
     assert_int_equal(group_service(group)->raise.unmet[0], 7);
     assert_int_equal(group_service(group)->peaks[0], 7);
     assert_int_equal(group_service(group)->peaks[1], 0);
-    free(spec);
 }
 
 /* Everything goes on beside it, and only the switch waits. The numbers are those of the decision.
@@ -115,11 +90,11 @@ TEST(test_a_failover_switches_behind_its_capacity, SCALED) {
     assert_int_equal(peak(group, 0, 12), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(peak(group, 0, 3), CORE_OK);
-    assert_int_equal(find_step(group, "scale-app")->number, 12);
-    assert_int_equal(find_step(group, "scale-worker")->number, 1);
-    assert_int_equal(find_step(group, "scale-app")->needs, 0);
-    assert_int_equal(find_step(group, "capacity")->needs, 0);
-    assert_int_equal(find_step(group, "lease")->needs, 0);
+    assert_int_equal(group_find_step(group, "scale-app")->number, 12);
+    assert_int_equal(group_find_step(group, "scale-worker")->number, 1);
+    assert_int_equal(group_find_step(group, "scale-app")->needs, 0);
+    assert_int_equal(group_find_step(group, "capacity")->needs, 0);
+    assert_int_equal(group_find_step(group, "lease")->needs, 0);
     assert_true(needs(group, "switch", "capacity"));
     assert_false(needs(group, "switch", "scale-app"));
     assert_true(execution_is_moving(group_execution(group)));
@@ -137,7 +112,7 @@ TEST(test_missing_copies_give_way, SCALED) {
     assert_int_equal(step(group, COMMAND_ATTEMPT, "scale-app", 0), CORE_OK);
     for (struct command *next = group_next_step(group, 0); next != NULL;
          next = group_next_step(group, 0)) {
-        if (next->step.step == place_of(group, "scale-app")) {
+        if (next->step.step == group_place_of(group, "scale-app")) {
             free(next);
             break; /* nothing else is left, or it comes first */
         }
@@ -152,7 +127,7 @@ TEST(test_missing_copies_give_way, SCALED) {
     }
     assert_int_equal(step(group, COMMAND_SWITCH, "switch", 0), CORE_OK);
     assert_true(execution_is_moving(group_execution(group)));
-    group_service(group)->execution.steps[place_of(group, "dns")].phase = STEP_DONE;
+    group_service(group)->execution.steps[group_place_of(group, "dns")].phase = STEP_DONE;
     assert_true(execution_is_open(group_execution(group)));
     assert_false(execution_is_moving(group_execution(group)));
     uint64_t epoch = group_service(group)->epoch;
@@ -170,7 +145,7 @@ static void fail_over_short(struct group *group) {
     group_carry_out(group);
     struct execution *execution = &group_service(group)->execution;
     execution->phase = EXECUTION_RUNNING;
-    execution->steps[place_of(group, "scale-app")].phase = STEP_ATTEMPTED;
+    execution->steps[group_place_of(group, "scale-app")].phase = STEP_ATTEMPTED;
     assert_false(capacity_only_continues(execution));
 }
 
@@ -198,7 +173,7 @@ TEST(test_a_repair_continues_the_raise, SCALED) {
     for (size_t i = 0; i < ARRAY_LENGTH(kinds); i++) {
         assert_int_equal(group_move(group, "us-west-2", kinds[i], 0), CORE_OK);
         group_service(group)->half_moved = true;
-        assert_int_equal(find_step(group, "scale-app")->number, 12);
+        assert_int_equal(group_find_step(group, "scale-app")->number, 12);
         assert_int_equal(capacity_still_raised(group_service(group), WEST), 1);
         carry_out_all_but_the_raise(group);
         assert_false(group_service(group)->half_moved);
@@ -222,34 +197,28 @@ TEST(test_older_nodes_neither_continue_nor_remember, SCALED) {
     assert_int_equal(group_service(group)->raise.epoch, 0);
 }
 
-static void reach_level(struct group *group, uint32_t level) {
-    struct command *command = group_new(COMMAND_FEATURE);
-    command->feature.level = level;
-    assert_int_equal(group_do(group, command), CORE_OK);
-}
-
 TEST(test_an_upgrade_forgets_what_ended_moves_asked_for, SCALED) {
     struct group *group = *state;
     group->state->feature_level = 1;
-    reach_level(group, 2);
+    group_reach_level(group, 2);
     fail_over_short(group);
-    reach_level(group, 3);
+    group_reach_level(group, 3);
     expect_raise(group, 12, 12); /* the move is open */
     group->state->feature_level = 2;
     struct execution *execution = &group_service(group)->execution;
-    execution->steps[place_of(group, "scale-app")].phase = STEP_UNKNOWN;
+    execution->steps[group_place_of(group, "scale-app")].phase = STEP_UNKNOWN;
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
     group_carry_out(group);
     assert_int_not_equal(capacity_last_raise(group->state, 0).asked[0], 0);
-    execution->steps[place_of(group, "scale-app")].phase = STEP_UNKNOWN;
-    reach_level(group, 3);
-    expect_raise(group, 0, find_step(group, "scale-app")->number);
+    execution->steps[group_place_of(group, "scale-app")].phase = STEP_UNKNOWN;
+    group_reach_level(group, 3);
+    expect_raise(group, 0, group_find_step(group, "scale-app")->number);
 }
 
 TEST(test_a_raise_is_remembered_while_the_service_stays, SCALED) {
     struct group *group = *state;
     fail_over_short(group);
-    struct step *scale = &group_service(group)->execution.steps[place_of(group, "scale-app")];
+    struct step *scale = &group_service(group)->execution.steps[group_place_of(group, "scale-app")];
     scale->phase = STEP_RELEASED;
     expect_raise(group, 0, 0);
     scale->phase = STEP_UNKNOWN;
@@ -276,7 +245,7 @@ TEST(test_a_rising_move_counts_for_the_cooldown, SCALED) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         execution->steps[i].phase = STEP_DONE;
     }
-    execution->steps[place_of(group, "scale-app")].phase = STEP_ATTEMPTED;
+    execution->steps[group_place_of(group, "scale-app")].phase = STEP_ATTEMPTED;
     execution->has_stages = false; /* a move with stages is dated by its records: test_give_way.c */
     execution->phase = EXECUTION_RUNNING;
     execution->begun_index = group->index;
@@ -324,10 +293,10 @@ TEST(test_a_switchover_that_isnt_ready_moves_nothing, SCALED) {
     assert_int_equal(step(group, COMMAND_ATTEMPT, "scale-app", 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "capacity", 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_OUTCOME, "capacity", STEP_REFUSED), CORE_OK);
-    assert_int_equal(find_step(group, "lease")->phase, STEP_REFUSED);
-    assert_int_equal(find_step(group, "switch")->phase, STEP_REFUSED);
-    assert_int_equal(find_step(group, "scale-app")->phase, STEP_UNKNOWN);
-    assert_int_equal(find_step(group, "scale-worker")->phase, STEP_REFUSED);
+    assert_int_equal(group_find_step(group, "lease")->phase, STEP_REFUSED);
+    assert_int_equal(group_find_step(group, "switch")->phase, STEP_REFUSED);
+    assert_int_equal(group_find_step(group, "scale-app")->phase, STEP_UNKNOWN);
+    assert_int_equal(group_find_step(group, "scale-worker")->phase, STEP_REFUSED);
     assert_int_equal(lease_region(group->state, 0), EAST);
     assert_int_equal(group_execution(group)->result, RESULT_STOPPED);
     assert_false(group_service(group)->half_moved);
@@ -356,7 +325,7 @@ TEST(test_standby_is_for_quiet_times, SCALED) {
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_STANDBY, 0), CORE_NO_REGION);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
     assert_int_equal(group_execution(group)->step_count, 1); /* the worker has no standby */
-    assert_int_equal(find_step(group, "lower-app")->number, 1);
+    assert_int_equal(group_find_step(group, "lower-app")->number, 1);
     assert_int_equal(lease_region(group->state, 0), EAST);
     group_carry_out(group);
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
@@ -399,7 +368,7 @@ TEST(test_a_cancel_ends_what_rises, SCALED) {
     assert_int_equal(step(group, COMMAND_ATTEMPT, "scale-app", 0), CORE_OK);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
     assert_int_equal(group_execution(group)->result, RESULT_CANCELLED);
-    assert_int_equal(find_step(group, "scale-app")->phase, STEP_UNKNOWN);
+    assert_int_equal(group_find_step(group, "scale-app")->phase, STEP_UNKNOWN);
 }
 
 static void without_capacity(struct plan *plan) {
@@ -452,7 +421,7 @@ static void begin_raising(struct group *group) {
         assert_int_equal(step(group, COMMAND_OUTCOME, *name, STEP_DONE), CORE_OK);
     }
     assert_int_equal(step(group, COMMAND_SWITCH, "switch", 0), CORE_OK);
-    group_service(group)->execution.steps[place_of(group, "dns")].phase = STEP_DONE;
+    group_service(group)->execution.steps[group_place_of(group, "dns")].phase = STEP_DONE;
     assert_false(execution_is_moving(group_execution(group)));
 }
 
@@ -497,13 +466,10 @@ TEST(test_a_veto_holds_a_preparing_switchover, SCALED) {
 /* `max_active` is for services that are there, or on their way. */
 TEST(test_preparing_takes_no_room, SCALED) {
     struct group *group = *state;
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     uint32_t other = spec_add_service(spec, "other");
     spec->regions[WEST].max_active = 1;
     assert_int_equal(group_spec(group, spec), CORE_OK);
-    free(spec);
     group_adopt_all(group);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_true(execution_is_preparing(group_execution(group)));

@@ -29,8 +29,7 @@ static void open_cold(struct group *group, struct spec *spec, const char *const 
 
 static int setup_cold(void **state) {
     static struct group group;
-    open_cold(&group, cold_spec(),
-              (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
+    open_cold(&group, cold_spec(), group_regions);
     *state = &group;
     return 0;
 }
@@ -142,7 +141,7 @@ TEST(test_one_whose_nodes_are_silent_comes_last) {
     struct spec *spec = cold_spec();
     uint32_t north = spec_add_region(spec, "ca-central-1");
     (void)TEXT_COPY(spec->services[0].checks[0].url[north], "http://north/health");
-    open_cold(&group, spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
+    open_cold(&group, spec, group_regions);
     assert_int_equal(policy_choose_destination(group.state, &group.input, 0, why_not), WEST);
     group.state->nodes[1].expired = true;
     assert_int_equal(policy_choose_destination(group.state, &group.input, 0, why_not), north);

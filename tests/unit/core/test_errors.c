@@ -94,20 +94,13 @@ TEST(test_a_veto_holds_the_move, ADOPTED) {
     assert_true(group_saw(group, EVENT_BLOCKED));
 }
 
-static void open_with(struct group *group, struct spec *spec) {
-    group_open_with(group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(group);
-}
-
 TEST(test_only_a_better_region_gets_the_users) {
     static const enum opinion_value seen[REGION_MAX] = {OPINION_UP, OPINION_UP, OPINION_UP,
                                                         OPINION_UP};
     struct group group;
     struct spec *spec = spec_example();
     uint32_t south = spec_add_region(spec, "ap-south-1");
-    open_with(&group, spec);
+    group_open_adopted_with(&group, spec);
     group.errors[EAST] = ERRORS_TOO_MANY;
     group.is_better[south] = true;
     struct command *decide = group_await_decide(&group, EVERYBODY, seen);
@@ -121,7 +114,7 @@ TEST(test_a_move_is_withdrawn_when_the_errors_change_sides) {
     struct group group;
     struct spec *spec = spec_example();
     (void)spec_add_capacity(spec, "app");
-    open_with(&group, spec);
+    group_open_adopted_with(&group, spec);
     see(&group, ERRORS_TOO_MANY, ERRORS_FEW, true);
     assert_true(runs_into(&group, 2 * CONFIRM_S, has_decided));
     assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK);

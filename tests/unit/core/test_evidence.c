@@ -1,6 +1,7 @@
 /* Each clause of DECIDE's rule of apply, broken singly: the command that policy proposes is good
  * but for that one thing, and is refused for it. */
 #include "core_test.h"
+#include "base/allocate.h"
 
 struct good {
     struct group *group;
@@ -99,8 +100,7 @@ static void break_field(struct command_decide *decide, const struct broken *b) {
 TEST(test_each_field_broken, ADOPTED) {
     struct good good = good_decide(*state);
     for (size_t i = 0; i < ARRAY_LENGTH(broken); i++) {
-        struct command *command = group_new(COMMAND_DECIDE);
-        *command = *good.decide;
+        struct command *command = group_copy_command(good.decide);
         break_field(&command->decide, &broken[i]);
         enum core_error error = group_apply(good.group, command);
         if (error != broken[i].error) {
@@ -130,8 +130,7 @@ TEST(test_after_another_leader, ADOPTED) {
     struct good good = good_decide(*state);
     uint64_t tick_index = good.group->state->tick_index;
     assert_int_equal(group_leader(good.group, 3), CORE_OK);
-    struct command *command = group_new(COMMAND_DECIDE);
-    *command = *good.decide;
+    struct command *command = group_copy_command(good.decide);
     assert_int_equal(group_apply(good.group, command), CORE_NO_TICK);
     free(command);
     assert_int_equal(group_tick(good.group), CORE_OK);
@@ -210,11 +209,6 @@ TEST(test_unknown_regions_ask_for_votes, ADOPTED) {
     s->node_count = 3;
 }
 
-static enum core_error with_service(struct good *good, void (*change)(struct state *)) {
-    change(good->group->state);
-    return decide(good);
-}
-
 static void halt(struct state *s) {
     s->halted = true;
 }
@@ -248,9 +242,6 @@ static void owe(struct state *s) {
 static void target_down(struct state *s) {
     s->services[0].opinions[WEST][EU].value = OPINION_DOWN;
 }
-static void unadopt(struct state *s) {
-    s->services[0].adopted = false;
-}
 
 TEST(test_committed_gates, ADOPTED) {
     static const struct {
@@ -263,14 +254,13 @@ TEST(test_committed_gates, ADOPTED) {
         {target_down, CORE_GATE},
     };
     struct good good = good_decide(*state);
-    struct service *kept = malloc(sizeof *kept);
-    assert_non_null(kept);
+    struct service *kept = allocate_zeroed(sizeof *kept);
     struct state *s = good.group->state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        struct good again = {good.group, group_new(COMMAND_DECIDE)};
-        *again.decide = *good.decide;
+        struct good again = {good.group, group_copy_command(good.decide)};
         *kept = s->services[0];
-        enum core_error error = with_service(&again, rows[i].change);
+        rows[i].change(s);
+        enum core_error error = decide(&again);
         if (error != rows[i].error) {
             fail_msg("row %zu: %s", i, core_error_name(error));
         }
@@ -284,7 +274,7 @@ TEST(test_committed_gates, ADOPTED) {
 
 TEST(test_not_adopted, ADOPTED) {
     struct good good = good_decide(*state);
-    unadopt(good.group->state);
+    good.group->state->services[0].adopted = false;
     good.group->state->services[0].active = NONE_INDEX;
     memset(&good.group->state->services[0].suspect, 0, sizeof(struct suspect));
     assert_int_equal(decide(&good), CORE_NOT_ADOPTED);
@@ -308,13 +298,9 @@ TEST(test_overrides_refuse, ADOPTED) {
                 {OVERRIDE_MAINTENANCE, "us-west-2", CORE_MAINTENANCE}};
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         assert_int_equal(group_override(good.group, rows[i].kind, rows[i].region, 60000), CORE_OK);
-        struct good again = {good.group, group_new(COMMAND_DECIDE)};
-        *again.decide = *good.decide;
+        struct good again = {good.group, group_copy_command(good.decide)};
         assert_int_equal(decide(&again), rows[i].error);
-        struct command *end = group_new(COMMAND_OVERRIDE_END);
-        end->override.kind = rows[i].kind;
-        (void)TEXT_COPY(end->override.service, "nocturnal");
-        (void)TEXT_COPY(end->override.region, rows[i].region);
+        struct command *end = group_new_override_end(rows[i].kind, rows[i].region);
         assert_int_equal(group_do(good.group, end), CORE_OK);
     }
     assert_int_equal(decide(&good), CORE_OK);
@@ -329,8 +315,7 @@ TEST(test_no_room_at_the_target, ADOPTED) {
     (void)TEXT_COPY(s->services[1].name, "reports");
     s->services[1].adopted = true;
     s->services[1].active = WEST;
-    struct good again = {good.group, group_new(COMMAND_DECIDE)};
-    *again.decide = *good.decide;
+    struct good again = {good.group, group_copy_command(good.decide)};
     assert_int_equal(decide(&again), CORE_GATE);
     s->services[1].active = EAST;
     assert_int_equal(decide(&good), CORE_OK);
@@ -338,8 +323,7 @@ TEST(test_no_room_at_the_target, ADOPTED) {
 
 TEST(test_one_window_serves_one_decide, ADOPTED) {
     struct good good = good_decide(*state);
-    struct command *again = group_new(COMMAND_DECIDE);
-    *again = *good.decide;
+    struct command *again = group_copy_command(good.decide);
     assert_int_equal(decide(&good), CORE_OK);
     assert_int_equal(group_apply(*state, again), CORE_IN_PROGRESS);
     assert_int_equal(group_override(*state, OVERRIDE_VETO, "", 1000), CORE_OK);

@@ -1,9 +1,7 @@
 /* The majority of a replica set is lost: what a person may say about its members, and what comes of
  * it; and how those that were left out get their vote back. */
-#include <stdio.h>
-
 #include "mongo_test.h"
-#include "plan_rules.h"
+#include "play.h"
 
 static struct scene *kept_scene(void **state);
 static enum core_error readmit(struct scene *scene, const char *host);
@@ -90,38 +88,12 @@ TEST(test_an_automatic_move_declares_nobody, ADOPTED) {
     scene->facts = mongo_example();
     struct command *decide = group_await_decide(group, WITHOUT_EAST, east_down);
     for (int i = 0; i < 2; i++) {
-        struct command *declares = group_new(COMMAND_DECIDE);
-        *declares = *decide;
+        struct command *declares = group_copy_command(decide);
         declares->decide.mongo.dead = i == 0 ? LOST : 0;
         (void)TEXT_COPY(declares->decide.mongo.readmit, i == 1 ? "e1:27017" : "");
         assert_int_equal(group_do(group, declares), CORE_GATE);
     }
     assert_int_equal(group_do(group, decide), CORE_OK);
-}
-
-static struct step *step_of(struct scene *scene, enum step_kind kind) {
-    struct execution *execution = &scene->group->state->services[0].execution;
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        if (execution->steps[i].kind == kind) {
-            return &execution->steps[i];
-        }
-    }
-    fail_msg("no step %s", step_kind_text(kind));
-    return NULL;
-}
-
-static uint32_t blobs_used(const struct state *s) {
-    uint32_t used = 0;
-    for (uint32_t i = 0; i < BLOB_MAX; i++) {
-        used += s->blobs[i].used;
-    }
-    return used;
-}
-
-static void do_next(struct scene *scene) {
-    struct command *command = group_next_step(scene->group, 0);
-    assert_non_null(command);
-    assert_int_equal(group_do(scene->group, command), CORE_OK);
 }
 
 TEST(test_a_forced_move, ADOPTED) {
@@ -157,24 +129,24 @@ TEST(test_the_voter_that_knows_least, ADOPTED) {
     scene->facts.members[E1].term = 2; /* declared dead: others don't go by it */
     look(scene);
     assert_int_equal(failover(scene, LOST, 0), CORE_OK);
-    do_next(scene);
+    play_next(scene->group);
     assert_int_equal(group_service(scene->group)->left_out[0].term, 6);
     assert_int_equal(group_service(scene->group)->left_out[0].known_term, 7);
 }
 
 /* Brings it to ATTEMPTED. */
-static struct step *sent(struct scene *scene) {
+static const struct step *sent(struct scene *scene) {
     assert_int_equal(failover(scene, LOST, 0), CORE_OK);
-    struct step *force = step_of(scene, STEP_FORCE);
+    const struct step *force = play_step(scene->group, STEP_FORCE);
     while (force->phase != STEP_ATTEMPTED) {
-        do_next(scene);
+        play_next(scene->group);
     }
     return force;
 }
 
 TEST(test_it_is_sent_once, ADOPTED) {
     struct scene *scene = lost_scene(state);
-    struct step *force = sent(scene);
+    const struct step *force = sent(scene);
     struct command_step fields = {.step = 0, .attempt = 2};
     assert_int_equal(group_step(scene->group, COMMAND_ATTEMPT, &fields), CORE_PHASE);
     fields.attempt = 1;
@@ -230,8 +202,8 @@ TEST(test_what_a_read_says, ADOPTED) {
 TEST(test_cancelled_before_it_is_sent, ADOPTED) {
     struct scene *scene = lost_scene(state);
     assert_int_equal(failover(scene, LOST, 0), CORE_OK);
-    do_next(scene);
-    assert_int_equal(step_of(scene, STEP_FORCE)->phase, STEP_INTENDED);
+    play_next(scene->group);
+    assert_int_equal(play_step(scene->group, STEP_FORCE)->phase, STEP_INTENDED);
     assert_int_equal(group_choice(scene->group, COMMAND_CANCEL, ""), CORE_OK);
     assert_int_equal(group_execution(scene->group)->result, RESULT_CANCELLED);
     assert_int_equal(blobs_used(scene->group->state), 0);
@@ -242,7 +214,7 @@ TEST(test_it_is_not_released, ADOPTED) {
     struct scene *scene = lost_scene(state);
     (void)sent(scene);
     assert_int_equal(group_choice(scene->group, COMMAND_RELEASE, "force"), CORE_PHASE);
-    assert_int_equal(step_of(scene, STEP_FORCE)->phase, STEP_ATTEMPTED);
+    assert_int_equal(play_step(scene->group, STEP_FORCE)->phase, STEP_ATTEMPTED);
     assert_int_equal(group_service(scene->group)->debt_count, 0);
 }
 
@@ -287,16 +259,17 @@ TEST(test_who_is_left_out, ADOPTED) {
         }
         assert_int_equal(group_do(group, command), i < 8 ? CORE_MALFORMED : CORE_OK);
     }
-    struct step *force = step_of(scene, STEP_FORCE);
+    const struct step *force = play_step(scene->group, STEP_FORCE);
     while (force->phase != STEP_DONE) {
-        do_next(scene);
+        play_next(scene->group);
     }
     /* No other step leaves anybody out. */
-    do_next(scene); /* INTENT of promote */
-    while (step_of(scene, STEP_DNS)->phase == STEP_WAITING) {
+    play_next(scene->group); /* INTENT of promote */
+    while (play_step(scene->group, STEP_DNS)->phase == STEP_WAITING) {
         struct command *command = group_next_step(group, 0);
         if (command->kind == COMMAND_INTENT &&
-            command->step.step == step_of(scene, STEP_DNS) - group_execution(group)->steps) {
+            command->step.step ==
+                play_step(scene->group, STEP_DNS) - group_execution(group)->steps) {
             command->step.left_out_count = 1;
             assert_int_equal(group_do(group, command), CORE_MALFORMED);
             break;
@@ -360,7 +333,7 @@ TEST(test_left_out_again, ADOPTED) {
     }
     service->left_out_count = MONGO_MEMBER_MAX;
     assert_int_equal(failover(scene, LOST, 0), CORE_OK);
-    do_next(scene);
+    play_next(scene->group);
     assert_int_equal(service->left_out_count, MONGO_MEMBER_MAX);
     assert_string_equal(service->left_out[0].host, "old3:27017"); /* z1 made room */
     assert_string_equal(service->left_out[13].host, "e1:27017");
@@ -425,8 +398,8 @@ TEST(test_a_readmission_that_gets_nowhere, ADOPTED) {
     static const char words[] = "w1:27017 has writes of term 3";
     const char *why = "";
     assert_int_equal(readmit(scene, "w1:27017"), CORE_OK);
-    do_next(scene); /* INTENT */
-    do_next(scene); /* ATTEMPT */
+    play_next(scene->group); /* INTENT */
+    play_next(scene->group); /* ATTEMPT */
     assert_int_equal(step->phase, STEP_ATTEMPTED);
     struct target_reading reading = reading_of(step->fence_before, TARGET_INSYNC, false);
     reading.obstacle = words;

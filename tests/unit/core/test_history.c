@@ -1,21 +1,15 @@
 /* What history keeps of a move's replica set: how its primary was to be made, and what that might
  * lose, as the decision reckoned it. */
-#include "core_test.h"
+#include "play.h"
 
 static struct group *group;
 static struct mongo_facts facts;
-
-static void tell(void) {
-    group->mongo = &facts;
-    group_report(group, EVERYBODY, all_up);
-    group->input.now_ms = group->now_ms;
-}
 
 static void begin_scene(void **state) {
     group = *state;
     group_add_set(group);
     facts = mongo_example();
-    tell();
+    group_tell(group, &facts);
 }
 
 static void lose(uint32_t members) {
@@ -24,7 +18,7 @@ static void lose(uint32_t members) {
             mongo_lose(&facts, i, 25000);
         }
     }
-    tell();
+    group_tell(group, &facts);
 }
 
 static void west_is_behind(uint32_t ms) {
@@ -32,7 +26,7 @@ static void west_is_behind(uint32_t ms) {
         facts.members[i].optime.wall_ms -= ms;
         facts.members[i].optime.seconds -= ms / 1000;
     }
-    tell();
+    group_tell(group, &facts);
 }
 
 static void failover(uint32_t dead) {
@@ -43,21 +37,9 @@ static void failover(uint32_t dead) {
     assert_int_equal(error, CORE_OK);
 }
 
-static void do_next(void) {
-    struct command *command = group_next_step(group, 0);
-    assert_non_null(command);
-    assert_int_equal(group_do(group, command), CORE_OK);
-}
-
 static void do_until(enum step_kind kind, enum step_phase phase) {
-    const struct execution *execution = group_execution(group);
-    for (;;) {
-        for (uint32_t i = 0; i < execution->step_count; i++) {
-            if (execution->steps[i].kind == kind && execution->steps[i].phase == phase) {
-                return;
-            }
-        }
-        do_next();
+    while (play_step(group, kind)->phase != phase) {
+        play_next(group);
     }
 }
 
@@ -109,7 +91,7 @@ TEST(test_the_primary_is_there_already, ADOPTED) {
     facts.members[W1].writable = true;
     facts.members[W1].state = MONGO_PRIMARY;
     facts.primary = W1;
-    tell();
+    group_tell(group, &facts);
     failover(0);
     group_carry_out(group);
     expect_row(MONGO_CASE_THERE, 0, 0);
@@ -215,7 +197,7 @@ TEST(test_a_promotion_that_nobody_had_to_send, ADOPTED) {
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &fields), CORE_OK);
     cancel();
     while (execution_is_open(group_execution(group))) {
-        do_next();
+        play_next(group);
     }
     expect_row(MONGO_CASE_ELECTION, 0, 0);
 }
@@ -246,7 +228,7 @@ TEST(test_what_moves_nothing, ADOPTED) {
     expect_row(MONGO_CASE_NONE, 0, 0);
     facts.members[W1].kept_out = true;
     facts.members[W1].votes = false;
-    tell();
+    group_tell(group, &facts);
     group->readmit = "w1:27017";
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_READMIT, 0), CORE_OK);
     group->readmit = NULL;

@@ -1,39 +1,18 @@
 /* The latch among a service's targets: it goes with the zones, holds nothing up, and is armed at
  * home only, after its object. */
-#include "core_test.h"
+#include "play.h"
 #include "plan_rules.h"
 
 static int setup_latched(void **state) {
-    static struct group group;
     struct spec *spec = spec_example();
     spec_add_latch(spec);
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(&group);
-    *state = &group;
-    return 0;
+    return setup_with_spec(state, spec);
 }
 
 #define LATCHED setup_latched, teardown_group
 
-static const struct step *find_step(const struct group *group, const char *name) {
-    const struct execution *execution = group_execution(group);
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        if (text_equal(execution->steps[i].name, name)) {
-            return &execution->steps[i];
-        }
-    }
-    fail_msg("no step %s", name);
-    return NULL;
-}
-
-static uint32_t place_of(const struct group *group, const char *name) {
-    return (uint32_t)(find_step(group, name) - group_execution(group)->steps);
-}
-
 static void refuse(struct group *group, const char *name) {
-    struct command_step refused = {.step = place_of(group, name), .outcome = STEP_REFUSED};
+    struct command_step refused = {.step = group_place_of(group, name), .outcome = STEP_REFUSED};
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
 }
 
@@ -46,11 +25,13 @@ static void arm(struct group *group) {
 TEST(test_a_move_writes_both, LATCHED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
-    const struct step *latch = find_step(group, "dns-latch");
-    assert_int_equal(latch->needs, find_step(group, "dns")->needs);
+    const struct step *latch = group_find_step(group, "dns-latch");
+    assert_int_equal(latch->needs, group_find_step(group, "dns")->needs);
     assert_int_equal(latch->zone, TARGET_NUMBER_OF_LATCH);
-    assert_int_equal(step_target_kind(group->state, 0, place_of(group, "dns-latch")), KIND_LATCH);
-    assert_string_equal(step_zone(group->state, 0, place_of(group, "dns-latch"))->id, "latch");
+    assert_int_equal(step_target_kind(group->state, 0, group_place_of(group, "dns-latch")),
+                     KIND_LATCH);
+    assert_string_equal(step_zone(group->state, 0, group_place_of(group, "dns-latch"))->id,
+                        "latch");
     group_carry_out(group);
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
@@ -77,11 +58,11 @@ TEST(test_it_holds_nothing_up, LATCHED) {
 static void move_without_the_latch(struct group *group, const char *to, bool sent) {
     assert_int_equal(group_move(group, to, EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK); /* switch */
-    uint32_t latch = place_of(group, "dns-latch");
+    uint32_t latch = group_place_of(group, "dns-latch");
     struct step *step = &group_service(group)->execution.steps[latch];
     step->phase = STEP_REFUSED; /* out of the way of the others */
     group_service(group)->execution.phase = EXECUTION_RUNNING;
-    struct step *other = &group_service(group)->execution.steps[place_of(group, "dns")];
+    struct step *other = &group_service(group)->execution.steps[group_place_of(group, "dns")];
     other->phase = STEP_DONE;
     step->phase = sent ? STEP_ATTEMPTED : STEP_WAITING;
     step->attempts = sent;
@@ -115,10 +96,11 @@ TEST(test_it_is_armed_until_records_are_written, LATCHED) {
     assert_false(group_service(group)->armed);
     arm(group);
     assert_int_equal(group_execution(group)->step_count, 2);
-    assert_int_equal(find_step(group, "dns")->needs, 1u << place_of(group, "adopt-latch"));
+    assert_int_equal(group_find_step(group, "dns")->needs,
+                     1u << group_place_of(group, "adopt-latch"));
     assert_int_equal(group_service(group)->active, EAST);
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_REPAIR, 0), CORE_OK);
-    assert_int_equal(find_step(group, "dns-latch")->zone, TARGET_NUMBER_OF_LATCH);
+    assert_int_equal(group_find_step(group, "dns-latch")->zone, TARGET_NUMBER_OF_LATCH);
     group_carry_out(group);
     assert_false(group_service(group)->armed);
 }
@@ -126,10 +108,8 @@ TEST(test_it_is_armed_until_records_are_written, LATCHED) {
 /* Nobody would look after an object that still moves traffic. */
 TEST(test_an_armed_latch_stays_in_the_spec, LATCHED) {
     struct group *group = *state;
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
     arm(group);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     spec->services[0].policy.confirm_ms++;
     assert_int_equal(group_spec(group, spec), CORE_OK);
     memset(&spec->services[0].latch, 0, sizeof spec->services[0].latch);
@@ -138,16 +118,13 @@ TEST(test_an_armed_latch_stays_in_the_spec, LATCHED) {
     group_carry_out(group);
     assert_int_equal(group_spec(group, spec), CORE_OK);
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_PREPARE, 0), CORE_PLAN);
-    free(spec);
 }
 
 /* Another bucket, or another region of the same name. */
 TEST(test_an_armed_latch_keeps_its_place, LATCHED) {
     struct group *group = *state;
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
     arm(group);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     (void)TEXT_COPY(spec->services[0].latch.bucket.id, "other");
     assert_int_equal(group_spec(group, spec), CORE_SPEC_IN_USE);
     *spec = group->state->spec;
@@ -155,14 +132,13 @@ TEST(test_an_armed_latch_keeps_its_place, LATCHED) {
     assert_int_equal(group_spec(group, spec), CORE_SPEC_IN_USE);
     group_service(group)->released = true;
     assert_int_equal(group_spec(group, spec), CORE_OK);
-    free(spec);
 }
 
 TEST(test_an_arming_that_fails_arms_nothing, LATCHED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_PREPARE, 0), CORE_OK);
     refuse(group, "adopt-latch");
-    assert_int_equal(find_step(group, "dns")->phase, STEP_REFUSED);
+    assert_int_equal(group_find_step(group, "dns")->phase, STEP_REFUSED);
     assert_int_equal(group_execution(group)->result, RESULT_STOPPED);
     assert_false(group_service(group)->armed);
 }
@@ -216,7 +192,7 @@ TEST(test_plans_of_preparing, LATCHED) {
 TEST(test_a_debt_at_the_latch, LATCHED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
-    while (find_step(group, "dns-latch")->phase != STEP_ATTEMPTED) {
+    while (group_find_step(group, "dns-latch")->phase != STEP_ATTEMPTED) {
         assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
     }
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns-latch"), CORE_OK);
@@ -224,14 +200,15 @@ TEST(test_a_debt_at_the_latch, LATCHED) {
     assert_true(group_service(group)->debts[0].of_latch);
     assert_string_equal(group_service(group)->debts[0].zone.id, "latch");
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
-    assert_int_equal(step_target_kind(group->state, 0, place_of(group, "settle")), KIND_LATCH);
-    assert_string_equal(step_zone(group->state, 0, place_of(group, "settle"))->id, "latch");
+    assert_int_equal(step_target_kind(group->state, 0, group_place_of(group, "settle")),
+                     KIND_LATCH);
+    assert_string_equal(step_zone(group->state, 0, group_place_of(group, "settle"))->id, "latch");
     /* Its region may be what has died: only the latch itself waits for it. */
-    uint64_t settle = UINT64_C(1) << place_of(group, "settle");
-    assert_true(find_step(group, "settle")->continue_on_failure);
-    assert_int_equal(find_step(group, "switch")->needs & settle, 0);
-    assert_int_equal(find_step(group, "dns")->needs & settle, 0);
-    assert_int_equal(find_step(group, "dns-latch")->needs & settle, settle);
+    uint64_t settle = UINT64_C(1) << group_place_of(group, "settle");
+    assert_true(group_find_step(group, "settle")->continue_on_failure);
+    assert_int_equal(group_find_step(group, "switch")->needs & settle, 0);
+    assert_int_equal(group_find_step(group, "dns")->needs & settle, 0);
+    assert_int_equal(group_find_step(group, "dns-latch")->needs & settle, settle);
     group_carry_out(group);
     assert_int_equal(group_service(group)->debt_count, 0);
 }
@@ -263,7 +240,7 @@ static void owe_the_zone(struct group *group) {
     group->state->feature_level = 3;
     arm(group);
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_REPAIR, 0), CORE_OK);
-    while (find_step(group, "dns")->phase != STEP_ATTEMPTED) {
+    while (group_find_step(group, "dns")->phase != STEP_ATTEMPTED) {
         assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
     }
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns"), CORE_OK);
@@ -275,11 +252,11 @@ TEST(test_a_debt_at_a_zone_holds_only_the_records, LATCHED) {
     struct group *group = *state;
     owe_the_zone(group);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
-    struct command_step change = {.step = place_of(group, "switch")};
+    struct command_step change = {.step = group_place_of(group, "switch")};
     assert_int_equal(group_step(group, COMMAND_SWITCH, &change), CORE_OK);
-    assert_int_equal(find_step(group, "settle")->phase, STEP_WAITING);
-    assert_true(step_can_start(group_execution(group), place_of(group, "dns-latch")));
-    assert_false(step_can_start(group_execution(group), place_of(group, "dns")));
+    assert_int_equal(group_find_step(group, "settle")->phase, STEP_WAITING);
+    assert_true(step_can_start(group_execution(group), group_place_of(group, "dns-latch")));
+    assert_false(step_can_start(group_execution(group), group_place_of(group, "dns")));
     assert_false(state_holds_runs(group->state, 0, false));
     group_service(group)->debts[0].of_set = true;
     assert_true(state_holds_runs(group->state, 0, false));

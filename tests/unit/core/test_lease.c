@@ -1,18 +1,12 @@
 /* Who may hold the lease, and how a move outlasts it. */
-#include "core/lease.h"
-
-#include "core_test.h"
+#include "play.h"
 
 #define LENGTH_MS UINT64_C(15000)
 
 static enum core_error set_lease(struct group *group, uint64_t length_ms) {
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     spec->services[0].policy.lease_ms = length_ms;
-    enum core_error error = group_spec(group, spec);
-    free(spec);
-    return error;
+    return group_spec(group, spec);
 }
 
 static uint32_t holder(const struct group *group) {

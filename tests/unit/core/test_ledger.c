@@ -1,6 +1,5 @@
 /* The ledger: when an outage begins and ends, and how backups and drills are counted. */
-#include "core/schedule.h"
-#include "core_test.h"
+#include "play.h"
 
 #define SECOND UINT64_C(1000)
 #define HOUR (3600 * SECOND)
@@ -32,10 +31,6 @@ static void see_all_up(struct group *group) {
     assert_true(group_run(group, EVERYBODY, all_up, 1, 0, NULL));
 }
 
-static void take_next_step(struct group *group) {
-    assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
-}
-
 static void change_spec(struct group *group, void (*change)(struct spec *spec)) {
     struct spec *spec = spec_example();
     change(spec);
@@ -43,18 +38,10 @@ static void change_spec(struct group *group, void (*change)(struct spec *spec)) 
     free(spec);
 }
 
-static uint32_t place_of(const struct group *group, const char *name) {
-    uint32_t place = 0;
-    while (!text_equal(group_execution(group)->steps[place].name, name)) {
-        assert_true(++place < STEP_MAX);
-    }
-    return place;
-}
-
 static void switch_to_west(struct group *group) {
     lose_east(group, 0);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
-    take_next_step(group);
+    play_next(group);
     assert_string_equal(open_one(group)->active, "us-west-2");
 }
 
@@ -66,7 +53,7 @@ TEST(test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done, ADOPTED
     lose_east(group, 9 * SECOND);
     assert_int_equal(open_one(group)->began_wall_ms, began_ms);
     assert_true(group_run(group, WITHOUT_EAST, east_down, 60, SECOND, has_decided));
-    take_next_step(group);
+    play_next(group);
     assert_int_equal(group_service(group)->active, WEST);
     assert_int_equal(group->state->outage_count, 0);
     pass(group, 7 * SECOND);
@@ -111,7 +98,7 @@ TEST(test_outages_neither_overlap_nor_precede_the_ledger, ADOPTED) {
 TEST(test_refused_dns_keeps_the_outage_open_until_a_repair, ADOPTED) {
     struct group *group = *state;
     switch_to_west(group);
-    struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
+    struct command_step refused = {.step = group_place_of(group, "dns"), .outcome = STEP_REFUSED};
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
     assert_true(open_one(group)->awaits_traffic);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
@@ -123,7 +110,7 @@ TEST(test_refused_dns_keeps_the_outage_open_until_a_repair, ADOPTED) {
 TEST(test_records_by_a_person_end_the_outage, ADOPTED) {
     struct group *group = *state;
     switch_to_west(group);
-    struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
+    struct command_step refused = {.step = group_place_of(group, "dns"), .outcome = STEP_REFUSED};
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_ADOPT, 0), CORE_OK);
     group_carry_out(group);
@@ -135,7 +122,7 @@ TEST(test_an_armed_latch_ends_the_outage_without_the_records, ADOPTED) {
     change_spec(group, spec_add_latch);
     group_service(group)->armed = true;
     switch_to_west(group);
-    struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
+    struct command_step refused = {.step = group_place_of(group, "dns"), .outcome = STEP_REFUSED};
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
     group_carry_out(group);
     assert_int_equal(last(group)->ttl_ms, 40 * SECOND);
@@ -145,7 +132,7 @@ TEST(test_a_latch_that_is_not_armed_moves_no_user, ADOPTED) {
     struct group *group = *state;
     change_spec(group, spec_add_latch);
     switch_to_west(group);
-    struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
+    struct command_step refused = {.step = group_place_of(group, "dns"), .outcome = STEP_REFUSED};
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
     group_carry_out(group);
     assert_true(open_one(group)->awaits_traffic);
@@ -195,23 +182,10 @@ static void add_runbooks(struct spec *spec) {
     }
 }
 
-static void begin_run(struct group *group, const char *runbook) {
-    struct command *command = group_new(COMMAND_RUN);
-    (void)TEXT_COPY(command->run.service, "nocturnal");
-    (void)TEXT_COPY(command->run.runbook, runbook);
-    command->run.spec_index = group->state->spec_index;
-    assert_int_equal(group_do(group, command), CORE_OK);
-}
-
 static void run(struct group *group, const char *runbook, enum run_step_phase end) {
-    begin_run(group, runbook);
-    uint64_t number = group->index;
-    for (int i = 0; i < 2; i++) {
-        struct command *command = group_new(COMMAND_RUN_STEP);
-        command->run_step =
-            (struct command_run_step){.number = number, .phase = i == 0 ? RUN_STEP_STARTED : end};
-        assert_int_equal(group_do(group, command), CORE_OK);
-    }
+    const struct run *started = group_start_run(group, runbook);
+    assert_int_equal(group_tell_run(group, started, RUN_STEP_STARTED, 0), CORE_OK);
+    assert_int_equal(group_tell_run(group, started, end, 0), CORE_OK);
 }
 
 TEST(test_backups_and_drills_are_counted_by_day, ADOPTED) {
@@ -260,7 +234,7 @@ static void expect_backups(const struct group *group, struct run_tally expected)
 TEST(test_a_backup_that_a_move_stops_is_missed, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_runbooks);
-    begin_run(group, "backup");
+    (void)group_start_run(group, "backup");
     group->state->runs[0].scheduled = true;
     switch_to_west(group);
     assert_int_equal(group->state->runs[0].phase, RUN_STOPPED);
@@ -277,14 +251,14 @@ static void add_backup_that_scales(struct spec *spec) {
 TEST(test_a_backup_that_a_new_spec_stops_is_missed, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_backup_that_scales);
-    begin_run(group, "backup");
+    (void)group_start_run(group, "backup");
     change_spec(group, add_runbooks);
     expect_backups(group, (struct run_tally){.missed = 1});
 }
 
 static void fill_all_places_with_backups(struct group *group) {
     struct run *runs = group->state->runs;
-    begin_run(group, "backup");
+    (void)group_start_run(group, "backup");
     for (uint32_t i = 1; i < RUN_MAX; i++) {
         runs[i] = runs[0];
         runs[i].number += 1000 + i;
@@ -297,7 +271,7 @@ TEST(test_a_backup_that_loses_its_place_is_missed, ADOPTED) {
     change_spec(group, add_runbooks);
     fill_all_places_with_backups(group);
     group->state->runs[0].asked_wall_ms = group->wall_ms;
-    begin_run(group, "other");
+    (void)group_start_run(group, "other");
     expect_backups(group, (struct run_tally){.missed = 1});
 }
 
@@ -313,7 +287,7 @@ TEST(test_a_backup_whose_place_a_move_takes_is_missed, ADOPTED) {
     fill_all_places_with_backups(group);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     while (state_find_before_switch(group->state, 0) == NULL) {
-        take_next_step(group);
+        play_next(group);
     }
     expect_backups(group, (struct run_tally){.missed = 1});
 }
@@ -330,7 +304,7 @@ TEST(test_a_backup_has_no_next_time_until_its_schedule_counts, ADOPTED) {
 TEST(test_an_aborted_backup_is_bad, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_runbooks);
-    begin_run(group, "backup");
+    (void)group_start_run(group, "backup");
     struct command *command = group_new(COMMAND_RUN_CHOICE);
     command->run_choice =
         (struct command_run_choice){.number = group->index, .choice = CHOICE_ABORT};

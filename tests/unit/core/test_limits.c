@@ -1,5 +1,6 @@
 /* Every named limit, at it and one beyond: a clean refusal, or the oldest makes room. */
 #include "core_test.h"
+#include "base/allocate.h"
 
 static enum core_error nodes(struct group *group, uint32_t count) {
     struct command *command = group_new(COMMAND_NODES);
@@ -28,10 +29,6 @@ TEST(test_nodes, OPENED) {
     assert_int_equal(group_tick(group), CORE_OK);
 }
 
-static enum core_error apply_spec(struct group *group, struct spec *spec) {
-    return group_spec(group, spec);
-}
-
 TEST(test_services_and_regions, OPENED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
@@ -47,22 +44,21 @@ TEST(test_services_and_regions, OPENED) {
         name[5] = (char)('0' + spec->region_count % 10);
         (void)spec_add_region(spec, name);
     }
-    assert_int_equal(apply_spec(group, spec), CORE_OK);
+    assert_int_equal(group_spec(group, spec), CORE_OK);
     spec->service_count++;
-    assert_int_equal(apply_spec(group, spec), CORE_SPEC);
+    assert_int_equal(group_spec(group, spec), CORE_SPEC);
     spec->service_count = SERVICE_MAX;
     spec->region_count++;
-    assert_int_equal(apply_spec(group, spec), CORE_SPEC);
+    assert_int_equal(group_spec(group, spec), CORE_SPEC);
     spec->region_count = REGION_MAX;
     for (uint32_t s = 0; s < SERVICE_MAX / 2; s++) { /* in the other order, all of them */
-        struct spec_service *kept = malloc(sizeof *kept);
-        assert_non_null(kept);
+        struct spec_service *kept = allocate_zeroed(sizeof *kept);
         *kept = spec->services[s];
         spec->services[s] = spec->services[SERVICE_MAX - 1 - s];
         spec->services[SERVICE_MAX - 1 - s] = *kept;
         free(kept);
     }
-    assert_int_equal(apply_spec(group, spec), CORE_OK);
+    assert_int_equal(group_spec(group, spec), CORE_OK);
     assert_int_equal(state_find_service(group->state, "nocturnal"), SERVICE_MAX - 1);
     free(spec);
 }
@@ -97,11 +93,11 @@ TEST(test_counts_within_a_service, OPENED) {
         uint32_t kept = *count;
         *count = rows[i].limit;
         bool targets = i == 3; /* there aren't so many to name */
-        assert_int_equal(apply_spec(group, spec), targets ? CORE_SPEC : CORE_OK);
+        assert_int_equal(group_spec(group, spec), targets ? CORE_SPEC : CORE_OK);
         *count = rows[i].limit + 1;
-        assert_int_equal(apply_spec(group, spec), CORE_SPEC);
+        assert_int_equal(group_spec(group, spec), CORE_SPEC);
         *count = UINT32_MAX;
-        assert_int_equal(apply_spec(group, spec), CORE_SPEC);
+        assert_int_equal(group_spec(group, spec), CORE_SPEC);
         *count = kept;
     }
     free(spec);
@@ -129,8 +125,7 @@ TEST(test_revisions, OPENED) {
 TEST(test_spec_text, OPENED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
-    char *text = calloc(1, SPEC_TEXT_MAX + 1);
-    assert_non_null(text);
+    char *text = allocate_zeroed(SPEC_TEXT_MAX + 1);
     memset(text, '#', SPEC_TEXT_MAX + 1);
     struct command *command = group_new(COMMAND_SPEC);
     command->spec = (struct command_spec){spec, text, SPEC_TEXT_MAX, group->state->spec_index};
@@ -286,8 +281,7 @@ TEST(test_indexes_rise, ADOPTED) {
 }
 
 TEST(test_nothing_before_nodes) {
-    struct state *s = calloc(1, sizeof *s);
-    assert_non_null(s);
+    struct state *s = allocate_zeroed(sizeof *s);
     state_init(s);
     struct command *command = group_new(COMMAND_LEADER);
     command->term = 1;

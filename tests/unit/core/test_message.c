@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "core_test.h"
+#include "play.h"
 
 #define EVERY_MS 60000
 
@@ -75,12 +75,9 @@ TEST(test_new_spec_tells_nothing_of_an_old_move, ADOPTED) {
     begin_move(group);
     assert_int_equal(tell(group, MESSAGE_FIRST), CORE_OK);
     group_carry_out(group);
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     spec->services[0].rto_ms++;
     assert_int_equal(group_spec(group, spec), CORE_OK);
-    free(spec);
     assert_int_equal(due_to(group, "new", EVERY_MS, 0), MESSAGE_NONE);
     assert_int_equal(due(group), MESSAGE_LAST); /* who knows the beginning hears the end */
 }

@@ -115,8 +115,7 @@ TEST(test_apply_takes_no_decision_by_the_older_rules, ADOPTED) {
     struct scene scene = scene_of(state);
     scene.group->mongo = &scene.facts;
     struct command *decide = group_await_decide(scene.group, WITHOUT_EAST, east_down);
-    struct command *older = group_new(COMMAND_DECIDE);
-    *older = *decide;
+    struct command *older = group_copy_command(decide);
     older->decide.mongo.feature_level = 0;
     assert_int_equal(group_do(scene.group, older), CORE_GATE);
     assert_int_equal(group_do(scene.group, decide), CORE_OK);
@@ -128,8 +127,7 @@ TEST(test_apply_takes_no_decision_towards_the_old_side, ADOPTED) {
     scene.group->mongo = &scene.facts;
     group_service(scene.group)->forced_epoch = 5;
     struct command *decide = group_await_decide(scene.group, WITHOUT_EAST, east_down);
-    struct command *old_side = group_new(COMMAND_DECIDE);
-    *old_side = *decide;
+    struct command *old_side = group_copy_command(decide);
     old_side->decide.mongo.facts.fence_epoch = 4;
     assert_int_equal(group_do(scene.group, old_side), CORE_GATE);
     assert_int_equal(group_do(scene.group, decide), CORE_OK);

@@ -2,7 +2,6 @@
 #include "core/lease.h"
 
 #include "mongo_test.h"
-#include "plan_rules.h"
 
 TEST(test_plans, ADOPTED) {
     struct scene scene = scene_of(state);
@@ -46,8 +45,7 @@ TEST(test_an_automatic_move, ADOPTED) {
     struct group *group = scene.group;
     group->mongo = &scene.facts;
     struct command *decide = group_await_decide(group, WITHOUT_EAST, east_down);
-    struct command *laggard = group_new(COMMAND_DECIDE);
-    *laggard = *decide;
+    struct command *laggard = group_copy_command(decide);
     for (uint32_t i = W1; i <= W2; i++) {
         laggard->decide.mongo.facts.members[i].optime.wall_ms -= 10001;
         laggard->decide.mongo.facts.members[i].optime.seconds -= 10;

@@ -1,10 +1,9 @@
 /* `steer`, and replica sets that have other writers: an operator, or a second service. */
-#include <stdlib.h>
-
 #include "core/mongo_region.h"
 #include "core/mongo_steer.h"
 
 #include "mongo_test.h"
+#include "play.h"
 
 static struct spec_mongo *spec_of(struct scene *scene) {
     return &scene->group->state->spec.services[0].mongo;
@@ -12,12 +11,9 @@ static struct spec_mongo *spec_of(struct scene *scene) {
 
 /* Applies the spec as it stands, but for service 0's set. */
 static enum core_error apply_set(struct scene *scene, struct spec_mongo mongo) {
-    struct spec *spec = spec_example();
-    *spec = scene->group->state->spec;
+    struct spec *spec = play_spec(scene->group);
     spec->services[0].mongo = mongo;
-    enum core_error error = group_spec(scene->group, spec);
-    free(spec);
-    return error;
+    return group_spec(scene->group, spec);
 }
 
 static enum core_error steer(struct scene *scene, enum mongo_steer value) {

@@ -1,43 +1,15 @@
 /* A region dies, the group decides, the plan is carried out; and everything that must hold it back.
  */
-#include <stdlib.h>
-#include <string.h>
+#include "core_test.h"
 
-#include "test.h"
-#include "group.h"
-
-static bool has_suspect(const struct group *group) {
-    return group->state->services[0].suspect.open;
-}
-
-static bool has_decided(const struct group *group) {
-    return group_execution(group)->automatic && group_execution(group)->phase == EXECUTION_DECIDED;
-}
-
-static bool was_blocked(const struct group *group) {
-    return group_saw(group, EVENT_BLOCKED);
-}
-
-static int setup(void **ret_state) {
-    static struct group group;
-    group_open_adopted(&group);
-    *ret_state = &group;
-    return 0;
-}
-
-static int teardown(void **state) {
-    group_close(*state);
-    return 0;
-}
-
-TEST(test_adopted_service_is_active_at_home, setup, teardown) {
+TEST(test_adopted_service_is_active_at_home, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_service(group)->active, EAST);
     assert_int_equal(group_service(group)->epoch, 1);
     assert_int_equal(group->state->moves[0].result, RESULT_DONE);
 }
 
-TEST(test_steady_group_writes_nothing, setup, teardown) {
+TEST(test_steady_group_writes_nothing, ADOPTED) {
     struct group *group = *state;
     group_run(group, EVERYBODY, all_up, 5, 1000, NULL);
     uint64_t index = group->index;
@@ -45,7 +17,7 @@ TEST(test_steady_group_writes_nothing, setup, teardown) {
     assert_int_equal(group->index, index);
 }
 
-TEST(test_dead_region_is_left_after_confirm, setup, teardown) {
+TEST(test_dead_region_is_left_after_confirm, ADOPTED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
     uint64_t since = group->now_ms;
@@ -60,7 +32,7 @@ TEST(test_dead_region_is_left_after_confirm, setup, teardown) {
     assert_false(group_service(group)->suspect.open);
 }
 
-TEST(test_one_observer_is_not_enough, setup, teardown) {
+TEST(test_one_observer_is_not_enough, ADOPTED) {
     struct group *group = *state;
     for (int i = 0; i < 10; i++) {
         group->now_ms += 1000;
@@ -73,14 +45,14 @@ TEST(test_one_observer_is_not_enough, setup, teardown) {
     assert_false(has_suspect(group));
 }
 
-TEST(test_silence_is_not_down, setup, teardown) {
+TEST(test_silence_is_not_down, ADOPTED) {
     struct group *group = *state;
     static const enum opinion_value silent[REGION_MAX] = {OPINION_UNKNOWN, OPINION_UP};
     group_run(group, WITHOUT_EAST, silent, 60, 1000, NULL);
     assert_false(group_saw(group, EVENT_SUSPECT));
 }
 
-TEST(test_up_vote_ends_the_window, setup, teardown) {
+TEST(test_up_vote_ends_the_window, ADOPTED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
     assert_int_equal(group_opinion(group, 1, EAST, OPINION_UP), CORE_OK);
@@ -88,14 +60,14 @@ TEST(test_up_vote_ends_the_window, setup, teardown) {
     assert_true(group_saw(group, EVENT_UNSUSPECT));
 }
 
-TEST(test_missing_vote_only_pauses, setup, teardown) {
+TEST(test_missing_vote_only_pauses, ADOPTED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
     assert_int_equal(group_opinion(group, 1, EAST, OPINION_UNKNOWN), CORE_OK);
     assert_true(has_suspect(group));
 }
 
-TEST(test_two_regions_dying_together_stay, setup, teardown) {
+TEST(test_two_regions_dying_together_stay, ADOPTED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, both_down, 90, 1000, was_blocked));
     group_run(group, WITHOUT_EAST, both_down, 60, 1000, NULL);
@@ -103,14 +75,14 @@ TEST(test_two_regions_dying_together_stay, setup, teardown) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-TEST(test_veto_holds_and_its_end_lets_go, setup, teardown) {
+TEST(test_veto_holds_and_its_end_lets_go, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 120000), CORE_OK);
     assert_false(group_run(group, WITHOUT_EAST, east_down, 100, 1000, has_decided));
     assert_true(group_run(group, WITHOUT_EAST, east_down, 60, 1000, has_decided));
 }
 
-TEST(test_veto_between_decide_and_begin_lapses, setup, teardown) {
+TEST(test_veto_between_decide_and_begin_lapses, ADOPTED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 60000), CORE_OK);
@@ -120,7 +92,7 @@ TEST(test_veto_between_decide_and_begin_lapses, setup, teardown) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-TEST(test_new_leader_lapses_what_has_not_begun, setup, teardown) {
+TEST(test_new_leader_lapses_what_has_not_begun, ADOPTED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
     assert_int_equal(group_leader(group, 3), CORE_OK);
@@ -128,7 +100,7 @@ TEST(test_new_leader_lapses_what_has_not_begun, setup, teardown) {
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
 }
 
-TEST(test_old_evidence_begins_nothing, setup, teardown) {
+TEST(test_old_evidence_begins_nothing, ADOPTED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
     struct command_step fields = {.step = 0, .begin_age_ms = BEGIN_WITHIN_MS + 1};
@@ -137,7 +109,7 @@ TEST(test_old_evidence_begins_nothing, setup, teardown) {
     assert_int_equal(group_step(group, COMMAND_SWITCH, &fields), CORE_OK);
 }
 
-TEST(test_observe_only_notes, setup, teardown) {
+TEST(test_observe_only_notes, ADOPTED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     spec->services[0].mode = MODE_OBSERVE;
@@ -154,7 +126,7 @@ TEST(test_observe_only_notes, setup, teardown) {
     assert_true(move->gates[GATE_CONFIRMED].value >= 30000);
 }
 
-TEST(test_advise_needs_an_approval, setup, teardown) {
+TEST(test_advise_needs_an_approval, ADOPTED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     spec->services[0].mode = MODE_ADVISE;
@@ -167,7 +139,7 @@ TEST(test_advise_needs_an_approval, setup, teardown) {
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_decided));
 }
 
-TEST(test_cooldown_holds_the_next_move, setup, teardown) {
+TEST(test_cooldown_holds_the_next_move, ADOPTED) {
     struct group *group = *state;
     static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
@@ -179,7 +151,7 @@ TEST(test_cooldown_holds_the_next_move, setup, teardown) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-TEST(test_switchover_by_an_operator, setup, teardown) {
+TEST(test_switchover_by_an_operator, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_IN_PROGRESS);
@@ -188,7 +160,7 @@ TEST(test_switchover_by_an_operator, setup, teardown) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_NO_REGION);
 }
 
-TEST(test_cancel_before_anything_was_sent, setup, teardown) {
+TEST(test_cancel_before_anything_was_sent, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -196,7 +168,7 @@ TEST(test_cancel_before_anything_was_sent, setup, teardown) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-TEST(test_released_step_is_a_debt_that_is_settled_first, setup, teardown) {
+TEST(test_released_step_is_a_debt_that_is_settled_first, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     struct command_step fields = {.step = 0};

@@ -119,11 +119,8 @@ TEST(test_forgotten_answers_are_refused, ADOPTED) {
 
 TEST(test_overrides_are_taken_back, ADOPTED) {
     struct group *group = *state;
-    struct command *end = group_new(COMMAND_OVERRIDE_END);
-    end->override.kind = OVERRIDE_VETO;
-    (void)TEXT_COPY(end->override.service, "nocturnal");
-    struct command *again = group_new(COMMAND_OVERRIDE_END);
-    *again = *end;
+    struct command *end = group_new_override_end(OVERRIDE_VETO, "");
+    struct command *again = group_copy_command(end);
     assert_int_equal(group_do(group, end), CORE_NO_OVERRIDE);
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 0), CORE_OK);
@@ -229,8 +226,7 @@ TEST(test_pause_holds_between_steps, ADOPTED) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
     struct command *intent = group_next_step(group, 0);
-    struct command *again = group_new(COMMAND_INTENT);
-    *again = *intent;
+    struct command *again = group_copy_command(intent);
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 1000), CORE_OK); /* too late */
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 1000), CORE_OK);
     assert_int_equal(group_execution(group)->phase, EXECUTION_RUNNING);

@@ -91,8 +91,7 @@ TEST(test_full_output) {
         (void)spec_add_service(spec, name);
     }
     struct group group;
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
+    group_open_with(&group, spec, group_regions);
     free(spec);
     group_report(&group, EVERYBODY, all_up);
     assert_null(proposed(&group, COMMAND_TICK));
@@ -261,59 +260,39 @@ TEST(test_too_many_steps_break_an_invariant) {
     group_close(&group);
 }
 
-static void break_cluster(struct command_nodes *c) {
-    (void)TEXT_COPY(c->cluster, "staging");
-}
-static void no_cluster(struct command_nodes *c) {
-    c->cluster[0] = '\0';
-}
-static void break_incarnation(struct command_nodes *c) {
-    c->incarnation++;
-}
-static void no_incarnation(struct command_nodes *c) {
-    c->incarnation = 0;
-}
-static void no_id(struct command_nodes *c) {
-    c->nodes[2].id = 0;
-}
-static void no_name(struct command_nodes *c) {
-    c->nodes[2].name[0] = '\0';
-}
-static void twin_id(struct command_nodes *c) {
-    c->nodes[2].id = 1;
-}
-static void twin_name(struct command_nodes *c) {
-    (void)TEXT_COPY(c->nodes[2].name, "n1");
-}
-
 TEST(test_malformed_nodes, ADOPTED) {
     struct group *group = *state;
-    static const struct {
-        void (*change)(struct command_nodes *);
-        enum core_error error;
-    } rows[] = {{break_cluster, CORE_CHANGED},     {no_cluster, CORE_MALFORMED},
-                {break_incarnation, CORE_CHANGED}, {no_incarnation, CORE_MALFORMED},
-                {no_id, CORE_MALFORMED},           {no_name, CORE_MALFORMED},
-                {twin_id, CORE_MALFORMED},         {twin_name, CORE_MALFORMED}};
-    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        struct command *command = group_new(COMMAND_NODES);
-        memcpy(command->nodes.cluster, group->state->cluster, NAME_SIZE);
-        command->nodes.incarnation = group->state->incarnation;
-        command->nodes.nodes_index = group->state->nodes_index;
-        command->nodes.count = 3;
-        for (uint32_t n = 0; n < 3; n++) {
-            const struct node *node = &group->state->nodes[n];
-            command->nodes.nodes[n].id = node->id;
-            memcpy(command->nodes.nodes[n].name, node->name, NAME_SIZE);
-            memcpy(command->nodes.nodes[n].region, node->region, NAME_SIZE);
-            memcpy(command->nodes.nodes[n].storage, node->storage, sizeof node->storage);
-        }
-        rows[i].change(&command->nodes);
-        enum core_error error = group_do(group, command);
-        if (error != rows[i].error) {
-            fail_msg("row %zu: %s", i, core_error_name(error));
-        }
-    }
+    struct command *command = group_new_nodes(group, 3);
+    (void)TEXT_COPY(command->nodes.cluster, "staging");
+    assert_int_equal(group_do(group, command), CORE_CHANGED);
+
+    command = group_new_nodes(group, 3);
+    command->nodes.cluster[0] = '\0';
+    assert_int_equal(group_do(group, command), CORE_MALFORMED);
+
+    command = group_new_nodes(group, 3);
+    command->nodes.incarnation++;
+    assert_int_equal(group_do(group, command), CORE_CHANGED);
+
+    command = group_new_nodes(group, 3);
+    command->nodes.incarnation = 0;
+    assert_int_equal(group_do(group, command), CORE_MALFORMED);
+
+    command = group_new_nodes(group, 3);
+    command->nodes.nodes[2].id = 0;
+    assert_int_equal(group_do(group, command), CORE_MALFORMED);
+
+    command = group_new_nodes(group, 3);
+    command->nodes.nodes[2].name[0] = '\0';
+    assert_int_equal(group_do(group, command), CORE_MALFORMED);
+
+    command = group_new_nodes(group, 3);
+    command->nodes.nodes[2].id = 1;
+    assert_int_equal(group_do(group, command), CORE_MALFORMED);
+
+    command = group_new_nodes(group, 3);
+    (void)TEXT_COPY(command->nodes.nodes[2].name, "n1");
+    assert_int_equal(group_do(group, command), CORE_MALFORMED);
 }
 
 /* Also of the services that the one before had and this one hasn't. */

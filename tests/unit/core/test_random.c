@@ -6,6 +6,7 @@
 
 #include "core_test.h"
 #include "../same.h"
+#include "base/allocate.h"
 
 #define COMMANDS 100000
 #define SERVICES 2
@@ -371,11 +372,7 @@ static void check_unchanged(struct world *w) {
 
 /* Every blob in use is some open step's, and no two steps share one. */
 static void check_blobs(const struct state *s) {
-    uint32_t used = 0;
     uint32_t named = 0;
-    for (uint32_t i = 0; i < BLOB_MAX; i++) {
-        used += s->blobs[i].used;
-    }
     for (uint32_t i = 0; i < s->spec.service_count; i++) {
         const struct execution *execution = &s->services[i].execution;
         for (uint32_t j = 0; j < execution->step_count; j++) {
@@ -384,7 +381,7 @@ static void check_blobs(const struct state *s) {
             named += (step->state_before != NONE_INDEX) + (step->state_after != NONE_INDEX);
         }
     }
-    assert_int_equal(used, named);
+    assert_int_equal(blobs_used(s), named);
 }
 
 static void check_after(struct world *w, const struct command *command, enum core_error error) {
@@ -486,10 +483,7 @@ static void open_world(struct world *w, uint64_t seed) {
     memset(w, 0, sizeof *w);
     w->random = seed;
     struct spec *spec = two_services();
-    group_open_with(&w->group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(&w->group);
+    group_open_adopted_with(&w->group, spec);
     w->services = calloc(SERVICES, sizeof *w->services);
     w->scalars = calloc(1, sizeof *w->scalars);
     assert_non_null(w->services);
@@ -506,8 +500,7 @@ TEST(test_random_commands) {
     static struct world w;
     open_world(&w, seed);
     struct command *command = group_new(COMMAND_TICK);
-    struct spec *spec = calloc(1, sizeof *spec);
-    assert_non_null(spec);
+    struct spec *spec = allocate_zeroed(sizeof *spec);
     for (uint64_t i = 0; i < count; i++) {
         any_command(&w, command, spec);
         apply(&w, command);

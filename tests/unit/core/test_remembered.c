@@ -25,26 +25,6 @@ static struct group *open_cancelled(uint32_t features) {
     return group;
 }
 
-static enum core_error ask_for_run(struct group *group, const char *runbook) {
-    struct command *command = group_new(COMMAND_RUN);
-    (void)TEXT_COPY(command->run.service, "nocturnal");
-    (void)TEXT_COPY(command->run.runbook, runbook);
-    command->run.spec_index = group->state->spec_index;
-    return group_do(group, command);
-}
-
-static const struct run *run_by_hand(struct group *group, const char *runbook) {
-    assert_int_equal(ask_for_run(group, runbook), CORE_OK);
-    return state_find_run(group->state, group->index);
-}
-
-static void choose(struct group *group, const struct run *run, enum run_choice choice) {
-    struct command *command = group_new(COMMAND_RUN_CHOICE);
-    command->run_choice =
-        (struct command_run_choice){.number = run->number, .step = run->step, .choice = choice};
-    assert_int_equal(group_do(group, command), CORE_OK);
-}
-
 static void assert_runs_for(const struct run *run, const char *from, const char *to) {
     assert_string_equal(run->from, from);
     assert_string_equal(run->to, to);
@@ -101,10 +81,10 @@ TEST(test_only_a_successful_run_of_that_runbook_forgets_a_region, PLAY) {
     play_order(group, EXECUTION_FAILOVER, WEST);
     play_program(group, play_begin_run(group), RUN_STEP_FAILED);
     play_on(group);
-    play_finish_run(group, run_by_hand(group, "verify"));
-    play_program(group, run_by_hand(group, "prepare"), RUN_STEP_FAILED);
+    play_finish_run(group, group_start_run(group, "verify"));
+    play_program(group, group_start_run(group, "prepare"), RUN_STEP_FAILED);
     assert_int_equal(stray(group), EAST);
-    const struct run *run = run_by_hand(group, "prepare");
+    const struct run *run = group_start_run(group, "prepare");
     assert_runs_for(run, "us-east-1", "us-west-2");
     play_finish_run(group, run);
     assert_int_equal(stray(group), NONE_INDEX);
@@ -115,7 +95,7 @@ TEST(test_each_run_forgets_one_region, PLAY) {
     assert_runs_for(begin_move(group, EXECUTION_SWITCHOVER, NORTH), "us-east-1", "north");
     play_on(group);
     assert_int_equal(group_service(group)->writable, BIT(WEST) | BIT(NORTH));
-    const struct run *run = run_by_hand(group, "prepare");
+    const struct run *run = group_start_run(group, "prepare");
     assert_runs_for(run, "us-west-2", "north");
     play_finish_run(group, run);
     assert_int_equal(stray(group), NONE_INDEX);
@@ -126,10 +106,10 @@ TEST(test_each_run_forgets_one_region, PLAY) {
 TEST(test_a_run_for_a_region_that_was_left_meanwhile_is_remembered, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
     play_finish_run(group, begin_move(group, EXECUTION_SWITCHOVER, WEST));
-    const struct run *run = run_by_hand(group, "prepare");
+    const struct run *run = group_start_run(group, "prepare");
     assert_runs_for(run, "us-west-2", "us-east-1");
     play_on(group);
-    choose(group, run, CHOICE_RETRY);
+    assert_int_equal(group_choose(group, run, CHOICE_RETRY), CORE_OK);
     play_finish_run(group, run);
     assert_int_equal(stray(group), EAST);
 }
@@ -256,7 +236,7 @@ TEST(test_a_stopped_program_outlasts_runs_that_start_nothing, PLAY) {
     const struct run *run = begin_move(group, EXECUTION_FAILOVER, WEST);
     assert_int_equal(play_run_step(group, run, RUN_STEP_FAILED), CORE_OK); /* it finds no node */
     play_on(group);
-    assert_true(awaits(group, run_by_hand(group, "prepare"), NULL));
+    assert_true(awaits(group, group_start_run(group, "prepare"), NULL));
 }
 
 TEST(test_below_level_4_nothing_is_remembered, PLAY) {

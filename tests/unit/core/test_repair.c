@@ -14,10 +14,7 @@ static void run_s(struct group *group, const enum opinion_value seen[REGION_MAX]
 static int open_with(void **state, struct spec *spec) {
     static struct group group;
     spec->services[0].policy.foreign_change = FOREIGN_REPAIR;
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(&group);
+    group_open_adopted_with(&group, spec);
     run_s(&group, west_down, 33);
     assert_int_equal(group_tick(&group), CORE_OK);
     *state = &group;

@@ -1,6 +1,4 @@
 /* The members of a replica set that the group keeps. */
-#include <stdlib.h>
-
 #include "core_test.h"
 
 static enum core_error commit(struct group *group, uint32_t service, uint64_t spec_index) {

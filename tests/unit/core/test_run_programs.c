@@ -37,10 +37,7 @@ static struct spec_runbook *runbook_of(const struct group *group) {
 
 /* name NULL: no input is set. */
 static enum core_error start_with(struct group *group, const char *name, const char *value) {
-    struct command *command = group_new(COMMAND_RUN);
-    (void)TEXT_COPY(command->run.service, "nocturnal");
-    (void)TEXT_COPY(command->run.runbook, "restore");
-    command->run.spec_index = group->state->spec_index;
+    struct command *command = group_new_run(group, "restore");
     if (name != NULL) {
         (void)TEXT_COPY(command->run.inputs[0].name, name);
         (void)TEXT_COPY(command->run.inputs[command->run.input_count].value, value);

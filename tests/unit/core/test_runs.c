@@ -1,10 +1,9 @@
 /* Runs of runbooks: what people and the leader may say of them, and what ends them. */
-#include "core_test.h"
+#include "play.h"
 
 enum { ASK, SCALE, WAIT };
 
 static int setup_runs(void **state) {
-    static struct group group;
     struct spec *spec = spec_example();
     (void)spec_add_capacity(spec, "app");
     (void)spec_add_capacity(spec, "worker");
@@ -15,22 +14,13 @@ static int setup_runs(void **state) {
     runbook->steps[ASK] = (struct spec_run_step){.kind = RUN_APPROVE, .text = "Now?"};
     runbook->steps[SCALE] = (struct spec_run_step){.kind = RUN_SCALE, .text = "app", .copies = 6};
     runbook->steps[WAIT] = (struct spec_run_step){.kind = RUN_WAIT, .for_ms = 1000};
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(&group);
-    *state = &group;
-    return 0;
+    return setup_with_spec(state, spec);
 }
 
 #define RUNS setup_runs, teardown_group
 
 static enum core_error start(struct group *group) {
-    struct command *command = group_new(COMMAND_RUN);
-    (void)TEXT_COPY(command->run.service, "nocturnal");
-    (void)TEXT_COPY(command->run.runbook, "app-failure");
-    command->run.spec_index = group->state->spec_index;
-    return group_do(group, command);
+    return group_do(group, group_new_run(group, "app-failure"));
 }
 
 static struct run *find_last(const struct group *group) {
@@ -44,19 +34,11 @@ static struct run *find_last(const struct group *group) {
 }
 
 static enum core_error choose(struct group *group, enum run_choice choice) {
-    const struct run *run = find_last(group);
-    struct command *command = group_new(COMMAND_RUN_CHOICE);
-    command->run_choice =
-        (struct command_run_choice){.number = run->number, .step = run->step, .choice = choice};
-    return group_do(group, command);
+    return group_choose(group, find_last(group), choice);
 }
 
 static enum core_error tell(struct group *group, enum run_step_phase phase) {
-    const struct run *run = find_last(group);
-    struct command *command = group_new(COMMAND_RUN_STEP);
-    command->run_step = (struct command_run_step){
-        .number = run->number, .step = run->step, .phase = phase, .node_id = 2};
-    return group_do(group, command);
+    return group_tell_run(group, find_last(group), phase, 2);
 }
 
 /* Up to its second step, which is under way. */
@@ -168,13 +150,9 @@ TEST(test_a_move_comes_first, RUNS) {
 }
 
 static enum core_error change(struct group *group, void (*edit)(struct spec_service *service)) {
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     edit(&spec->services[0]);
-    enum core_error error = group_spec(group, spec);
-    free(spec);
-    return error;
+    return group_spec(group, spec);
 }
 
 static void change_worker(struct spec_service *service) {
@@ -211,11 +189,9 @@ TEST(test_a_choice_about_an_earlier_step_is_refused, RUNS) {
 }
 
 static void add_reports(struct group *group) {
-    struct spec *spec = spec_example();
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     spec->services[spec_add_service(spec, "reports")].runbook_count = 0;
     assert_int_equal(group_spec(group, spec), CORE_OK);
-    free(spec);
 }
 
 TEST(test_a_move_leaves_the_runs_of_other_services_alone, RUNS) {
@@ -249,11 +225,7 @@ TEST(test_the_last_run_of_another_service_is_kept, RUNS) {
 
 TEST(test_what_is_refused, RUNS) {
     struct group *group = *state;
-    struct command *command = group_new(COMMAND_RUN);
-    (void)TEXT_COPY(command->run.service, "nocturnal");
-    (void)TEXT_COPY(command->run.runbook, "other");
-    command->run.spec_index = group->state->spec_index;
-    assert_int_equal(group_do(group, command), CORE_NO_RUN);
+    assert_int_equal(group_do(group, group_new_run(group, "other")), CORE_NO_RUN);
     assert_int_equal(choose(group, CHOICE_ABORT), CORE_NO_RUN);
     assert_int_equal(tell(group, RUN_STEP_DONE), CORE_NO_RUN);
     group_service(group)->released = true;
@@ -474,11 +446,7 @@ TEST(test_a_move_that_ends_otherwise_asks, DRILL) {
 /* A run's move is of whoever started the run: their services only. */
 TEST(test_a_move_needs_the_starters_right, DRILL) {
     struct group *group = *state;
-    struct command *command = group_new(COMMAND_RUN);
-    (void)TEXT_COPY(command->run.service, "nocturnal");
-    (void)TEXT_COPY(command->run.runbook, "app-failure");
-    command->run.spec_index = group->state->spec_index;
-    assert_int_equal(group_do(group, command), CORE_OK);
+    assert_int_equal(group_do(group, group_new_run(group, "app-failure")), CORE_OK);
     struct run *run = find_last(group);
     assert_string_equal(run->owner, "");
     (void)TEXT_COPY(run->owner, "others");

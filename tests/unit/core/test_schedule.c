@@ -1,8 +1,6 @@
 /* Runbooks that start by themselves: when, and that each time counts once. */
-#include "core/schedule.h"
-
 #include "apply/apply.h"
-#include "core_test.h"
+#include "play.h"
 
 #define HOUR_MS UINT64_C(3600000)
 #define MINUTE_MS UINT64_C(60000)
@@ -58,10 +56,7 @@ static int setup_schedules(void **state) {
     cleanup->counts_as = COUNTS_AS_RUN;
     cleanup->moves = MOVES_HOLD;
     cleanup->expect_ms = HOUR_MS;
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(&group);
+    group_open_adopted_with(&group, spec);
     group.wall_ms = group.wall_ms / HOUR_MS * HOUR_MS + 20 * MINUTE_MS;
     *state = &group;
     return 0;
@@ -71,15 +66,6 @@ static int setup_schedules(void **state) {
 
 static const struct runbook_record *record_of(const struct group *group, uint32_t runbook) {
     return &group->state->services[0].records[runbook];
-}
-
-/* What policy makes of the time, until it has nothing more to say. */
-static void pass(struct group *group, uint64_t time_ms) {
-    group->wall_ms += time_ms;
-    for (uint32_t i = 0; i < 6; i++) {
-        group_report(group, EVERYBODY, all_up);
-        (void)group_policy(group);
-    }
 }
 
 static const struct run *open_run(const struct group *group, const char *runbook) {
@@ -104,21 +90,17 @@ static uint64_t count_missed(const struct group *group, const char *runbook) {
 
 static void end(struct group *group, const struct run *run, enum run_step_phase phase) {
     assert_non_null(run);
-    for (unsigned i = 0; i < 2; i++) {
-        struct command *command = group_new(COMMAND_RUN_STEP);
-        command->run_step = (struct command_run_step){
-            .number = run->number, .node_id = 2, .phase = i == 0 ? RUN_STEP_STARTED : phase};
-        assert_int_equal(group_do(group, command), CORE_OK);
-    }
+    assert_int_equal(group_tell_run(group, run, RUN_STEP_STARTED, 2), CORE_OK);
+    assert_int_equal(group_tell_run(group, run, phase, 2), CORE_OK);
     assert_false(run_is_open(run));
 }
 
 TEST(test_each_time_begins_one_run, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
+    group_pass(group, 0);
     assert_int_equal(group->state->run_count, 0); /* it counts from now */
     assert_int_equal(record_of(group, 0)->since_ms, group->wall_ms / HOUR_MS * HOUR_MS);
-    pass(group, 45 * MINUTE_MS);
+    group_pass(group, 45 * MINUTE_MS);
     const struct run *run = open_run(group, "backup");
     assert_non_null(run);
     assert_true(run->scheduled);
@@ -126,67 +108,67 @@ TEST(test_each_time_begins_one_run, SCHEDULES) {
     assert_int_equal(group->state->run_count, 2);
     assert_int_equal(group_leader(group, 3), CORE_OK);
     end(group, run, RUN_STEP_DONE);
-    pass(group, MINUTE_MS);
+    group_pass(group, MINUTE_MS);
     assert_int_equal(group->state->run_count, 2); /* another leader, the same hour */
     assert_int_equal(record_of(group, 0)->good, 1);
     assert_int_equal(record_of(group, 0)->good_wall_ms, run->ended_wall_ms);
-    pass(group, HOUR_MS);
+    group_pass(group, HOUR_MS);
     end(group, open_run(group, "backup"), RUN_STEP_FAILED);
     assert_int_equal(record_of(group, 0)->bad, 1);
 }
 
 TEST(test_late_times_are_missed_but_for_backups, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
-    pass(group, 5 * HOUR_MS); /* five hours without a leader; it is 20 past */
+    group_pass(group, 0);
+    group_pass(group, 5 * HOUR_MS); /* five hours without a leader; it is 20 past */
     assert_non_null(open_run(group, "backup"));
     assert_null(open_run(group, "cleanup"));
     assert_int_equal(count_missed(group, "cleanup"), 5);
     assert_int_equal(count_missed(group, "backup"), 4); /* the fifth begins now */
     end(group, open_run(group, "backup"), RUN_STEP_DONE);
-    pass(group, MINUTE_MS);
+    group_pass(group, MINUTE_MS);
     assert_null(open_run(group, "backup")); /* one for all that were missed */
 }
 
 TEST(test_a_pause_holds_all_but_backups, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
+    group_pass(group, 0);
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
-    pass(group, 45 * MINUTE_MS);
+    group_pass(group, 45 * MINUTE_MS);
     assert_non_null(open_run(group, "backup"));
     assert_null(open_run(group, "cleanup"));
     assert_int_equal(count_missed(group, "cleanup"), 0);
-    pass(group, 10 * MINUTE_MS);
+    group_pass(group, 10 * MINUTE_MS);
     assert_int_equal(count_missed(group, "cleanup"), 1);
 }
 
 TEST(test_maintenance_and_a_halt_hold_too, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
+    group_pass(group, 0);
     assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "us-east-1", 2 * HOUR_MS),
                      CORE_OK);
-    pass(group, 45 * MINUTE_MS);
+    group_pass(group, 45 * MINUTE_MS);
     assert_null(open_run(group, "cleanup"));
     group->state->override_count = 0;
     group->state->halted = true;
-    pass(group, MINUTE_MS);
+    group_pass(group, MINUTE_MS);
     assert_null(open_run(group, "cleanup"));
     group->state->halted = false;
-    pass(group, MINUTE_MS);
+    group_pass(group, MINUTE_MS);
     assert_non_null(open_run(group, "cleanup"));
 }
 
 /* What begins by itself gives way to a move, and stops when the service is elsewhere. */
 TEST(test_a_move_comes_first, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
+    group_pass(group, 0);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     group->wall_ms += 45 * MINUTE_MS;
     struct command_slot slot;
     group_report(group, EVERYBODY, all_up);
     assert_false(schedule_due(group->state, &group->input, &slot));
     group_carry_out(group);
-    pass(group, 0);
+    group_pass(group, 0);
     const struct run *run = open_run(group, "backup");
     assert_non_null(run);
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_VETOED);
@@ -199,7 +181,7 @@ TEST(test_a_move_comes_first, SCHEDULES) {
 /* Its veto would stop the failover. */
 TEST(test_a_suspicion_comes_before_what_holds_moves, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
+    group_pass(group, 0);
     group_service(group)->suspect.open = true;
     assert_int_equal(run_refusal(group->state, 0, 0, true), CORE_OK);
     assert_int_equal(run_refusal(group->state, 0, 1, true), CORE_IN_PROGRESS);
@@ -210,13 +192,13 @@ TEST(test_a_suspicion_comes_before_what_holds_moves, SCHEDULES) {
 
 TEST(test_clocks_that_differ_begin_nothing, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
+    group_pass(group, 0);
     group->ahead_ms[EAST] = 2 * HOUR_MS;
     group->ahead_ms[EU] = 4 * HOUR_MS;
-    pass(group, 45 * MINUTE_MS);
+    group_pass(group, 45 * MINUTE_MS);
     assert_int_equal(group->state->run_count, 0);
     group->ahead_ms[EU] = 0;
-    pass(group, 0);
+    group_pass(group, 0);
     assert_int_equal(group->state->run_count, 2);
 }
 
@@ -252,10 +234,7 @@ TEST(test_what_is_refused, SCHEDULES) {
 }
 
 static enum core_error start_cleanup(struct group *group, uint64_t until_ms) {
-    struct command *command = group_new(COMMAND_RUN);
-    (void)TEXT_COPY(command->run.service, "nocturnal");
-    (void)TEXT_COPY(command->run.runbook, "cleanup");
-    command->run.spec_index = group->state->spec_index;
+    struct command *command = group_new_run(group, "cleanup");
     command->run.hold_until_ms = until_ms;
     return group_do(group, command);
 }
@@ -285,9 +264,7 @@ TEST(test_people_end_their_vetoes_first, SCHEDULES) {
     (void)TEXT_COPY(command->override.service, "nocturnal");
     assert_int_equal(group_do(group, command), CORE_OK);
     for (uint32_t left = 2; left-- > 0;) {
-        command = group_new(COMMAND_OVERRIDE_END);
-        command->override.kind = OVERRIDE_VETO;
-        (void)TEXT_COPY(command->override.service, "nocturnal");
+        command = group_new_override_end(OVERRIDE_VETO, "");
         assert_int_equal(group_do(group, command), CORE_OK);
         assert_int_equal(group->state->override_count, left);
         assert_true(left == 0 || state_find_run(group->state, group->state->overrides[0].index));
@@ -298,25 +275,25 @@ TEST(test_people_end_their_vetoes_first, SCHEDULES) {
 /* Its node died with it: the next hour's must begin all the same. */
 TEST(test_an_unknown_backup_holds_up_no_other, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
-    pass(group, 45 * MINUTE_MS);
+    group_pass(group, 0);
+    group_pass(group, 45 * MINUTE_MS);
     end(group, open_run(group, "backup"), RUN_STEP_UNKNOWN);
-    pass(group, HOUR_MS);
+    group_pass(group, HOUR_MS);
     assert_non_null(open_run(group, "backup"));
 }
 
 /* Clocks that were a month ahead dealt with a month's times. */
 TEST(test_clocks_that_were_ahead, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
-    pass(group, 30 * DAY_MS);
+    group_pass(group, 0);
+    group_pass(group, 30 * DAY_MS);
     end(group, open_run(group, "backup"), RUN_STEP_DONE);
     group->wall_ms -= 30 * DAY_MS;
-    pass(group, 0);
+    group_pass(group, 0);
     const struct runbook_record *record = record_of(group, 0);
     assert_int_equal(record->slot_ms, group->wall_ms / HOUR_MS * HOUR_MS);
     assert_int_equal(record->good_wall_ms, record->slot_ms);
-    pass(group, HOUR_MS);
+    group_pass(group, HOUR_MS);
     assert_non_null(open_run(group, "backup"));
 }
 
@@ -324,13 +301,13 @@ TEST(test_clocks_that_were_ahead, SCHEDULES) {
 TEST(test_clocks_that_go_back_stop_nothing, SCHEDULES) {
     struct group *group = *state;
     group->state->feature_level = 3;
-    pass(group, 3 * HOUR_MS);
-    pass(group, HOUR_MS);
+    group_pass(group, 3 * HOUR_MS);
+    group_pass(group, HOUR_MS);
     end(group, open_run(group, "backup"), RUN_STEP_DONE);
     group->wall_ms -= 3 * HOUR_MS;
-    pass(group, 0);
+    group_pass(group, 0);
     assert_null(open_run(group, "backup"));
-    pass(group, 40 * MINUTE_MS);
+    group_pass(group, 40 * MINUTE_MS);
     assert_non_null(open_run(group, "backup"));
     assert_non_null(open_run(group, "cleanup"));
 }
@@ -339,21 +316,21 @@ TEST(test_clocks_that_jump_double_nothing, SCHEDULES) {
     static const uint64_t jumps_ms[] = {MINUTE_MS, 50 * MINUTE_MS, 5 * HOUR_MS, 400 * DAY_MS};
     struct group *group = *state;
     group->state->feature_level = 3;
-    pass(group, 0);
-    pass(group, 40 * MINUTE_MS);
+    group_pass(group, 0);
+    group_pass(group, 40 * MINUTE_MS);
     uint64_t slot_ms = record_of(group, 0)->begun_ms;
     end(group, open_run(group, "backup"), RUN_STEP_DONE);
     end(group, open_run(group, "cleanup"), RUN_STEP_DONE);
     for (size_t i = 0; i < ARRAY_LENGTH(jumps_ms); i++) {
         group->wall_ms -= jumps_ms[i];
-        pass(group, 0);
+        group_pass(group, 0);
         assert_int_not_equal(schedule_next_run_ms(group->state, 0, 0, group->wall_ms), slot_ms);
-        pass(group, jumps_ms[i]);
+        group_pass(group, jumps_ms[i]);
         assert_int_equal(group->state->run_count, 2);
         assert_int_equal(count_missed(group, "cleanup"), 0);
     }
     assert_int_equal(schedule_next_run_ms(group->state, 0, 0, group->wall_ms), slot_ms + HOUR_MS);
-    pass(group, HOUR_MS);
+    group_pass(group, HOUR_MS);
     assert_int_equal(group->state->run_count, 4);
 }
 
@@ -361,30 +338,26 @@ TEST(test_a_missed_time_is_kept_until_the_next_run, SCHEDULES) {
     struct group *group = *state;
     const struct runbook_record *record = record_of(group, 1);
     group->state->feature_level = 3;
-    pass(group, 0);
-    pass(group, 2 * HOUR_MS);
+    group_pass(group, 0);
+    group_pass(group, 2 * HOUR_MS);
     assert_int_equal(record->missed, 2);
     assert_int_equal(record->missed_ms, group->wall_ms / HOUR_MS * HOUR_MS);
-    pass(group, 40 * MINUTE_MS);
+    group_pass(group, 40 * MINUTE_MS);
     assert_int_equal(record->missed, 2);
     assert_int_equal(record->missed_ms, 0);
 }
 
 static enum core_error change_schedule(struct group *group, const char *name, uint64_t every_ms) {
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     (void)TEXT_COPY(spec->services[0].runbooks[0].name, name);
     spec->services[0].runbooks[0].schedule.every_ms = every_ms;
-    enum core_error error = group_spec(group, spec);
-    free(spec);
-    return error;
+    return group_spec(group, spec);
 }
 
 TEST(test_a_new_schedule_counts_from_now, SCHEDULES) {
     struct group *group = *state;
-    pass(group, 0);
-    pass(group, 45 * MINUTE_MS);
+    group_pass(group, 0);
+    group_pass(group, 45 * MINUTE_MS);
     end(group, open_run(group, "backup"), RUN_STEP_DONE);
     assert_int_equal(change_schedule(group, "backup", 2 * HOUR_MS), CORE_OK);
     assert_int_equal(record_of(group, 0)->slot_ms, 0);
@@ -410,45 +383,35 @@ TEST(test_two_missing_backups_are_noticed, SCHEDULES) {
 
 TEST(test_rules_of_runbooks, SCHEDULES) {
     struct group *group = *state;
-    struct spec *spec = malloc(sizeof *spec);
-    assert_non_null(spec);
-    *spec = group->state->spec;
+    struct spec *spec = play_spec(group);
     struct spec_runbook *runbook = &spec->services[0].runbooks[0];
-    const struct spec_runbook good = *runbook;
     assert_null(spec_broken_rule(spec));
-#define BREAKS(change)                                                                             \
-    do {                                                                                           \
-        change;                                                                                    \
-        assert_non_null(spec_broken_rule(spec));                                                   \
-        *runbook = good;                                                                           \
-    } while (0)
-    BREAKS(runbook->schedule.kind = SCHEDULE_KIND_COUNT);
-    BREAKS(runbook->schedule.kind = SCHEDULE_DAILY);
-    BREAKS(runbook->schedule.minute = 24 * 60);
-    BREAKS(runbook->schedule.weekday = 7);
-    BREAKS(runbook->schedule.week = 1);
-    BREAKS(runbook->schedule.every_ms = 0);
-    BREAKS(runbook->schedule.every_ms = TIME_MAX_MS + 1);
-    BREAKS(runbook->schedule =
-               ((struct spec_schedule){.kind = SCHEDULE_MONTHLY, .week = LAST_WEEK + 1}));
-    BREAKS(runbook->counts_as = RUN_PURPOSE_COUNT);
-    BREAKS(runbook->moves = RUN_MOVES_COUNT);
-    BREAKS(runbook->expect_ms = TIME_MAX_MS);
-    BREAKS(runbook->moves = MOVES_HOLD);
-    BREAKS(runbook->steps[0].kind = RUN_FAILOVER);
+    ASSERT_BREAKS(spec, runbook->schedule.kind = SCHEDULE_KIND_COUNT);
+    ASSERT_BREAKS(spec, runbook->schedule.kind = SCHEDULE_DAILY);
+    ASSERT_BREAKS(spec, runbook->schedule.minute = 24 * 60);
+    ASSERT_BREAKS(spec, runbook->schedule.weekday = 7);
+    ASSERT_BREAKS(spec, runbook->schedule.week = 1);
+    ASSERT_BREAKS(spec, runbook->schedule.every_ms = 0);
+    ASSERT_BREAKS(spec, runbook->schedule.every_ms = TIME_MAX_MS + 1);
+    ASSERT_BREAKS(spec, runbook->schedule = ((struct spec_schedule){.kind = SCHEDULE_MONTHLY,
+                                                                    .week = LAST_WEEK + 1}));
+    ASSERT_BREAKS(spec, runbook->counts_as = RUN_PURPOSE_COUNT);
+    ASSERT_BREAKS(spec, runbook->moves = RUN_MOVES_COUNT);
+    ASSERT_BREAKS(spec, runbook->expect_ms = TIME_MAX_MS);
+    ASSERT_BREAKS(spec, runbook->moves = MOVES_HOLD);
+    ASSERT_BREAKS(spec, runbook->steps[0].kind = RUN_FAILOVER);
     runbook->steps[0] = (struct spec_run_step){.kind = RUN_SWITCHOVER, .text = "us-west-2"};
     assert_null(spec_broken_rule(spec));
     runbook->moves = MOVES_HOLD;
     runbook->expect_ms = HOUR_MS;
     assert_non_null(spec_broken_rule(spec)); /* it would hold its own move */
-    free(spec);
 }
 
 /* Route 53's API is dead, so the failover stays open behind its switch. */
 TEST(test_records_that_wait_hold_no_backup, SCHEDULES) {
     struct group *group = *state;
     group->state->feature_level = 3;
-    pass(group, 0);
+    group_pass(group, 0);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(run_refusal(group->state, 0, 0, true), CORE_IN_PROGRESS);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK); /* switch */
@@ -458,7 +421,7 @@ TEST(test_records_that_wait_hold_no_backup, SCHEDULES) {
     struct spec_runbook *drill = &group->state->spec.services[0].runbooks[1];
     drill->steps[0] = (struct spec_run_step){.kind = RUN_SWITCHOVER, .text = "us-east-1"};
     drill->steps[drill->step_count++] = (struct spec_run_step){.kind = RUN_WAIT, .for_ms = 1000};
-    pass(group, 40 * MINUTE_MS);
+    group_pass(group, 40 * MINUTE_MS);
     assert_null(open_run(group, "cleanup"));
     end(group, open_run(group, "backup"), RUN_STEP_DONE);
     assert_int_equal(record_of(group, 0)->good, 1);

@@ -1,73 +1,14 @@
 /* The rules that every committed spec keeps, and what a new spec may change in a live service. */
 #include "core_test.h"
+#include "base/allocate.h"
 
-static void bad_region_name(struct spec *s) {
-    s->regions[1].name[0] = '-';
-}
-static void bad_role(struct spec *s) {
-    s->regions[1].role = REGION_ROLE_COUNT;
-}
-static void twin_regions(struct spec *s) {
-    (void)TEXT_COPY(s->regions[1].name, "us-east-1");
-}
-static void no_regions(struct spec *s) {
-    s->region_count = 0;
-}
-static void bad_service_name(struct spec *s) {
-    s->services[0].name[0] = '\0';
-}
-static void bad_mode(struct spec *s) {
-    s->services[0].mode = SERVICE_MODE_COUNT;
-}
-static void twin_services(struct spec *s) {
-    (void)spec_add_service(s, "nocturnal");
-}
 static void shared_fence(struct spec *s) {
     uint32_t i = spec_add_service(s, "reports");
     s->services[i].zones[0] = s->services[0].zones[0];
 }
-static void bad_check_name(struct spec *s) {
-    s->services[0].checks[0].name[0] = '/';
-}
-static void bad_check_type(struct spec *s) {
-    s->services[0].checks[0].type = CHECK_TYPE_COUNT;
-}
-static void bad_standby(struct spec *s) {
-    s->services[0].checks[0].standby = CHECK_STANDBY_COUNT;
-}
-static void many_ranges(struct spec *s) {
-    s->services[0].checks[0].expect_count = STATUS_RANGE_MAX + 1;
-}
-static void empty_range(struct spec *s) {
-    s->services[0].checks[0].expect[0].low = 400;
-}
-static void no_fall(struct spec *s) {
-    s->services[0].checks[0].fall = 0;
-}
-static void no_rise(struct spec *s) {
-    s->services[0].checks[0].rise = 0;
-}
-static void long_fall(struct spec *s) {
-    s->services[0].checks[0].fall = CHECK_RUN_MAX + 1;
-}
-static void long_rise(struct spec *s) {
-    s->services[0].checks[0].rise = CHECK_RUN_MAX + 1;
-}
-static void no_interval(struct spec *s) {
-    s->services[0].checks[0].interval_ms = 0;
-}
-static void no_timeout(struct spec *s) {
-    s->services[0].checks[0].timeout_ms = 0;
-}
-static void slow_check(struct spec *s) {
-    s->services[0].checks[0].interval_ms = CRITICAL_INTERVAL_MAX_MS + 1;
-}
 static void twin_checks(struct spec *s) {
     s->services[0].checks[1] = s->services[0].checks[0];
     s->services[0].check_count = 2;
-}
-static void nothing_critical(struct spec *s) {
-    s->services[0].checks[0].critical = false;
 }
 /* One that keeps every rule. */
 static struct spec_mongo *add_set(struct spec *s) {
@@ -81,51 +22,9 @@ static struct spec_mongo *add_set(struct spec *s) {
     mongo->rise = 2;
     return mongo;
 }
-static void set_without_uri(struct spec *s) {
-    add_set(s)->uri[0] = '\0';
-}
-static void set_without_tag(struct spec *s) {
-    add_set(s)->region_tag[0] = '\0';
-}
-static void set_lags_forever(struct spec *s) {
-    add_set(s)->max_lag_ms = TIME_MAX_MS + 1;
-}
-static void set_without_fall(struct spec *s) {
-    add_set(s)->fall = 0;
-}
-static void set_long_rise(struct spec *s) {
-    add_set(s)->rise = CHECK_RUN_MAX + 1;
-}
-static void set_without_timeout(struct spec *s) {
-    add_set(s)->timeout_ms = 0;
-}
-static void set_busy(struct spec *s) {
-    add_set(s)->timeout_ms = 2000;
-}
-static void set_slow(struct spec *s) {
-    add_set(s)->interval_ms = QUICK_INTERVAL_MAX_MS + 1;
-}
-static void set_bad_word(struct spec *s) {
-    add_set(s)->on_majority_lost = MONGO_LOST_COUNT;
-}
-static void set_bad_election(struct spec *s) {
-    add_set(s)->on_own_election = MONGO_ELECTION_COUNT;
-}
 static void set_name_taken(struct spec *s) {
     (void)add_set(s);
     (void)TEXT_COPY(s->services[0].checks[0].name, MONGO_CHECK_NAME);
-}
-static void capacity_of_a_zone(struct spec *s) {
-    spec_add_capacity(s, "app")->kind = KIND_ROUTE53;
-}
-static void capacity_of_nothing(struct spec *s) {
-    spec_add_capacity(s, "app")->settings[0] = '\0';
-}
-static void capacity_without_minimum(struct spec *s) {
-    spec_add_capacity(s, "app")->minimum = 0;
-}
-static void capacity_of_too_many(struct spec *s) {
-    spec_add_capacity(s, "app")->replicas = COPIES_MAX + 1;
 }
 static void twin_capacities(struct spec *s) {
     (void)spec_add_capacity(s, "app");
@@ -161,67 +60,13 @@ static void latch_of_no_record(struct spec *s) {
     spec_add_latch(s);
     s->services[0].record_count = 0;
 }
-static void home_nowhere(struct spec *s) {
-    s->services[0].home = 3;
-}
-static void home_witness(struct spec *s) {
-    s->services[0].home = EU;
-}
-static void target_home(struct spec *s) {
-    s->services[0].targets[0] = EAST;
-}
-static void target_witness(struct spec *s) {
-    s->services[0].targets[0] = EU;
-}
-static void target_nowhere(struct spec *s) {
-    s->services[0].targets[0] = NONE_INDEX;
-}
 static void target_twice(struct spec *s) {
     s->services[0].targets[1] = WEST;
     s->services[0].target_count = 2;
 }
-static void nameless_zone(struct spec *s) {
-    s->services[0].zones[0].id[0] = '\0';
-}
-static void fenceless_zone(struct spec *s) {
-    s->services[0].zones[0].fence_name[0] = '\0';
-}
 static void twin_zones(struct spec *s) {
     s->services[0].zones[1] = s->services[0].zones[0];
     s->services[0].zone_count = 2;
-}
-static void record_nowhere(struct spec *s) {
-    s->services[0].records[0].zone = 1;
-}
-static void nameless_record(struct spec *s) {
-    s->services[0].records[0].name[0] = '\0';
-}
-static void bad_record_kind(struct spec *s) {
-    s->services[0].records[0].kind = RECORD_KIND_COUNT;
-}
-static void bad_routing(struct spec *s) {
-    s->services[0].records[0].routing = RECORD_ROUTING_COUNT;
-}
-static void no_value(struct spec *s) {
-    s->services[0].records[0].value[WEST].text[0] = '\0';
-}
-static void bad_failback(struct spec *s) {
-    s->services[0].policy.failback = FAILBACK_COUNT;
-}
-static void bad_foreign_change(struct spec *s) {
-    s->services[0].policy.foreign_change = FOREIGN_CHANGE_COUNT;
-}
-static void many_moves(struct spec *s) {
-    s->services[0].policy.max_moves = RECENT_MOVE_MAX + 1;
-}
-static void long_confirm(struct spec *s) {
-    s->services[0].policy.confirm_ms = TIME_MAX_MS + 1;
-}
-static void long_cooldown(struct spec *s) {
-    s->services[0].policy.cooldown_ms = TIME_MAX_MS + 1;
-}
-static void long_window(struct spec *s) {
-    s->services[0].policy.max_moves_window_ms = TIME_MAX_MS + 1;
 }
 
 TEST(test_rules_of_runbooks) {
@@ -237,25 +82,18 @@ TEST(test_rules_of_runbooks) {
     *runbook = good;
     assert_null(spec_broken_rule(spec));
     struct spec_run_step *restart = &runbook->steps[1];
-#define IS_BROKEN(change)                                                                          \
-    do {                                                                                           \
-        change;                                                                                    \
-        assert_non_null(spec_broken_rule(spec));                                                   \
-        *runbook = good;                                                                           \
-    } while (0)
-    IS_BROKEN(runbook->name[0] = 'R');
-    IS_BROKEN(runbook->step_count = 0);
-    IS_BROKEN(runbook->step_count = RUN_STEP_MAX + 1);
-    IS_BROKEN(restart->kind = RUN_STEP_KIND_COUNT);
-    IS_BROKEN(restart->on_failure = RUN_FAILURE_COUNT);
-    IS_BROKEN(restart->text[0] = '\0');
-    IS_BROKEN(restart->text[0] = 'b');
-    IS_BROKEN((restart->kind = RUN_SCALE, restart->text[0] = 'b'));
-    IS_BROKEN(restart->expect_count = STATUS_RANGE_MAX + 1);
-    IS_BROKEN(restart->copies = COPIES_MAX + 1);
-    IS_BROKEN(restart->for_ms = TIME_MAX_MS + 1);
-    IS_BROKEN(restart->timeout_ms = TIME_MAX_MS + 1);
-#undef IS_BROKEN
+    ASSERT_BREAKS(spec, runbook->name[0] = 'R');
+    ASSERT_BREAKS(spec, runbook->step_count = 0);
+    ASSERT_BREAKS(spec, runbook->step_count = RUN_STEP_MAX + 1);
+    ASSERT_BREAKS(spec, restart->kind = RUN_STEP_KIND_COUNT);
+    ASSERT_BREAKS(spec, restart->on_failure = RUN_FAILURE_COUNT);
+    ASSERT_BREAKS(spec, restart->text[0] = '\0');
+    ASSERT_BREAKS(spec, restart->text[0] = 'b');
+    ASSERT_BREAKS(spec, (restart->kind = RUN_SCALE, restart->text[0] = 'b'));
+    ASSERT_BREAKS(spec, restart->expect_count = STATUS_RANGE_MAX + 1);
+    ASSERT_BREAKS(spec, restart->copies = COPIES_MAX + 1);
+    ASSERT_BREAKS(spec, restart->for_ms = TIME_MAX_MS + 1);
+    ASSERT_BREAKS(spec, restart->timeout_ms = TIME_MAX_MS + 1);
     service->runbooks[1] = good;
     service->runbook_count = 2;
     assert_non_null(spec_broken_rule(spec));
@@ -282,87 +120,90 @@ TEST(test_places_of_targets) {
     free(spec);
 }
 
+static void break_regions_and_services(struct spec *spec) {
+    struct spec_service *service = &spec->services[0];
+    ASSERT_BREAKS(spec, spec->regions[1].name[0] = '-');
+    ASSERT_BREAKS(spec, spec->regions[1].role = REGION_ROLE_COUNT);
+    ASSERT_BREAKS(spec, (void)TEXT_COPY(spec->regions[1].name, "us-east-1"));
+    ASSERT_BREAKS(spec, spec->region_count = 0);
+    ASSERT_BREAKS(spec, service->name[0] = '\0');
+    ASSERT_BREAKS(spec, service->mode = SERVICE_MODE_COUNT);
+    ASSERT_BREAKS(spec, (void)spec_add_service(spec, "nocturnal"));
+    ASSERT_BREAKS(spec, shared_fence(spec));
+    ASSERT_BREAKS(spec, service->home = 3);
+    ASSERT_BREAKS(spec, service->home = EU);
+    ASSERT_BREAKS(spec, service->targets[0] = EAST);
+    ASSERT_BREAKS(spec, service->targets[0] = EU);
+    ASSERT_BREAKS(spec, service->targets[0] = NONE_INDEX);
+    ASSERT_BREAKS(spec, target_twice(spec));
+    ASSERT_BREAKS(spec, service->zones[0].id[0] = '\0');
+    ASSERT_BREAKS(spec, service->zones[0].fence_name[0] = '\0');
+    ASSERT_BREAKS(spec, twin_zones(spec));
+    ASSERT_BREAKS(spec, service->records[0].zone = 1);
+    ASSERT_BREAKS(spec, service->records[0].name[0] = '\0');
+    ASSERT_BREAKS(spec, service->records[0].kind = RECORD_KIND_COUNT);
+    ASSERT_BREAKS(spec, service->records[0].routing = RECORD_ROUTING_COUNT);
+    ASSERT_BREAKS(spec, service->records[0].value[WEST].text[0] = '\0');
+    ASSERT_BREAKS(spec, service->policy.failback = FAILBACK_COUNT);
+    ASSERT_BREAKS(spec, service->policy.foreign_change = FOREIGN_CHANGE_COUNT);
+    ASSERT_BREAKS(spec, service->policy.max_moves = RECENT_MOVE_MAX + 1);
+    ASSERT_BREAKS(spec, service->policy.confirm_ms = TIME_MAX_MS + 1);
+    ASSERT_BREAKS(spec, service->policy.cooldown_ms = TIME_MAX_MS + 1);
+    ASSERT_BREAKS(spec, service->policy.max_moves_window_ms = TIME_MAX_MS + 1);
+}
+
+static void break_checks(struct spec *spec) {
+    struct spec_service *service = &spec->services[0];
+    struct spec_check *check = &service->checks[0];
+    ASSERT_BREAKS(spec, check->name[0] = '/');
+    ASSERT_BREAKS(spec, check->type = CHECK_TYPE_COUNT);
+    ASSERT_BREAKS(spec, check->standby = CHECK_STANDBY_COUNT);
+    ASSERT_BREAKS(spec, check->expect_count = STATUS_RANGE_MAX + 1);
+    ASSERT_BREAKS(spec, check->expect[0].low = 400);
+    ASSERT_BREAKS(spec, check->fall = 0);
+    ASSERT_BREAKS(spec, check->rise = 0);
+    ASSERT_BREAKS(spec, check->fall = CHECK_RUN_MAX + 1);
+    ASSERT_BREAKS(spec, check->rise = CHECK_RUN_MAX + 1);
+    ASSERT_BREAKS(spec, check->interval_ms = 0);
+    ASSERT_BREAKS(spec, check->timeout_ms = 0);
+    ASSERT_BREAKS(spec, check->interval_ms = CRITICAL_INTERVAL_MAX_MS + 1);
+    ASSERT_BREAKS(spec, twin_checks(spec));
+    ASSERT_BREAKS(spec, check->critical = false);
+}
+
+static void break_sets_capacities_and_latches(struct spec *spec) {
+    ASSERT_BREAKS(spec, add_set(spec)->uri[0] = '\0');
+    ASSERT_BREAKS(spec, add_set(spec)->region_tag[0] = '\0');
+    ASSERT_BREAKS(spec, add_set(spec)->max_lag_ms = TIME_MAX_MS + 1);
+    ASSERT_BREAKS(spec, add_set(spec)->fall = 0);
+    ASSERT_BREAKS(spec, add_set(spec)->rise = CHECK_RUN_MAX + 1);
+    ASSERT_BREAKS(spec, add_set(spec)->timeout_ms = 0);
+    ASSERT_BREAKS(spec, add_set(spec)->timeout_ms = 2000);
+    ASSERT_BREAKS(spec, add_set(spec)->interval_ms = QUICK_INTERVAL_MAX_MS + 1);
+    ASSERT_BREAKS(spec, add_set(spec)->on_majority_lost = MONGO_LOST_COUNT);
+    ASSERT_BREAKS(spec, add_set(spec)->on_own_election = MONGO_ELECTION_COUNT);
+    ASSERT_BREAKS(spec, set_name_taken(spec));
+    ASSERT_BREAKS(spec, spec_add_capacity(spec, "app")->kind = KIND_ROUTE53);
+    ASSERT_BREAKS(spec, spec_add_capacity(spec, "app")->settings[0] = '\0');
+    ASSERT_BREAKS(spec, spec_add_capacity(spec, "app")->minimum = 0);
+    ASSERT_BREAKS(spec, spec_add_capacity(spec, "app")->replicas = COPIES_MAX + 1);
+    ASSERT_BREAKS(spec, twin_capacities(spec));
+    ASSERT_BREAKS(spec, capacity_twice(spec));
+    ASSERT_BREAKS(spec, shared_capacity(spec));
+    ASSERT_BREAKS(spec, latch_at_home(spec));
+    ASSERT_BREAKS(spec, latch_at_a_witness(spec));
+    ASSERT_BREAKS(spec, latch_without_host(spec));
+    ASSERT_BREAKS(spec, latch_of_a_pair(spec));
+    ASSERT_BREAKS(spec, latch_of_no_record(spec));
+}
+
 TEST(test_each_rule) {
-    static void (*const breaks[])(struct spec *) = {bad_region_name,
-                                                    bad_role,
-                                                    twin_regions,
-                                                    no_regions,
-                                                    bad_service_name,
-                                                    bad_mode,
-                                                    twin_services,
-                                                    shared_fence,
-                                                    bad_check_name,
-                                                    bad_check_type,
-                                                    bad_standby,
-                                                    many_ranges,
-                                                    empty_range,
-                                                    no_fall,
-                                                    no_rise,
-                                                    long_fall,
-                                                    long_rise,
-                                                    no_interval,
-                                                    no_timeout,
-                                                    slow_check,
-                                                    twin_checks,
-                                                    nothing_critical,
-                                                    home_nowhere,
-                                                    home_witness,
-                                                    target_home,
-                                                    target_witness,
-                                                    target_nowhere,
-                                                    target_twice,
-                                                    nameless_zone,
-                                                    fenceless_zone,
-                                                    twin_zones,
-                                                    record_nowhere,
-                                                    nameless_record,
-                                                    bad_record_kind,
-                                                    bad_routing,
-                                                    no_value,
-                                                    bad_failback,
-                                                    bad_foreign_change,
-                                                    many_moves,
-                                                    long_confirm,
-                                                    long_cooldown,
-                                                    long_window,
-                                                    set_without_uri,
-                                                    set_without_tag,
-                                                    set_lags_forever,
-                                                    set_without_fall,
-                                                    set_long_rise,
-                                                    set_without_timeout,
-                                                    set_busy,
-                                                    set_slow,
-                                                    set_bad_word,
-                                                    set_bad_election,
-                                                    set_name_taken,
-                                                    capacity_of_a_zone,
-                                                    capacity_of_nothing,
-                                                    capacity_without_minimum,
-                                                    capacity_of_too_many,
-                                                    twin_capacities,
-                                                    capacity_twice,
-                                                    shared_capacity,
-                                                    latch_at_home,
-                                                    latch_at_a_witness,
-                                                    latch_without_host,
-                                                    latch_of_a_pair,
-                                                    latch_of_no_record};
-    const char *last = NULL;
-    for (size_t i = 0; i < ARRAY_LENGTH(breaks); i++) {
-        struct spec *spec = spec_example();
-        assert_null(spec_broken_rule(spec));
-        breaks[i](spec);
-        const char *broken = spec_broken_rule(spec);
-        if (broken == NULL) {
-            fail_msg("rule %zu isn't kept", i);
-        }
-        last = broken;
-        free(spec);
-    }
-    assert_non_null(last);
-    struct spec *spec = spec_example(); /* observing may be slow */
-    slow_check(spec);
+    struct spec *spec = spec_example();
+    break_regions_and_services(spec);
+    break_checks(spec);
+    break_sets_capacities_and_latches(spec);
+    /* A service that is only observed may have slow checks. */
+    spec->services[0].checks[0].interval_ms = CRITICAL_INTERVAL_MAX_MS + 1;
     spec->services[0].mode = MODE_OBSERVE;
     assert_null(spec_broken_rule(spec));
     free(spec);
@@ -372,7 +213,7 @@ TEST(test_each_rule) {
     assert_null(spec_broken_rule(spec));
     free(spec);
     spec = spec_example(); /* the set may be the only critical check */
-    nothing_critical(spec);
+    spec->services[0].checks[0].critical = false;
     (void)add_set(spec);
     assert_null(spec_broken_rule(spec));
     free(spec);
@@ -512,12 +353,10 @@ TEST(test_reordering) {
     struct spec *spec = spec_example();
     (void)spec_add_service(spec, "reports");
     struct group group;
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
+    group_open_with(&group, spec, group_regions);
     group_adopt_all(&group);
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
-    struct spec_service *kept = malloc(sizeof *kept);
-    assert_non_null(kept);
+    struct spec_service *kept = allocate_zeroed(sizeof *kept);
     *kept = spec->services[0];
     spec->services[0] = spec->services[1];
     spec->services[1] = *kept;
@@ -554,11 +393,8 @@ TEST(test_overrides_outlive_their_service, OPENED) {
     rename_service(spec);
     assert_int_equal(group_spec(group, spec), CORE_OK);
     free(spec);
-    struct command *end = group_new(COMMAND_OVERRIDE_END);
-    end->override.kind = OVERRIDE_VETO;
-    (void)TEXT_COPY(end->override.service, "nocturnal");
-    struct command *again = group_new(COMMAND_OVERRIDE_END);
-    *again = *end;
+    struct command *end = group_new_override_end(OVERRIDE_VETO, "");
+    struct command *again = group_copy_command(end);
     end->origin.role = ROLE_OPERATOR;
     assert_int_equal(group_do(group, end), CORE_NO_SERVICE);
     assert_int_equal(group_do(group, again), CORE_OK);

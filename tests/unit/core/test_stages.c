@@ -402,9 +402,8 @@ TEST(test_the_stages_run_side_by_side_once_a_sick_origin_is_dead, PLAY) {
 /* --- moves that were opened below feature level 4 --- */
 
 static void reach_level_4(struct group *group) {
-    struct command *command = group_new(COMMAND_FEATURE);
-    command->feature.level = group->supports = 4;
-    assert_int_equal(group_do(group, command), CORE_OK);
+    group->supports = 4;
+    group_reach_level(group, 4);
 }
 
 static struct group *open_at_level_3(uint32_t features) {

@@ -1,10 +1,7 @@
 /* Regions that come and go: automation never makes an outage worse, and never gives up. */
-#include <stdlib.h>
-
-#include "core/move.h"
 #include "core/pending.h"
 #include "core/steady.h"
-#include "core_test.h"
+#include "play.h"
 
 #define CONFIRM_S 30
 
@@ -24,10 +21,7 @@ static int setup_scaled(void **state) {
     static struct group group;
     struct spec *spec = spec_example();
     (void)spec_add_capacity(spec, "app");
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(&group);
+    group_open_adopted_with(&group, spec);
     group.state->feature_level = group.supports = 3; /* test_stages.c has today's rules */
     *state = &group;
     return 0;
@@ -42,20 +36,10 @@ static void begin_failover(struct group *group) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static uint32_t place_of_switch(const struct group *group) {
-    uint32_t i = 0;
-    while (group_execution(group)->steps[i].kind != STEP_SWITCH) {
-        i++;
-    }
-    return i;
-}
-
 static void assert_switch_waits(struct group *group) {
-    for (struct command *next; (next = group_next_step(group, 0)) != NULL;) {
-        assert_int_equal(group_do(group, next), CORE_OK);
-    }
+    group_carry_out(group);
     struct command_step fields = {.epoch = group_service(group)->epoch,
-                                  .step = place_of_switch(group)};
+                                  .step = play_place_of(group, STEP_SWITCH)};
     assert_int_not_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_NONE);
     assert_int_equal(group_step(group, COMMAND_SWITCH, &fields), CORE_GATE);
     assert_int_equal(group_service(group)->active, EAST);

@@ -4,6 +4,7 @@
 #include "core_test.h"
 #include "event_words.h"
 #include "plan_rules.h"
+#include "base/allocate.h"
 
 #define OLD_FENCE "prod/nocturnal/5.1/0"
 #define OLDER_FENCE "prod/nocturnal/4.1/0"
@@ -138,8 +139,7 @@ static void prepare(struct bench *bench, struct group *group, enum execution_kin
                     bool forced) {
     bench->group = group;
     bench->service = group_service(group);
-    bench->at_start = malloc(sizeof *bench->at_start);
-    assert_non_null(bench->at_start);
+    bench->at_start = allocate_zeroed(sizeof *bench->at_start);
     struct debt *debt = &bench->service->debts[bench->service->debt_count++];
     *debt = (struct debt){.epoch = 1, .step = 0, .zone = group->state->spec.services[0].zones[0]};
     (void)TEXT_COPY(debt->eid, "nocturnal/5.1/0");
@@ -181,13 +181,9 @@ static void try_cell_of_latch(const struct bench *bench, bool *reached) {
 }
 
 static void end_the_run(struct group *group, enum run_step_phase end) {
-    uint64_t number = state_find_before_switch(group->state, 0)->number;
-    for (unsigned i = 0; i < 2; i++) {
-        struct command *command = group_new(COMMAND_RUN_STEP);
-        command->run_step =
-            (struct command_run_step){.number = number, .phase = i == 0 ? RUN_STEP_STARTED : end};
-        assert_int_equal(group_do(group, command), CORE_OK);
-    }
+    const struct run *run = state_find_before_switch(group->state, 0);
+    assert_int_equal(group_tell_run(group, run, RUN_STEP_STARTED, 0), CORE_OK);
+    assert_int_equal(group_tell_run(group, run, end, 0), CORE_OK);
 }
 
 /* In the place of `capacity`. Its run ends it, and no OUTCOME does. */
@@ -343,14 +339,6 @@ static uint32_t attempt_dns(struct group *group) {
     return 1;
 }
 
-static uint32_t blobs_used(const struct group *group) {
-    uint32_t used = 0;
-    for (uint32_t i = 0; i < BLOB_MAX; i++) {
-        used += group->state->blobs[i].used;
-    }
-    return used;
-}
-
 static enum core_error outcome(struct group *group, uint32_t step, enum step_phase phase,
                                const char *fence) {
     struct command_step fields = {.step = step, .outcome = phase};
@@ -377,7 +365,7 @@ TEST(test_outcomes_need_their_proof, ADOPTED) {
     assert_int_equal(outcome(group, dns, STEP_REFUSED, "void(prod/nocturnal/5.2/1)"), CORE_OK);
     assert_int_equal(group_execution(group)->result, RESULT_HALF_MOVED);
     assert_true(group_service(group)->half_moved);
-    assert_int_equal(blobs_used(group), 0);
+    assert_int_equal(blobs_used(group->state), 0);
 }
 
 TEST(test_intents_need_an_older_fence_of_the_service, ADOPTED) {
@@ -435,13 +423,13 @@ TEST(test_adoption_takes_over_what_is_not_later, ADOPTED) {
 TEST(test_release_keeps_no_blobs, ADOPTED) {
     struct group *group = *state;
     (void)attempt_dns(group);
-    assert_int_equal(blobs_used(group), 2);
+    assert_int_equal(blobs_used(group->state), 2);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "switch"), CORE_PHASE);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "other"), CORE_NO_STEP);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns"), CORE_OK);
     assert_int_equal(group_execution(group)->result, RESULT_RELEASED);
     assert_int_equal(group_service(group)->debt_count, 1);
-    assert_int_equal(blobs_used(group), 0);
+    assert_int_equal(blobs_used(group->state), 0);
 }
 
 TEST(test_release_before_the_beginning, ADOPTED) {
@@ -476,8 +464,7 @@ TEST(test_overtaken_debt_is_settled_by_reading, ADOPTED) {
     (void)TEXT_COPY(move->move.plan.steps[1].name, "dns");
     move->move.plan.steps[1].kind = STEP_DNS;
     move->move.plan.steps[1].needs = 1;
-    struct command *waived = group_new(COMMAND_MOVE);
-    *waived = *move;
+    struct command *waived = group_copy_command(move);
     assert_int_equal(group_do(group, move), CORE_PLAN); /* a debt is waived by name only */
     waived->move.skipped_gates = GATE_BIT(GATE_DEBTS);
     assert_int_equal(group_do(group, waived), CORE_OK);

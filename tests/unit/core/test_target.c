@@ -6,15 +6,13 @@
 #define NORTH 4
 
 /* East active; targets in order: west, south, north. */
-static void open_targets(struct group *group) {
+static int setup_targets(void **state) {
     struct spec *spec = spec_example();
     assert_int_equal(spec_add_region(spec, "sa-east-1"), SOUTH);
     assert_int_equal(spec_add_region(spec, "eu-north-1"), NORTH);
-    group_open_with(group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(group);
+    return setup_with_spec(state, spec);
 }
+#define TARGETS setup_targets, teardown_group
 
 static void set_region(struct group *group, uint32_t region, enum opinion_value value) {
     for (uint32_t n = 0; n < 3; n++) {
@@ -26,87 +24,73 @@ static uint32_t choose(struct group *group, enum gate why_not[REGION_MAX]) {
     return policy_choose_destination(group->state, &group->input, 0, why_not);
 }
 
-TEST(test_order_and_health) {
-    struct group group;
+TEST(test_order_and_health, TARGETS) {
+    struct group *group = *state;
     enum gate why_not[REGION_MAX];
-    open_targets(&group);
-    assert_int_equal(choose(&group, why_not), WEST);
-    set_region(&group, WEST, OPINION_DOWN);
-    assert_int_equal(choose(&group, why_not), SOUTH);
+    assert_int_equal(choose(group, why_not), WEST);
+    set_region(group, WEST, OPINION_DOWN);
+    assert_int_equal(choose(group, why_not), SOUTH);
     assert_int_equal(why_not[WEST], GATE_TARGET_HEALTHY);
-    set_region(&group, SOUTH, OPINION_UNKNOWN);
-    assert_int_equal(choose(&group, why_not), NORTH);
-    set_region(&group, NORTH, OPINION_DEGRADED);
-    assert_int_equal(choose(&group, why_not), NORTH);
-    set_region(&group, NORTH, OPINION_DOWN);
-    assert_int_equal(choose(&group, why_not), NONE_INDEX);
+    set_region(group, SOUTH, OPINION_UNKNOWN);
+    assert_int_equal(choose(group, why_not), NORTH);
+    set_region(group, NORTH, OPINION_DEGRADED);
+    assert_int_equal(choose(group, why_not), NORTH);
+    set_region(group, NORTH, OPINION_DOWN);
+    assert_int_equal(choose(group, why_not), NONE_INDEX);
     assert_int_equal(why_not[NORTH], GATE_TARGET_HEALTHY);
-    group_service(&group)->active = WEST;
-    assert_int_equal(choose(&group, why_not), EAST); /* home is the first choice again */
-    group_close(&group);
+    group_service(group)->active = WEST;
+    assert_int_equal(choose(group, why_not), EAST); /* home is the first choice again */
 }
 
-TEST(test_maintenance) {
-    struct group group;
+TEST(test_maintenance, TARGETS) {
+    struct group *group = *state;
     enum gate why_not[REGION_MAX];
-    open_targets(&group);
-    assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-west-2", 0), CORE_OK);
-    assert_int_equal(choose(&group, why_not), SOUTH);
+    assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "us-west-2", 0), CORE_OK);
+    assert_int_equal(choose(group, why_not), SOUTH);
     assert_int_equal(why_not[WEST], GATE_TARGET_MAINTENANCE);
-    group_close(&group);
 }
 
-TEST(test_risk_group_comes_last) {
-    struct group group;
+TEST(test_risk_group_comes_last, TARGETS) {
+    struct group *group = *state;
     enum gate why_not[REGION_MAX];
-    open_targets(&group);
-    struct spec *spec = &group.state->spec;
+    struct spec *spec = &group->state->spec;
     (void)TEXT_COPY(spec->regions[EAST].risk_group, "america");
     (void)TEXT_COPY(spec->regions[WEST].risk_group, "america");
     (void)TEXT_COPY(spec->regions[SOUTH].risk_group, "america");
-    assert_int_equal(choose(&group, why_not), NORTH);
-    set_region(&group, NORTH, OPINION_DOWN);
-    assert_int_equal(choose(&group, why_not), WEST); /* better than none; the first of equals */
-    group_close(&group);
+    assert_int_equal(choose(group, why_not), NORTH);
+    set_region(group, NORTH, OPINION_DOWN);
+    assert_int_equal(choose(group, why_not), WEST); /* better than none; the first of equals */
 }
 
-TEST(test_headroom) {
-    struct group group;
+TEST(test_headroom, TARGETS) {
+    struct group *group = *state;
     enum gate why_not[REGION_MAX];
-    open_targets(&group);
-    struct state *s = group.state;
+    struct state *s = group->state;
     s->spec.regions[WEST].max_active = 1;
-    assert_int_equal(choose(&group, why_not), WEST);
+    assert_int_equal(choose(group, why_not), WEST);
     s->spec.service_count = 2;
     s->services[1].adopted = true;
     s->services[1].active = WEST;
-    assert_int_equal(choose(&group, why_not), SOUTH);
+    assert_int_equal(choose(group, why_not), SOUTH);
     assert_int_equal(why_not[WEST], GATE_TARGET_READY);
     s->services[1].active = EAST;
-    assert_int_equal(choose(&group, why_not), WEST);
+    assert_int_equal(choose(group, why_not), WEST);
     s->services[1].execution.phase = EXECUTION_RUNNING; /* on its way there */
     s->services[1].execution.to = WEST;
-    assert_int_equal(choose(&group, why_not), SOUTH);
+    assert_int_equal(choose(group, why_not), SOUTH);
     s->spec.regions[WEST].max_active = 2;
-    assert_int_equal(choose(&group, why_not), WEST);
-    group_close(&group);
+    assert_int_equal(choose(group, why_not), WEST);
 }
 
-TEST(test_approved_target_comes_first) {
-    struct group group;
+TEST(test_approved_target_comes_first, TARGETS) {
+    struct group *group = *state;
     enum gate why_not[REGION_MAX];
-    open_targets(&group);
-    struct suspect *suspect = &group_service(&group)->suspect;
+    struct suspect *suspect = &group_service(group)->suspect;
     suspect->approved = true;
     suspect->approved_to = NORTH;
-    assert_int_equal(choose(&group, why_not), NORTH);
-    set_region(&group, NORTH, OPINION_DOWN);
-    assert_int_equal(choose(&group, why_not), WEST);
-    group_close(&group);
-}
-
-static bool was_blocked(const struct group *group) {
-    return group_saw(group, EVENT_BLOCKED);
+    assert_int_equal(choose(group, why_not), NORTH);
+    set_region(group, NORTH, OPINION_DOWN);
+    assert_int_equal(choose(group, why_not), WEST);
 }
 
 static uint64_t blocked_gates(const struct group *group) {
@@ -130,11 +114,9 @@ TEST(test_two_regions_dying_together, ADOPTED) {
     stays(*state, both_down);
 }
 
-TEST(test_a_service_down_everywhere) {
+TEST(test_a_service_down_everywhere, TARGETS) {
     static const enum opinion_value down[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN, OPINION_UNKNOWN,
                                                         OPINION_DOWN, OPINION_DOWN};
-    struct group group;
-    open_targets(&group);
-    stays(&group, down);
-    group_close(&group);
+    struct group *group = *state;
+    stays(group, down);
 }

@@ -24,63 +24,49 @@ TEST(test_expired_voter_pauses_and_returns, ADOPTED) {
     assert_int_equal(group_execution(group)->suspect_index, window);
 }
 
+/* Applies an opinion of the node in the eu, from the report with this boot and sequence number. */
+static enum core_error eu_says(struct group *group, uint64_t boot, uint64_t sequence,
+                               uint32_t region, enum opinion_value value) {
+    struct command *command = group_new(COMMAND_OPINION);
+    command->opinion = (struct command_opinion){.node_id = group->state->nodes[EU].id,
+                                                .boot = boot,
+                                                .sequence = sequence,
+                                                .region = region,
+                                                .value = value,
+                                                .spec_index = group->state->spec_index};
+    return group_do(group, command);
+}
+
+static enum core_error expire(struct group *group, uint64_t node_id, uint64_t boot,
+                              uint64_t sequence) {
+    struct command *command = group_new(COMMAND_EXPIRE);
+    command->expire = (struct command_expire){node_id, boot, sequence};
+    return group_do(group, command);
+}
+
 TEST(test_newer_boot_drops_opinions, ADOPTED) {
     struct group *group = *state;
     assert_true(suspect_until(group));
-    struct command *command = group_new(COMMAND_OPINION);
     const struct node *node = &group->state->nodes[EU];
-    command->opinion = (struct command_opinion){.node_id = node->id,
-                                                .boot = node->boot + 1,
-                                                .sequence = 1,
-                                                .region = WEST,
-                                                .value = OPINION_UP,
-                                                .spec_index = group->state->spec_index};
-    assert_int_equal(group_do(group, command), CORE_OK);
+    assert_int_equal(eu_says(group, node->boot + 1, 1, WEST, OPINION_UP), CORE_OK);
     assert_int_equal(group_service(group)->opinions[EAST][EU].value, OPINION_UNKNOWN);
     assert_true(has_suspect(group));
     assert_int_equal(group->state->nodes[EU].sequence, 1);
-    struct command *old = group_new(COMMAND_OPINION);
-    old->opinion = (struct command_opinion){.node_id = node->id,
-                                            .boot = node->boot - 1,
-                                            .sequence = 99999,
-                                            .region = EAST,
-                                            .value = OPINION_DOWN,
-                                            .spec_index = group->state->spec_index};
-    assert_int_equal(group_do(group, old), CORE_STALE_REPORT);
+    assert_int_equal(eu_says(group, node->boot - 1, 99999, EAST, OPINION_DOWN), CORE_STALE_REPORT);
 }
 
 TEST(test_expire_is_refused_when_older, ADOPTED) {
     struct group *group = *state;
     const struct node *node = &group->state->nodes[EU];
-    struct command *command = group_new(COMMAND_EXPIRE);
-    command->expire = (struct command_expire){node->id, node->boot, node->sequence - 1};
-    assert_int_equal(group_do(group, command), CORE_STALE_REPORT);
-    command = group_new(COMMAND_EXPIRE);
-    command->expire = (struct command_expire){node->id, node->boot - 1, node->sequence + 1};
-    assert_int_equal(group_do(group, command), CORE_STALE_REPORT);
-    command = group_new(COMMAND_EXPIRE);
-    command->expire = (struct command_expire){99, node->boot, node->sequence};
-    assert_int_equal(group_do(group, command), CORE_NO_NODE);
-    command = group_new(COMMAND_EXPIRE);
-    command->expire = (struct command_expire){node->id, node->boot, node->sequence};
-    assert_int_equal(group_do(group, command), CORE_OK);
+    assert_int_equal(expire(group, node->id, node->boot, node->sequence - 1), CORE_STALE_REPORT);
+    assert_int_equal(expire(group, node->id, node->boot - 1, node->sequence + 1),
+                     CORE_STALE_REPORT);
+    assert_int_equal(expire(group, 99, node->boot, node->sequence), CORE_NO_NODE);
+    assert_int_equal(expire(group, node->id, node->boot, node->sequence), CORE_OK);
     /* An opinion of the very report that fell silent came too late; the next one doesn't. */
-    command = group_new(COMMAND_OPINION);
-    command->opinion = (struct command_opinion){.node_id = node->id,
-                                                .boot = node->boot,
-                                                .sequence = node->sequence,
-                                                .region = WEST,
-                                                .value = OPINION_UP,
-                                                .spec_index = group->state->spec_index};
-    assert_int_equal(group_do(group, command), CORE_STALE_REPORT);
-    command = group_new(COMMAND_OPINION);
-    command->opinion = (struct command_opinion){.node_id = node->id,
-                                                .boot = node->boot,
-                                                .sequence = node->sequence + 1,
-                                                .region = WEST,
-                                                .value = OPINION_UP,
-                                                .spec_index = group->state->spec_index};
-    assert_int_equal(group_do(group, command), CORE_OK);
+    assert_int_equal(eu_says(group, node->boot, node->sequence, WEST, OPINION_UP),
+                     CORE_STALE_REPORT);
+    assert_int_equal(eu_says(group, node->boot, node->sequence + 1, WEST, OPINION_UP), CORE_OK);
     assert_false(node->expired);
 }
 
@@ -120,17 +106,10 @@ TEST(test_spec_keeps_what_has_begun, ADOPTED) {
 }
 
 static enum core_error nodes_again(struct group *group, uint32_t count) {
-    struct command *command = group_new(COMMAND_NODES);
-    memcpy(command->nodes.cluster, group->state->cluster, NAME_SIZE);
-    command->nodes.incarnation = group->state->incarnation;
-    command->nodes.nodes_index = group->state->nodes_index;
-    command->nodes.count = count;
+    struct command *command = group_new_nodes(group, count);
+    const struct command_nodes before = command->nodes;
     for (uint32_t n = 0; n < count; n++) {
-        const struct node *node = &group->state->nodes[(n + 1) % count];
-        command->nodes.nodes[n].id = node->id;
-        memcpy(command->nodes.nodes[n].name, node->name, NAME_SIZE);
-        memcpy(command->nodes.nodes[n].region, node->region, NAME_SIZE);
-        memcpy(command->nodes.nodes[n].storage, node->storage, sizeof node->storage);
+        command->nodes.nodes[n] = before.nodes[(n + 1) % count];
     }
     return group_do(group, command);
 }
@@ -176,16 +155,13 @@ TEST(test_nodes_keep_region_and_storage, ADOPTED) {
     command->nodes.count = 1;
     command->nodes.nodes[0].id = 1;
     (void)TEXT_COPY(command->nodes.nodes[0].name, "n1");
-    struct command *again = group_new(COMMAND_NODES);
-    *again = *command;
+    struct command *again = group_copy_command(command);
     assert_int_equal(group_do(group, command), CORE_CHANGED); /* another region: "" */
     (void)TEXT_COPY(again->nodes.nodes[0].region, "us-east-1");
-    struct command *old = group_new(COMMAND_NODES);
-    *old = *again;
+    struct command *old = group_copy_command(again);
     assert_int_equal(group_do(group, again), CORE_CHANGED); /* another disk */
     memcpy(old->nodes.nodes[0].storage, s->nodes[state_find_node(s, 1)].storage, 16);
-    struct command *good = group_new(COMMAND_NODES);
-    *good = *old;
+    struct command *good = group_copy_command(old);
     old->nodes.nodes_index--;
     assert_int_equal(group_do(group, old), CORE_CHANGED); /* made from an older NODES */
     assert_int_equal(group_do(group, good), CORE_OK);
@@ -330,10 +306,7 @@ TEST(test_services_of_one_region_move_together) {
     (void)spec_add_service(spec, "reports");
     (void)spec_add_service(spec, "search");
     struct group group;
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(&group);
+    group_open_adopted_with(&group, spec);
     uint64_t start_ms = group.now_ms;
     for (uint64_t second = 1; second < 60 && !all_moved(&group); second++) {
         group_second(&group);
@@ -361,10 +334,7 @@ TEST(test_room_for_one_takes_one) {
     spec->regions[WEST].max_active = 1;
     (void)spec_add_service(spec, "reports");
     struct group group;
-    group_open_with(&group, spec,
-                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
-    free(spec);
-    group_adopt_all(&group);
+    group_open_adopted_with(&group, spec);
     const struct service *services = group.state->services;
     for (int second = 0; second < 90; second++) {
         group_run(&group, WITHOUT_EAST, east_down, 1, 1000, NULL);
@@ -422,9 +392,7 @@ TEST(test_cooldown_when_the_level_rises, ADOPTED) {
     group_service(group)->recent_move_ms[4] = 9;
     group_service(group)->recent_move_ms[5] = 8;
     assert_int_equal(group_service(group)->last_move_end_ms, group->state->time_ms);
-    struct command *command = group_new(COMMAND_FEATURE);
-    command->feature.level = 2;
-    assert_int_equal(group_do(group, command), CORE_OK);
+    group_reach_level(group, 2);
     assert_int_equal(group_service(group)->last_move_end_ms, 9);
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "notify/compose.h"
 
@@ -20,8 +21,7 @@ struct scene {
 
 static int setup(void **state) {
     static const char *const texts[STEP_COUNT] = {"initial", "", "progress", "Soon.", "resolution"};
-    struct scene *scene = calloc(1, sizeof *scene);
-    assert_non_null(scene);
+    struct scene *scene = allocate_zeroed(sizeof *scene);
     struct spec *spec = &scene->state.spec;
     spec->region_count = spec->service_count = spec->services[0].runbook_count = 1;
     (void)TEXT_COPY(spec->regions[0].name, "east");

@@ -204,15 +204,20 @@ TEST(a_vetoed_outage_that_was_not_paged_pages_once, set_up, tear_down) {
     assert_got("+down/shop ");
 }
 
-/* The node saw errors when the window opened, so it never paged `suspect`. */
-TEST(a_vetoed_outage_that_paged_errors_pages_no_more, set_up, tear_down) {
-    pass(60000);
+static struct incident_cause *add_vetoed_outage_with_errors(void) {
     struct incident_cause *down = add(ALARM_DOWN, "shop");
     down->told_once = true;
     down->page_after_ms = 30000;
     struct incident_cause *errors = add(ALARM_ERRORS, "shop");
     errors->region = "";
     errors->page_after_ms = 3000;
+    return down;
+}
+
+/* The node saw errors when the window opened, so it never paged `suspect`. */
+TEST(a_vetoed_outage_that_paged_errors_pages_no_more, set_up, tear_down) {
+    pass(60000);
+    struct incident_cause *down = add_vetoed_outage_with_errors();
     pass(10000);
     scene.cause_count = 1;
     pass(600000);
@@ -224,12 +229,7 @@ TEST(a_vetoed_outage_that_paged_errors_pages_no_more, set_up, tear_down) {
 
 TEST(errors_that_were_not_paged_silence_nothing, set_up, tear_down) {
     pass(60000);
-    struct incident_cause *down = add(ALARM_DOWN, "shop");
-    down->told_once = true;
-    down->page_after_ms = 30000;
-    struct incident_cause *errors = add(ALARM_ERRORS, "shop");
-    errors->region = "";
-    errors->page_after_ms = 3000;
+    (void)add_vetoed_outage_with_errors();
     pass(2000);
     scene.cause_count = 1;
     pass(600000);

@@ -6,6 +6,7 @@
 #include "test.h"
 #include <jansson.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "notify/messenger.h"
 #include "delivery.h"
@@ -67,7 +68,7 @@ static uint64_t fast_ms(void *context) {
 }
 
 static int setup(void **state) {
-    struct scene *scene = calloc(1, sizeof *scene);
+    struct scene *scene = allocate_zeroed(sizeof *scene);
     static struct clock clock;
     clock = clock_system;
     clock.boottime_ms = fast_ms;
@@ -459,8 +460,7 @@ static void on_said(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer) 
 }
 
 static void on_connection(uv_stream_t *listener, int status) {
-    struct session *session = calloc(1, sizeof *session);
-    assert_non_null(session);
+    struct session *session = allocate_zeroed(sizeof *session);
     assert_int_equal(status, 0);
     assert_int_equal(uv_tcp_init(listener->loop, &session->peer), 0);
     session->smtp = listener->data;

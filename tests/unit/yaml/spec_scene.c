@@ -41,19 +41,8 @@ const char good[] = "version: 1\n"                                              
                     "      dns: {dns: all, needs: switch}\n"; /* 38 */
 
 struct spec_findings findings;
-struct spec *spec;
-
-int make_spec(void **state) {
-    (void)state;
-    spec = calloc(1, sizeof *spec);
-    return spec == NULL ? -1 : 0;
-}
-
-int free_spec(void **state) {
-    (void)state;
-    free(spec);
-    return 0;
-}
+static struct spec parsed;
+struct spec *spec = &parsed;
 
 enum error_code parse_bytes(const char *text, size_t size) {
     memset(spec, 0, offsetof(struct spec, services) + 4 * sizeof spec->services[0]);
@@ -66,16 +55,14 @@ enum error_code parse(const char *text) {
 }
 
 void print_findings(void) {
-    struct buffer told;
-    buffer_init(&told, 0);
+    struct buffer told = {0};
     findings_format(&findings, &told);
     print_message("%s", told.data == NULL ? "(nothing)\n" : told.data);
     buffer_finish(&told);
 }
 
 char *change(const struct row *row) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     const char *at = row->from[0] == '\0' ? good + strlen(good) : strstr(good, row->from);
     if (at == NULL) {
         fail_msg("no '%s' in the good spec", row->from);
@@ -86,7 +73,14 @@ char *change(const struct row *row) {
     return buffer_take(&text);
 }
 
-bool is_told(const struct row *row, enum finding_severity severity) {
+enum error_code parse_changed(const char *from, const char *to) {
+    char *text = change(&(const struct row){.from = from, .to = to});
+    enum error_code code = parse(text);
+    free(text);
+    return code;
+}
+
+static bool is_told(const struct row *row, enum finding_severity severity) {
     char *text = change(row);
     enum error_code code = parse(text);
     const struct finding *finding = &findings.items[0];
@@ -102,4 +96,12 @@ bool is_told(const struct row *row, enum finding_severity severity) {
     }
     free(text);
     return fine;
+}
+
+void assert_all_told(const struct row *rows, size_t count, enum finding_severity severity) {
+    uint32_t wrong = 0;
+    for (size_t i = 0; i < count; i++) {
+        wrong += !is_told(&rows[i], severity);
+    }
+    assert_int_equal(wrong, 0);
 }

@@ -14,8 +14,6 @@ extern const char good[];
 extern struct spec_findings findings; /* of the last parse */
 extern struct spec *spec;             /* likewise */
 
-int make_spec(void **state);
-int free_spec(void **state);
 enum error_code parse_bytes(const char *text, size_t size);
 enum error_code parse(const char *text);
 void print_findings(void);
@@ -36,6 +34,9 @@ struct row {
     "\n"
 
 char *change(const struct row *row); /* the caller's */
-bool is_told(const struct row *row, enum finding_severity severity);
+/* Parses the good spec, in which `from` is replaced by `to`. */
+enum error_code parse_changed(const char *from, const char *to);
+/* Prints every row that doesn't get its finding, and then fails if there was one. */
+void assert_all_told(const struct row *rows, size_t count, enum finding_severity severity);
 
 #endif

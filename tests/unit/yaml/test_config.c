@@ -228,8 +228,7 @@ TEST(each_mistake_is_told_once) {
         memset(&config, 0x5a, sizeof config);
         struct node_config untouched = config;
         enum error_code code = parse(text, &config);
-        struct buffer told;
-        buffer_init(&told, 0);
+        struct buffer told = {0};
         findings_format(&findings, &told);
         const struct finding *finding = &findings.items[0];
         bool fine = findings.count == 1 && finding->line == rows[i].line &&
@@ -250,8 +249,7 @@ TEST(many_mistakes_are_told_in_order) {
     struct node_config config;
     assert_int_equal(parse("node: X\ncluster: Y\npeers: 5\nraft: {election: 5}\nbla: 1\n", &config),
                      ERROR_INVALID);
-    struct buffer told;
-    buffer_init(&told, 0);
+    struct buffer told = {0};
     findings_format(&findings, &told);
     assert_string_equal(
         told.data,
@@ -355,8 +353,7 @@ TEST(an_error_goes_before_warnings) {
 }
 
 TEST(findings_are_bounded) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     for (int i = 0; i < 100; i++) {
         buffer_append_format(&text, "unknown-number-%d: 1\n", i);
     }
@@ -367,8 +364,7 @@ TEST(findings_are_bounded) {
     assert_true(findings.error_count >= 100);
     assert_int_equal(findings.left_out,
                      findings.error_count + findings.warning_count - FINDING_MAX);
-    struct buffer told;
-    buffer_init(&told, 0);
+    struct buffer told = {0};
     findings_format(&findings, &told);
     assert_non_null(strstr(told.data, " more\n"));
     buffer_finish(&told);
@@ -415,8 +411,7 @@ TEST(only_some_keys_can_be_reloaded) {
 }
 
 TEST(the_reference_names_every_key) {
-    struct buffer page;
-    buffer_init(&page, 0);
+    struct buffer page = {0};
     config_print_reference(&page);
     static const char *const rows[] = {
         "| `cluster` | a name | required | restart |",
@@ -465,8 +460,7 @@ TEST(trees_have_limits) {
         assert_int_equal(code, depth == YAML_DEPTH_MAX ? ERROR_OK : ERROR_INVALID);
         yaml_tree_finish(&tree);
     }
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     for (int i = 0; i < YAML_NODE_MAX; i++) {
         buffer_append_text(&text, "- 1\n");
     }

@@ -19,9 +19,7 @@ TEST(test_one_place_in_any_spelling_warns) {
          CHECK(URLS("http://p", "http://p") ", prometheus: {query: errors, above: 1}"), 17, 14,
          SAME},
     };
-    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        assert_true(is_told(&rows[i], FINDING_WARNING));
-    }
+    assert_all_told(rows, ARRAY_LENGTH(rows), FINDING_WARNING);
 }
 
 TEST(test_checks_that_tell_regions_apart) {
@@ -34,13 +32,7 @@ TEST(test_checks_that_tell_regions_apart) {
              URLS("http://p", "http://p") ", prometheus: {query: 'e{r=\"$region\"}', above: 1}")},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        char *text = change(&rows[i]);
-        assert_int_equal(parse(text), ERROR_OK);
+        assert_int_equal(parse_changed(rows[i].from, rows[i].to), ERROR_OK);
         assert_int_equal(findings.count, 0);
-        free(text);
     }
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }

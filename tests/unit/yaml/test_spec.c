@@ -3,6 +3,7 @@
 #include "mutate.h"
 #include "spec_scene.h"
 #include "../same.h"
+#include "base/allocate.h"
 
 TEST(a_good_spec_is_read) {
     enum error_code code = parse(good);
@@ -230,8 +231,7 @@ TEST(every_form_is_read) {
     /* It goes into the log as it is. */
     struct command command = {.kind = COMMAND_SPEC, .term = 1, .spec = {.spec = spec}};
     const struct command *commands[] = {&command};
-    struct buffer bytes;
-    buffer_init(&bytes, 0);
+    struct buffer bytes = {0};
     assert_int_equal(codec_encode_batch(commands, 1, &bytes, NULL), ERROR_OK);
     struct command_batch batch;
     assert_int_equal(codec_decode_batch(bytes.data, bytes.size_bytes, &batch, NULL), ERROR_OK);
@@ -245,10 +245,7 @@ TEST(wildcards_are_names) {
     for (size_t i = 0; i < ARRAY_LENGTH(spellings); i++) {
         char key[64];
         (void)snprintf(key, sizeof key, "        %s:\n", spellings[i]);
-        struct row row = {"        nocturnal.com:\n", key, 0, 0, ""};
-        char *text = change(&row);
-        assert_int_equal(parse(text), ERROR_OK);
-        free(text);
+        assert_int_equal(parse_changed("        nocturnal.com:\n", key), ERROR_OK);
         assert_string_equal(spec->services[0].records[0].name, "*.nocturnal.com");
         assert_string_equal(spec->services[0].zones[0].fence_name,
                             "_noctua-nocturnal.nocturnal.com");
@@ -262,9 +259,7 @@ TEST(a_name_has_addresses_of_both_types) {
                       "            us-east-1: ['2001:db8::1', 192.0.2.1, '2001:db8::2']\n"
                       "            us-west-2: [192.0.2.2, 192.0.2.3, '::ffff:192.0.2.2']\n",
                       0, 0, ""};
-    char *text = change(&row);
-    assert_int_equal(parse(text), ERROR_OK);
-    free(text);
+    assert_int_equal(parse_changed(row.from, row.to), ERROR_OK);
     const struct spec_service *s = &spec->services[0];
     assert_int_equal(s->record_count, 2);
     assert_string_equal(s->records[0].type, "A");
@@ -306,8 +301,7 @@ TEST(text_values_in_quotes_are_checked) {
 }
 
 TEST(one_zone_is_one_batch) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     for (int extra = 0; extra < 2; extra++) {
         buffer_clear(&text);
         buffer_append_text(
@@ -335,8 +329,7 @@ TEST(many_mistakes_are_told_in_one_pass) {
                            "  two: {home: a, checks: {y: {url: 'ftp://$region/', fall: 0}}}\n"
                            "  three: 5\n"),
                      ERROR_INVALID);
-    struct buffer told;
-    buffer_init(&told, 0);
+    struct buffer told = {0};
     findings_format(&findings, &told);
     assert_string_equal(
         told.data,
@@ -368,8 +361,7 @@ TEST(odd_texts_are_refused) {
     }
     /* An empty bytes field of protobuf: nothing, at no place. */
     assert_int_equal(parse_bytes(NULL, 0), ERROR_INVALID);
-    char *large = malloc(SPEC_TEXT_MAX + 1);
-    assert_non_null(large);
+    char *large = allocate_zeroed(SPEC_TEXT_MAX + 1);
     memset(large, ' ', SPEC_TEXT_MAX + 1);
     assert_int_equal(parse_bytes(large, SPEC_TEXT_MAX + 1), ERROR_INVALID);
     assert_non_null(strstr(findings.items[0].message, "at most 262144 are read"));
@@ -399,8 +391,7 @@ TEST(what_is_quoted_stays_text) {
 }
 
 TEST(limits_hold) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     for (uint32_t count = SERVICE_MAX; count <= SERVICE_MAX + 1; count++) {
         buffer_clear(&text);
         buffer_append_text(&text,
@@ -409,8 +400,7 @@ TEST(limits_hold) {
             buffer_append_format(&text, "  s%u: {home: a, checks: {x: {url: 'http://$region/'}}}\n",
                                  i);
         }
-        free(spec);
-        spec = calloc(1, sizeof *spec);
+        memset(spec, 0, sizeof *spec);
         assert_int_equal(spec_parse(text.data, text.size_bytes, "f", spec, &findings),
                          count == SERVICE_MAX ? ERROR_OK : ERROR_INVALID);
     }
@@ -423,8 +413,7 @@ TEST(limits_hold) {
             buffer_append_format(&text, "  c%u: {url: 'http://$region/'},\n", i);
         }
         buffer_append_text(&text, "}}}\n");
-        free(spec);
-        spec = calloc(1, sizeof *spec);
+        memset(spec, 0, sizeof *spec);
         assert_int_equal(spec_parse(text.data, text.size_bytes, "f", spec, &findings),
                          count == CHECK_MAX ? ERROR_OK : ERROR_INVALID);
     }
@@ -444,8 +433,7 @@ TEST(limits_hold) {
 TEST(damaged_specs_never_crash) {
     uint64_t seed = 12;
     uint32_t accepted = 0;
-    struct buffer bytes;
-    buffer_init(&bytes, 0);
+    struct buffer bytes = {0};
     for (uint32_t round = 0; round < 20000; round++) {
         size_t size;
         uint8_t *damaged = mutate_bytes(good, strlen(good), &seed, &size);
@@ -471,8 +459,4 @@ TEST(damaged_specs_never_crash) {
     print_message("accepted %u of 20000\n", accepted);
     assert_in_range(accepted, 1, 19999);
     buffer_finish(&bytes);
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }

@@ -33,10 +33,7 @@ TEST(each_form_has_one_text) {
         char line[512];
         struct aws_location place;
         (void)snprintf(line, sizeof line, "    capacity: {api: %s}\n", rows[i].capacity);
-        const struct row row = {.from = owner, .to = line};
-        char *text = change(&row);
-        assert_int_equal(parse(text), ERROR_OK);
-        free(text);
+        assert_int_equal(parse_changed(owner, line), ERROR_OK);
         const struct spec_capacity *capacity = &spec->services[0].capacity[0];
         assert_int_equal(findings.count, 0);
         assert_int_equal(capacity->kind, rows[i].kind);
@@ -62,9 +59,7 @@ TEST(mistakes_are_told) {
         {owner, "    capacity: {web: {autoscaling: {group: 'a:b'}}}\n", 8, 43,
          "not the name of an Auto Scaling group"},
     };
-    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        assert_true(is_told(&rows[i], FINDING_ERROR));
-    }
+    assert_all_told(rows, ARRAY_LENGTH(rows), FINDING_ERROR);
 }
 
 TEST(other_settings_are_refused) {
@@ -75,8 +70,4 @@ TEST(other_settings_are_refused) {
         assert_int_equal(aws_settings_read(texts[i], "b", &place, NULL), ERROR_INVALID);
         assert_string_equal(place.region, "untouched");
     }
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }

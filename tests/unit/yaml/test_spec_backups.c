@@ -69,7 +69,3 @@ TEST(test_mistakes_are_named) {
         }
     }
 }
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
-}

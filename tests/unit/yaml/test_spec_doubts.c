@@ -18,15 +18,14 @@ static void check(const struct doubt *doubts, size_t count) {
     unsigned wrong = 0;
     for (size_t i = 0; i < count; i++) {
         const struct doubt *doubt = &doubts[i];
-        char *text = change(&(const struct row){.from = doubt->from, .to = doubt->to});
-        if (parse(text) != ERROR_OK || findings.count != (doubt->words != NULL) ||
+        if (parse_changed(doubt->from, doubt->to) != ERROR_OK ||
+            findings.count != (doubt->words != NULL) ||
             (doubt->words != NULL && strstr(findings.items[0].message, doubt->words) == NULL)) {
             print_message("%swanted: %s\n", doubt->to,
                           doubt->words == NULL ? "nothing" : doubt->words);
             print_findings();
             wrong++;
         }
-        free(text);
     }
     assert_int_equal(wrong, 0);
 }
@@ -135,8 +134,4 @@ TEST(a_word_is_no_message) {
         {"", STEP("notify: Progress is slow \xe2\x80\x93 sorry"), NULL},
     };
     check(doubts, ARRAY_LENGTH(doubts));
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }

@@ -360,11 +360,7 @@ TEST(each_mistake_is_told_once) {
         {"lease: none", "lease: 11m", 33, 14, "lease: 1s to 10m, or none"},
         {"lease: none", "lease: [15s]", 33, 14, "lease: 1s to 10m, or none"},
     };
-    uint32_t wrong = 0;
-    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        wrong += !is_told(&rows[i], FINDING_ERROR);
-    }
-    assert_int_equal(wrong, 0);
+    assert_all_told(rows, ARRAY_LENGTH(rows), FINDING_ERROR);
     print_message("%zu mistakes\n", ARRAY_LENGTH(rows));
 }
 
@@ -398,11 +394,7 @@ TEST(each_doubt_is_told_once) {
          "check 'api' probes us-east-1.api.nocturnal.com; if that name has no record of its own, "
          "*.nocturnal.com answers for it, and this service moves that record"},
     };
-    uint32_t wrong = 0;
-    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        wrong += !is_told(&rows[i], FINDING_WARNING);
-    }
-    assert_int_equal(wrong, 0);
+    assert_all_told(rows, ARRAY_LENGTH(rows), FINDING_WARNING);
 }
 
 /* A health URL gets slow under load. */
@@ -448,8 +440,4 @@ TEST(the_order_of_regions_is_doubted) {
     assert_int_equal(findings.count, 1);
     assert_non_null(
         strstr(finding_text(&findings.items[0], text), "add `targets: [us-west-2, eu-west-1]`"));
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }

@@ -7,10 +7,7 @@
 static enum error_code parse_runbook(const char *keys) {
     char to[1024];
     (void)snprintf(to, sizeof to, "    home: us-east-1\n    runbooks: {restore: {%s}}\n", keys);
-    char *text = change(&(struct row){.from = "    home: us-east-1\n", .to = to});
-    enum error_code code = parse(text);
-    free(text);
-    return code;
+    return parse_changed("    home: us-east-1\n", to);
 }
 
 TEST(test_what_is_read) {
@@ -88,8 +85,4 @@ TEST(test_costly_and_broken_patterns) {
             fail_msg("%s", patterns[i]);
         }
     }
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }

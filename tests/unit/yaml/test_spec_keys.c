@@ -4,6 +4,7 @@
 #include "spec_scene.h"
 
 #include "spec/reader.h"
+#include "base/allocate.h"
 
 #define MINUTE 60000
 #define UNTOUCHED 0xa5
@@ -127,7 +128,8 @@ static const char all_keys[] =
     "      records: {blog.com: {type: A, values: {us-east-1: 192.0.2.1, us-west-2: 192.0.2.2}}}\n";
 
 static int parse_all_keys(void **state) {
-    if (make_spec(state) != 0 || parse(all_keys) != ERROR_OK) {
+    (void)state;
+    if (parse(all_keys) != ERROR_OK) {
         print_findings();
         return -1;
     }
@@ -328,8 +330,7 @@ TEST(keys_of_messages) {
 
 /* The widest value that the row takes. The caller frees it. */
 static char *widest_value(const struct value_row *row) {
-    char *text = calloc(1, row->size + VALUE_MESSAGE_SIZE);
-    assert_non_null(text);
+    char *text = allocate_zeroed(row->size + VALUE_MESSAGE_SIZE);
     if (row->type == VALUE_DURATION) {
         (void)text_from_duration_ms(row->high, text);
     } else if (row->type == VALUE_PERCENT) {
@@ -395,5 +396,5 @@ TEST(no_key_writes_beside_its_field) {
 }
 
 int main(void) {
-    return test_run_all(parse_all_keys, free_spec);
+    return test_run_all(parse_all_keys, NULL);
 }

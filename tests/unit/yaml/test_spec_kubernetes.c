@@ -7,14 +7,10 @@ static const char owner[] = "    owner: platform\n";
 static const char before[] = "    capacity: {app: {kubernetes: ";
 
 static enum error_code parse_section(const char *section) {
-    const char *at = strstr(good, owner);
-    struct buffer text;
-    assert_non_null(at);
-    buffer_init(&text, 0);
-    buffer_append(&text, good, (size_t)(at - good));
-    buffer_append_format(&text, "%s%s}}\n%s", before, section, at + strlen(owner));
-    enum error_code code = parse(text.data);
-    buffer_finish(&text);
+    struct buffer lines = {0};
+    buffer_append_format(&lines, "%s%s}}\n", before, section);
+    enum error_code code = parse_changed(owner, lines.data);
+    buffer_finish(&lines);
     return code;
 }
 
@@ -165,8 +161,4 @@ TEST(other_settings_are_refused) {
         assert_string_not_equal(error.message, "");
         assert_string_equal(place.region, "untouched");
     }
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }

@@ -3,16 +3,10 @@
 
 /* The same spec with a replica set in place of its owner's line. */
 static enum error_code parse_with_mongo(const char *mongo) {
-    static const char owner[] = "    owner: platform\n";
-    const char *at = strstr(good, owner);
-    struct buffer text;
-    assert_non_null(at);
-    buffer_init(&text, 0);
-    buffer_append(&text, good, (size_t)(at - good));
-    buffer_append_format(&text, "    mongo: %s\n", mongo);
-    buffer_append_text(&text, at + strlen(owner));
-    enum error_code code = parse(text.data);
-    buffer_finish(&text);
+    struct buffer line = {0};
+    buffer_append_format(&line, "    mongo: %s\n", mongo);
+    enum error_code code = parse_changed("    owner: platform\n", line.data);
+    buffer_finish(&line);
     return code;
 }
 
@@ -164,8 +158,4 @@ TEST(a_set_that_is_not_steered_judges_no_region) {
                      ERROR_OK);
     assert_int_equal(findings.count, 1);
     assert_non_null(strstr(findings.items[0].message, "give the service a critical http or tcp"));
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }

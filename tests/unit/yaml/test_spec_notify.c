@@ -54,13 +54,6 @@ TEST(mistakes_are_told) {
     };
     static const struct row unheard = {"", HOOK("severity: P1, delay: {P2: 1h}"), 40, 46,
                                        "'a' hears nothing of P2"};
-    bool fine = is_told(&unheard, FINDING_WARNING);
-    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        fine = is_told(&rows[i], FINDING_ERROR) && fine;
-    }
-    assert_true(fine);
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
+    assert_all_told(&unheard, 1, FINDING_WARNING);
+    assert_all_told(rows, ARRAY_LENGTH(rows), FINDING_ERROR);
 }

@@ -9,10 +9,7 @@
 static const struct spec_check *parse_check(const char *check, enum error_code code) {
     char lines[2 * QUERY_SIZE];
     (void)snprintf(lines, sizeof lines, "    checks:\n      source: %s\n", check);
-    char *text = change(&(struct row){.from = "    checks:\n", .to = lines});
-    enum error_code parsed = parse(text);
-    free(text);
-    if (parsed != code) {
+    if (parse_changed("    checks:\n", lines) != code) {
         print_findings();
         fail_msg("%s", check);
     }
@@ -20,8 +17,7 @@ static const struct spec_check *parse_check(const char *check, enum error_code c
 }
 
 static void expect_finding(const char *words) {
-    struct buffer told;
-    buffer_init(&told, 0);
+    struct buffer told = {0};
     findings_format(&findings, &told);
     if (findings.count != 1 || strstr(told.data, words) == NULL) {
         print_findings();
@@ -102,14 +98,9 @@ TEST(mistakes_are_told) {
 }
 
 TEST(sources_alone_are_refused) {
-    char *text = change(&(struct row){.from = "      api:\n        url",
-                                      .to = "      alarm: {cloudwatch: {alarm: a}}\n      api:\n   "
-                                            "     critical: false\n        url"});
-    assert_int_equal(parse(text), ERROR_INVALID);
-    free(text);
+    assert_int_equal(parse_changed("      api:\n        url",
+                                   "      alarm: {cloudwatch: {alarm: a}}\n      api:\n   "
+                                   "     critical: false\n        url"),
+                     ERROR_INVALID);
     expect_finding("a dead region has no metrics");
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }

@@ -10,10 +10,7 @@ static enum error_code parse_runbook(const char *of_service, const char *keys) {
     char to[1024];
     (void)snprintf(to, sizeof to, "    home: us-east-1\n    %s\n    runbooks: {a: {%s}}\n",
                    of_service, keys);
-    char *text = change(&(struct row){.from = "    home: us-east-1\n", .to = to});
-    enum error_code code = parse(text);
-    free(text);
-    return code;
+    return parse_changed("    home: us-east-1\n", to);
 }
 
 TEST(test_what_is_read) {
@@ -100,8 +97,4 @@ TEST(test_rules_of_time_zones) {
             fail_msg("%s", wrong[i]);
         }
     }
-}
-
-int main(void) {
-    return test_run_all(make_spec, free_spec);
 }
