@@ -10,27 +10,19 @@
 
 struct hosted_change *aws_request_execute(struct world *world, struct aws_request *request) {
     if (!request->parsed) {
-        struct aws_refusal refusal = request->refusal;
-        aws_request_refuse(world, request, &refusal);
-        return NULL;
-    }
-    if (request->action == AWS_STS) {
+        aws_request_refuse(world, request, &request->refusal);
+    } else if (request->action == AWS_STS) {
         sts_execute(world, request);
-        return NULL;
-    }
-    if (request->action == AWS_DESCRIBE_CLUSTER) {
+    } else if (request->action == AWS_DESCRIBE_CLUSTER) {
         eks_execute(world, request);
-        return NULL;
-    }
-    if (request->action == AWS_S3) {
+    } else if (request->action == AWS_S3) {
         s3_execute(world, request);
-        return NULL;
-    }
-    if (request->operation == FAULT_OPERATION_HEALTHCHECK) {
+    } else if (request->operation == FAULT_OPERATION_HEALTHCHECK) {
         health_execute(world, request);
-        return NULL;
+    } else {
+        return route53_api_execute(world, request);
     }
-    return route53_api_execute(world, request);
+    return NULL;
 }
 
 static void aws_api_delay(struct world *world, struct aws_request *request, struct fault *fault) {
@@ -65,7 +57,6 @@ static void aws_api_forget(struct world *world, struct aws_request *request, str
 
 static void aws_api_fail(struct world *world, struct aws_request *request,
                          const struct fault *fault) {
-    struct aws_refusal refusal;
     const char *code = fault->code;
     if (code[0] == '\0') {
         code = fault->status == 503 ? "ServiceUnavailable" : "InternalFailure";
@@ -76,8 +67,7 @@ static void aws_api_fail(struct world *world, struct aws_request *request,
     } else if (text_equal(code, "PriorRequestNotComplete")) {
         message = AWS_PRIOR_MESSAGE;
     }
-    (void)aws_refuse(&refusal, fault->status, code, "%s", message);
-    aws_request_refuse(world, request, &refusal);
+    aws_request_fail(world, request, fault->status, code, "%s", message);
 }
 
 static void aws_api_carry_out(struct world *world, struct aws_request *request,
@@ -129,13 +119,11 @@ void aws_api_handle(void *context, struct http_exchange *exchange) {
         return;
     }
     if (throttle_refuses(world, request)) {
-        (void)aws_refuse(&refusal, 400, "Throttling", "Rate exceeded");
-        aws_request_refuse(world, request, &refusal);
+        aws_request_fail(world, request, 400, "Throttling", "Rate exceeded");
         return;
     }
     if (throttle_zone_is_busy(world, request)) {
-        (void)aws_refuse(&refusal, 400, "PriorRequestNotComplete", "%s", AWS_PRIOR_MESSAGE);
-        aws_request_refuse(world, request, &refusal);
+        aws_request_fail(world, request, 400, "PriorRequestNotComplete", "%s", AWS_PRIOR_MESSAGE);
         return;
     }
     const struct fault_subject subject = {

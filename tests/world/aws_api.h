@@ -77,6 +77,14 @@ void aws_request_reply_with(struct world *world, struct aws_request *request, in
                             const char *content_type, const char *headers, struct buffer *document);
 void aws_request_refuse(struct world *world, struct aws_request *request,
                         const struct aws_refusal *refusal);
+/* Like aws_request_refuse, with a refusal that is made from the arguments. */
+void aws_request_fail(struct world *world, struct aws_request *request, int status,
+                      const char *code, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+/* Replies with status 200 and a Route 53 document whose root element holds `content`. Finishes
+ * `content`. */
+void route53_reply(struct world *world, struct aws_request *request, const char *root,
+                   struct buffer *content);
 
 /* Writes a line of this kind about the request, with its ids, comment and fault. `entry` (whose
  * reference it takes) has more, or is NULL. */
@@ -94,7 +102,8 @@ void s3_execute(struct world *world, struct aws_request *request);
 /* The checkers' time, which may run faster than the machine's. */
 uint64_t health_now_ms(const struct world *world);
 
-/* The ledger's line about an object that has changed. by: "api", "hand"; before: NULL: none. */
+/* Returns the ledger's line about an object that has changed. `by` is "api" or "hand". If there was
+ * no object before, `before` has no body. */
 json_t *s3_describe(const struct bucket *bucket, const char *key, const char *by,
                     const struct object_version *before);
 

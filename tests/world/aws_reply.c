@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "http_server.h"
-#include "xml_write.h"
+#include "xml.h"
 
 bool aws_refuse(struct aws_refusal *refusal, int status, const char *code, const char *format,
                 ...) {
@@ -19,14 +19,6 @@ bool aws_refuse(struct aws_refusal *refusal, int status, const char *code, const
     refusal->status = status;
     refusal->code = code;
     return false;
-}
-
-void aws_reply_document(struct http_exchange *exchange, int status, struct buffer *document) {
-    assert(!document->failed);
-    http_exchange_reply(exchange, status,
-                        document->data[0] == '{' ? "application/json" : "text/xml", NULL,
-                        document->data, document->size_bytes);
-    buffer_finish(document);
 }
 
 /* Source: AWS restJson1 protocol, "Operation error serialization". */
@@ -44,28 +36,26 @@ static void aws_reply_json_refusal(struct http_exchange *exchange,
 
 void aws_reply_refusal(struct http_exchange *exchange, const struct aws_refusal *refusal,
                        const char *xml_namespace) {
-    struct buffer document;
+    struct buffer document = {0};
     if (xml_namespace == NULL) {
         aws_reply_json_refusal(exchange, refusal);
         return;
     }
-    buffer_init(&document, 0);
-    if (xml_namespace[0] == '\0') {
+    const bool wrapped = xml_namespace[0] != '\0';
+    if (wrapped) {
+        buffer_append_format(&document, XML_DECLARATION "<ErrorResponse xmlns=\"%s\"><Error>",
+                             xml_namespace);
+        xml_write_element(&document, "Type", refusal->status < 500 ? "Sender" : "Receiver");
+    } else {
         buffer_append_text(&document, XML_DECLARATION "<Error>");
-        xml_write_element(&document, "Code", refusal->code);
-        xml_write_element(&document, "Message", refusal->message);
-        xml_write_element(&document, "RequestId", exchange->request_id);
-        buffer_append_text(&document, "</Error>");
-        aws_reply_document(exchange, refusal->status, &document);
-        return;
     }
-    buffer_append_format(&document, XML_DECLARATION "<ErrorResponse xmlns=\"%s\"><Error>",
-                         xml_namespace);
-    xml_write_element(&document, "Type", refusal->status < 500 ? "Sender" : "Receiver");
     xml_write_element(&document, "Code", refusal->code);
     xml_write_element(&document, "Message", refusal->message);
-    buffer_append_text(&document, "</Error>");
+    buffer_append_text(&document, wrapped ? "</Error>" : "");
     xml_write_element(&document, "RequestId", exchange->request_id);
-    buffer_append_text(&document, "</ErrorResponse>\n");
-    aws_reply_document(exchange, refusal->status, &document);
+    buffer_append_text(&document, wrapped ? "</ErrorResponse>\n" : "</Error>");
+    assert(!document.failed);
+    http_exchange_reply(exchange, refusal->status, "text/xml", NULL, document.data,
+                        document.size_bytes);
+    buffer_finish(&document);
 }

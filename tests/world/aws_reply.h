@@ -24,9 +24,6 @@ struct aws_refusal {
 bool aws_refuse(struct aws_refusal *refusal, int status, const char *code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Completes the exchange with the document (which is freed): XML, or JSON if it is an object. */
-void aws_reply_document(struct http_exchange *exchange, int status, struct buffer *document);
-
 /* Completes it with <ErrorResponse>, or S3's <Error>; for NULL with JSON. */
 void aws_reply_refusal(struct http_exchange *exchange, const struct aws_refusal *refusal,
                        const char *xml_namespace);

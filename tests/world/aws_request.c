@@ -1,6 +1,7 @@
 #include "aws_api.h"
 
 #include <assert.h>
+#include <stdarg.h>
 #include <stdio.h>
 
 #include "alloc.h"
@@ -175,25 +176,21 @@ void aws_request_destroy(struct aws_request *request) {
 
 bool aws_request_verify(struct world *world, struct aws_request *request,
                         struct aws_refusal *ret_refusal) {
-    static const struct sigv4_scope route53 = {.service = "route53", .region = "us-east-1"};
-    static const struct sigv4_scope sts = {.service = "sts", .region = NULL};
-    static const struct sigv4_scope eks = {.service = "eks", .region = NULL};
-    static const struct sigv4_scope s3 = {.service = "s3", .region = NULL};
-    const struct sigv4_scope *scope = &route53;
+    struct sigv4_scope scope = {.service = "route53", .region = "us-east-1"};
     const char *action = uri_parameters_get(&request->parameters, "Action");
     if (request->action == AWS_STS && action != NULL &&
         text_equal(action, "AssumeRoleWithWebIdentity")) {
         return true; /* its token is the proof */
     }
     if (request->action == AWS_STS) {
-        scope = &sts;
+        scope = (struct sigv4_scope){.service = "sts"};
     } else if (request->action == AWS_DESCRIBE_CLUSTER) {
-        scope = &eks;
+        scope = (struct sigv4_scope){.service = "eks"};
     } else if (request->action == AWS_S3) {
-        scope = &s3;
+        scope = (struct sigv4_scope){.service = "s3"};
     }
     const struct credential *credential =
-        sigv4_verify(&request->exchange->request, &world->credentials, scope,
+        sigv4_verify(&request->exchange->request, &world->credentials, &scope,
                      clock_wall_ms(&world->clock), ret_refusal);
     if (credential == NULL) {
         if (request->action == AWS_S3 && text_equal(ret_refusal->code, "InvalidClientTokenId")) {
@@ -289,4 +286,15 @@ void aws_request_refuse(struct world *world, struct aws_request *request,
     aws_reply_refusal(request->exchange, refusal, xml_namespace);
     request->exchange = NULL;
     aws_request_destroy(request);
+}
+
+void aws_request_fail(struct world *world, struct aws_request *request, int status,
+                      const char *code, const char *format, ...) {
+    struct aws_refusal refusal = {.status = status, .code = code};
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(refusal.message, sizeof(refusal.message), format, arguments);
+    va_end(arguments);
+    aws_request_refuse(world, request, &refusal);
 }

@@ -23,7 +23,6 @@
 struct control_call {
     struct world *world;
     struct http_exchange *exchange;
-    const char *method;
     char *segments[CONTROL_SEGMENTS_MAX];
     size_t segment_count;
     json_t *body; /* NULL: none */
@@ -56,6 +55,16 @@ static void control_fail_with(struct control_call *call, const struct error *err
     control_fail(call, status, error->message);
 }
 
+/* Replies to a request that changes something and has no result. */
+static void control_reply_code(struct control_call *call, enum error_code code,
+                               const struct error *error) {
+    if (code != ERROR_OK) {
+        control_fail_with(call, error);
+        return;
+    }
+    control_reply(call, 200, json_pack("{s:b}", "ok", 1));
+}
+
 static void control_post_region(struct control_call *call) {
     const json_t *mode = json_object_get(call->body, "mode");
     struct error error;
@@ -63,13 +72,10 @@ static void control_post_region(struct control_call *call) {
         control_fail(call, 400, "the body is {\"mode\": \"up\"}, or another mode");
         return;
     }
-    if (region_table_set_mode(call->world->regions, call->segments[1],
-                              call->segment_count == 3 ? call->segments[2] : NULL,
-                              json_string_value(mode), &error) != ERROR_OK) {
-        control_fail_with(call, &error);
-        return;
-    }
-    control_reply(call, 200, json_pack("{s:b}", "ok", 1));
+    enum error_code code = region_table_set_mode(
+        call->world->regions, call->segments[1],
+        call->segment_count == 3 ? call->segments[2] : NULL, json_string_value(mode), &error);
+    control_reply_code(call, code, &error);
 }
 
 /* The listener of Route 53 follows the armed faults. */
@@ -87,11 +93,7 @@ static void control_post_alive(struct control_call *call) {
             faults_remove(&world->faults, world->faults.faults[i].id);
         }
     }
-    if (control_update_dead(world, &error) != ERROR_OK) {
-        control_fail_with(call, &error);
-        return;
-    }
-    control_reply(call, 200, json_pack("{s:b}", "ok", 1));
+    control_reply_code(call, control_update_dead(world, &error), &error);
 }
 
 static void control_post_fault(struct control_call *call) {
@@ -218,7 +220,8 @@ static void control_edit_zone(struct control_call *call) {
     }
     if (zone_edit_apply(zone, &batch, &after, &error) != ERROR_OK) {
         control_fail_with(call, &error);
-        goto cleanup;
+        change_batch_finish(&batch);
+        return;
     }
     (void)snprintf(id, sizeof(id), "CFOREIGN%012llX",
                    (unsigned long long)(entropy_u64(&entropy_system) & 0xffffffffffffULL));
@@ -233,7 +236,6 @@ static void control_edit_zone(struct control_call *call) {
                              clock_wall_ms(&world->clock));
     control_reply(call, 200, reply);
 
-cleanup:
     change_batch_finish(&batch);
 }
 
@@ -307,11 +309,7 @@ static void control_post_mongo(struct control_call *call) {
         text_equal(call->segments[1], "links")
             ? mongo_server_link(call->world->mongo, call->body, &error)
             : mongo_server_change(call->world->mongo, call->segments[1], call->body, &error);
-    if (code != ERROR_OK) {
-        control_fail_with(call, &error);
-        return;
-    }
-    control_reply(call, 200, json_pack("{s:b}", "ok", 1));
+    control_reply_code(call, code, &error);
 }
 
 static void control_get_kubernetes(struct control_call *call) {
@@ -331,21 +329,9 @@ static void control_post_kubernetes(struct control_call *call) {
         control_fail(call, 404, "this world has no --kubernetes");
         return;
     }
-    if (kubernetes_server_change(call->world->kubernetes, call->segments[1], call->body, &error) !=
-        ERROR_OK) {
-        control_fail_with(call, &error);
-        return;
-    }
-    control_reply(call, 200, json_pack("{s:b}", "ok", 1));
-}
-
-static void control_reply_code(struct control_call *call, enum error_code code,
-                               const struct error *error) {
-    if (code != ERROR_OK) {
-        control_fail_with(call, error);
-        return;
-    }
-    control_reply(call, 200, json_pack("{s:b}", "ok", 1));
+    enum error_code code =
+        kubernetes_server_change(call->world->kubernetes, call->segments[1], call->body, &error);
+    control_reply_code(call, code, &error);
 }
 
 static void control_get_buckets(struct control_call *call) {
@@ -426,7 +412,7 @@ static void control_dispatch(struct control_call *call) {
             continue;
         }
         found = true;
-        if (text_equal(control_routes[i].method, call->method)) {
+        if (text_equal(control_routes[i].method, call->exchange->request.method)) {
             control_routes[i].handle(call);
             return;
         }
@@ -438,12 +424,9 @@ void control_handle(void *context, struct http_exchange *exchange) {
     const struct http_request *request = &exchange->request;
     struct control_call call = {.world = context, .exchange = exchange};
     char *path = uri_decode(request->path, strlen(request->path), false);
-    /* The exchange is gone when the handler has replied. */
-    char *method = alloc_text(request->method);
     json_error_t json_error;
     bool fits = path != NULL;
 
-    call.method = method;
     for (char *rest = path; rest != NULL && fits;) {
         char *segment = strsep(&rest, "/");
         if (segment[0] != '\0') {
@@ -468,7 +451,6 @@ void control_handle(void *context, struct http_exchange *exchange) {
     }
     json_decref(call.body);
     free(path);
-    free(method);
 }
 
 static enum error_code control_load_zone(struct world *world, const char *key, const json_t *sets,

@@ -1,7 +1,5 @@
 #include "credentials.h"
 
-#include <stdio.h>
-
 #include "alloc.h"
 #include "base/entropy.h"
 #include "base/text.h"

@@ -1,12 +1,11 @@
 #include "dns_server.h"
 
-#include <arpa/inet.h>
-#include <assert.h>
-#include <netinet/in.h>
+#include <sys/queue.h>
 #include <unistd.h>
 
 #include "alloc.h"
 #include "base/buffer.h"
+#include "listener.h"
 
 #define DNS_PORT_ATTEMPTS_MAX 32
 #define DNS_BACKLOG 64
@@ -21,7 +20,7 @@ struct dns_server {
     struct hosted_zones *zones;
     const struct clock *clock;
     uint16_t port;
-    struct dns_connection *connections;
+    LIST_HEAD(, dns_connection) connections;
     size_t connection_count;
     bool destroyed;
     uint8_t input[DNS_MESSAGE_MAX_BYTES];
@@ -33,7 +32,7 @@ struct dns_connection {
     uv_timer_t timer;
     unsigned open_handles;
     struct dns_server *server;
-    struct dns_connection *previous, *next;
+    LIST_ENTRY(dns_connection) link;
     struct buffer input;
     bool closing;
 };
@@ -99,14 +98,7 @@ static void dns_connection_on_handle_closed(uv_handle_t *handle) {
     if (--connection->open_handles > 0) {
         return;
     }
-    if (connection->previous != NULL) {
-        connection->previous->next = connection->next;
-    } else {
-        server->connections = connection->next;
-    }
-    if (connection->next != NULL) {
-        connection->next->previous = connection->previous;
-    }
+    LIST_REMOVE(connection, link);
     server->connection_count--;
     buffer_finish(&connection->input);
     free(connection);
@@ -192,11 +184,7 @@ static void dns_server_on_connection(uv_stream_t *listener, int status) {
     (void)uv_timer_init(listener->loop, &connection->timer);
     connection->tcp.data = connection;
     connection->timer.data = connection;
-    connection->next = server->connections;
-    if (server->connections != NULL) {
-        server->connections->previous = connection;
-    }
-    server->connections = connection;
+    LIST_INSERT_HEAD(&server->connections, connection, link);
     server->connection_count++;
     if (uv_accept(listener, (uv_stream_t *)&connection->tcp) != 0 ||
         server->connection_count > DNS_TCP_CONNECTIONS_MAX ||
@@ -214,41 +202,22 @@ static void dns_server_on_handle_closed(uv_handle_t *handle) {
     dns_server_free_if_done(server);
 }
 
-/* A free port for UDP and TCP alike: two plain sockets that are bound, then handed to libuv. */
-static int dns_server_bind_once(uint16_t *port, int *ret_tcp) {
-    struct sockaddr_in address = {
-        .sin_family = AF_INET,
-        .sin_port = htons(*port),
-        .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)},
-    };
-    socklen_t address_bytes = sizeof(address);
-    int reuse = 1;
-    int udp = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int tcp = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (udp >= 0 && tcp >= 0 &&
-        setsockopt(tcp, SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse)) == 0 &&
-        bind(tcp, (struct sockaddr *)&address, sizeof(address)) == 0 &&
-        getsockname(tcp, (struct sockaddr *)&address, &address_bytes) == 0 &&
-        bind(udp, (struct sockaddr *)&address, sizeof(address)) == 0) {
-        *port = ntohs(address.sin_port);
-        *ret_tcp = tcp;
-        return udp;
-    }
-    if (udp >= 0) {
-        (void)close(udp);
-    }
-    if (tcp >= 0) {
-        (void)close(tcp);
-    }
-    return -1;
-}
-
+/* Binds a TCP and a UDP socket to the same port. Returns the UDP socket, or -1. If the kernel
+ * chooses the port, it may be in use for UDP, so several ports are tried. */
 static int dns_server_bind(uint16_t *port, int *ret_tcp) {
-    for (int attempt = 0; attempt < DNS_PORT_ATTEMPTS_MAX; attempt++) {
-        int udp = dns_server_bind_once(port, ret_tcp);
-        if (udp >= 0 || *port != 0) {
+    for (int attempt = 0; attempt < (*port == 0 ? DNS_PORT_ATTEMPTS_MAX : 1); attempt++) {
+        uint16_t chosen = *port;
+        int tcp = listener_bind(SOCK_STREAM, &chosen);
+        if (tcp < 0) {
+            continue;
+        }
+        int udp = listener_bind(SOCK_DGRAM, &chosen);
+        if (udp >= 0) {
+            *port = chosen;
+            *ret_tcp = tcp;
             return udp;
         }
+        (void)close(tcp);
     }
     return -1;
 }
@@ -287,8 +256,8 @@ void dns_server_destroy(struct dns_server *server) {
         return;
     }
     server->destroyed = true;
-    for (struct dns_connection *connection = server->connections; connection != NULL;
-         connection = connection->next) {
+    for (struct dns_connection *connection = LIST_FIRST(&server->connections); connection != NULL;
+         connection = LIST_NEXT(connection, link)) {
         dns_connection_close(connection);
     }
     uv_close((uv_handle_t *)&server->udp, dns_server_on_handle_closed);

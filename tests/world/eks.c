@@ -3,23 +3,19 @@
 #include <stdlib.h>
 
 #include "aws_api.h"
-#include "base/text.h"
 
 void eks_execute(struct world *world, struct aws_request *request) {
-    struct buffer document;
+    struct buffer document = {0};
     json_t *json =
         world->describe_cluster != NULL
             ? world->describe_cluster(world->kubernetes, request->region, request->cluster)
             : NULL;
     if (json == NULL) {
-        struct aws_refusal refusal;
-        (void)aws_refuse(&refusal, 404, "ResourceNotFoundException",
+        aws_request_fail(world, request, 404, "ResourceNotFoundException",
                          "No cluster found for name: %s.", request->cluster);
-        aws_request_refuse(world, request, &refusal);
         return;
     }
     char *text = json_dumps(json, JSON_COMPACT);
-    buffer_init(&document, 0);
     buffer_append_text(&document, text);
     free(text);
     json_decref(json);

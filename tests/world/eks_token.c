@@ -1,6 +1,5 @@
 #include "eks_token.h"
 
-#include <ctype.h>
 #include <openssl/evp.h>
 #include <string.h>
 
@@ -94,18 +93,15 @@ bool eks_token_verify(const char *token, const char *cluster, const struct crede
     if (!eks_token_is_host(host) || !eks_token_is_question(query)) {
         return false;
     }
-    struct http_request request;
-    http_request_init(&request);
-    free(request.method);
-    free(request.path);
-    free(request.query);
-    request.method = alloc_text("GET");
-    request.path = alloc_text("/");
-    request.query = alloc_text(query);
-    http_request_add_header(&request, "host", host);
-    http_request_add_header(&request, "x-k8s-aws-id", cluster);
-    const struct credential *credential =
-        sigv4_verify_presigned(&request, credentials, &scope, EKS_TOKEN_LIFE_MS, wall_ms, &refusal);
-    http_request_finish(&request);
-    return credential != NULL;
+    struct http_header headers[] = {{"host", host}, {"x-k8s-aws-id", (char *)cluster}};
+    const struct http_request request = {
+        .method = "GET",
+        .path = "/",
+        .query = query,
+        .headers = headers,
+        .header_count = ARRAY_LENGTH(headers),
+        .body = "",
+    };
+    return sigv4_verify_presigned(&request, credentials, &scope, EKS_TOKEN_LIFE_MS, wall_ms,
+                                  &refusal) != NULL;
 }

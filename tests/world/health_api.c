@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "health_parse.h"
 #include "route53_render.h"
-#include "xml_write.h"
+#include "xml.h"
 
 #define HEALTH_PAGE_MAX 100
 
@@ -12,13 +12,6 @@ uint64_t health_now_ms(const struct world *world) {
         clock_boottime_ms(&world->clock) - world->health_time.since_boottime_ms;
     const uint64_t speed = world->health_time.speed > 0 ? world->health_time.speed : 1;
     return world->health_time.then_ms + passed_ms * speed;
-}
-
-static void health_refuse(struct world *world, struct aws_request *request, int status,
-                          const char *code, const char *format, const char *text) {
-    struct aws_refusal refusal;
-    (void)aws_refuse(&refusal, status, code, format, text);
-    aws_request_refuse(world, request, &refusal);
 }
 
 static void health_tell_change(struct world *world) {
@@ -38,9 +31,8 @@ static void health_render(struct buffer *out, const struct health_check *check) 
 
 static void health_reply(struct world *world, struct aws_request *request, int status,
                          const char *root, const struct health_check *check) {
-    struct buffer document;
+    struct buffer document = {0};
     char location[128];
-    buffer_init(&document, 0);
     route53_render_begin(&document, root);
     health_render(&document, check);
     route53_render_end(&document, root);
@@ -52,10 +44,8 @@ static void health_reply(struct world *world, struct aws_request *request, int s
 }
 
 static bool health_is_same(const struct health_config *a, const struct health_config *b) {
-    struct buffer left;
-    struct buffer right;
-    buffer_init(&left, 0);
-    buffer_init(&right, 0);
+    struct buffer left = {0};
+    struct buffer right = {0};
     health_render_config(&left, a);
     health_render_config(&right, b);
     const bool same = text_equal(left.data, right.data);
@@ -75,9 +65,9 @@ static void health_create(struct world *world, struct aws_request *request) {
     struct health_check *check =
         health_checks_find_reference(&world->health_checks, creation.reference);
     if (check != NULL && (check->deleted || !health_is_same(&check->config, &creation.config))) {
-        health_refuse(world, request, 409, "HealthCheckAlreadyExists",
-                      "A health check with the caller reference %s already exists.",
-                      creation.reference);
+        aws_request_fail(world, request, 409, "HealthCheckAlreadyExists",
+                         "A health check with the caller reference %s already exists.",
+                         creation.reference);
         return;
     }
     if (check == NULL) {
@@ -86,9 +76,10 @@ static void health_create(struct world *world, struct aws_request *request) {
         health_tell_change(world);
     }
     if (check == NULL) {
-        health_refuse(world, request, 400, "TooManyHealthChecks", "%s",
-                      "This health check can't be created because the current account has reached "
-                      "the limit.");
+        aws_request_fail(
+            world, request, 400, "TooManyHealthChecks",
+            "This health check can't be created because the current account has reached "
+            "the limit.");
         return;
     }
     health_reply(world, request, 201, "CreateHealthCheckResponse", check);
@@ -105,9 +96,10 @@ static void health_update(struct world *world, struct aws_request *request,
         return;
     }
     if (version != check->version) {
-        health_refuse(world, request, 409, "HealthCheckVersionMismatch", "%s",
-                      "The value of HealthCheckVersion in the request doesn't match the value of "
-                      "HealthCheckVersion in the health check.");
+        aws_request_fail(
+            world, request, 409, "HealthCheckVersionMismatch",
+            "The value of HealthCheckVersion in the request doesn't match the value of "
+            "HealthCheckVersion in the health check.");
         return;
     }
     check->config = config;
@@ -116,20 +108,9 @@ static void health_update(struct world *world, struct aws_request *request,
     health_reply(world, request, 200, "UpdateHealthCheckResponse", check);
 }
 
-static void health_reply_empty(struct world *world, struct aws_request *request, const char *root) {
-    struct buffer document;
-    buffer_init(&document, 0);
-    route53_render_begin(&document, root);
-    route53_render_end(&document, root);
-    aws_request_reply(world, request, 200, &document);
-}
-
 static void health_show_status(struct world *world, struct aws_request *request,
                                const struct health_check *check) {
-    static const char root[] = "GetHealthCheckStatusResponse";
-    struct buffer document;
-    buffer_init(&document, 0);
-    route53_render_begin(&document, root);
+    struct buffer document = {0};
     buffer_append_text(&document, "<HealthCheckObservations>");
     for (size_t i = 0; i < HEALTH_CHECKERS; i++) {
         const struct health_opinion *opinion = &check->opinions[i];
@@ -149,27 +130,23 @@ static void health_show_status(struct world *world, struct aws_request *request,
         buffer_append_text(&document, "</StatusReport></HealthCheckObservation>");
     }
     buffer_append_text(&document, "</HealthCheckObservations>");
-    route53_render_end(&document, root);
-    aws_request_reply(world, request, 200, &document);
+    route53_reply(world, request, "GetHealthCheckStatusResponse", &document);
 }
 
 static void health_list(struct world *world, struct aws_request *request) {
-    static const char root[] = "ListHealthChecksResponse";
     const struct health_checks *checks = &world->health_checks;
     const char *marker = uri_parameters_get(&request->parameters, "marker");
     const char *maximum = uri_parameters_get(&request->parameters, "maxitems");
     uint64_t left = HEALTH_PAGE_MAX;
     const struct health_check *next = NULL;
     bool begun = marker == NULL;
-    struct buffer document;
+    struct buffer document = {0};
     if (maximum != NULL && !text_to_u64(maximum, 1, HEALTH_PAGE_MAX, &left)) {
-        health_refuse(world, request, 400, "InvalidInput", "Invalid parameter : MaxItems: %s",
-                      maximum);
+        aws_request_fail(world, request, 400, "InvalidInput", "Invalid parameter : MaxItems: %s",
+                         maximum);
         return;
     }
     const uint64_t page = left;
-    buffer_init(&document, 0);
-    route53_render_begin(&document, root);
     buffer_append_text(&document, "<HealthChecks>");
     for (size_t i = 0; i < checks->count && next == NULL; i++) {
         const struct health_check *check = checks->checks[i];
@@ -191,8 +168,7 @@ static void health_list(struct world *world, struct aws_request *request) {
         xml_write_element(&document, "NextMarker", next->id);
     }
     xml_write_number(&document, "MaxItems", page);
-    route53_render_end(&document, root);
-    aws_request_reply(world, request, 200, &document);
+    route53_reply(world, request, "ListHealthChecksResponse", &document);
 }
 
 static void health_remove_tag(struct health_check *check, const char *key) {
@@ -223,15 +199,12 @@ static void health_change_tags(struct world *world, struct aws_request *request,
             check->tags[check->tag_count++] = changes.added[i];
         }
     }
-    health_reply_empty(world, request, "ChangeTagsForResourceResponse");
+    route53_reply(world, request, "ChangeTagsForResourceResponse", &(struct buffer){0});
 }
 
 static void health_list_tags(struct world *world, struct aws_request *request,
                              const struct health_check *check) {
-    static const char root[] = "ListTagsForResourceResponse";
-    struct buffer document;
-    buffer_init(&document, 0);
-    route53_render_begin(&document, root);
+    struct buffer document = {0};
     buffer_append_text(&document, "<ResourceTagSet><ResourceType>healthcheck</ResourceType>");
     xml_write_element(&document, "ResourceId", check->id);
     buffer_append_text(&document, "<Tags>");
@@ -242,22 +215,17 @@ static void health_list_tags(struct world *world, struct aws_request *request,
         buffer_append_text(&document, "</Tag>");
     }
     buffer_append_text(&document, "</Tags></ResourceTagSet>");
-    route53_render_end(&document, root);
-    aws_request_reply(world, request, 200, &document);
+    route53_reply(world, request, "ListTagsForResourceResponse", &document);
 }
 
 static void health_list_ranges(struct world *world, struct aws_request *request) {
-    static const char root[] = "GetCheckerIpRangesResponse";
-    struct buffer document;
-    buffer_init(&document, 0);
-    route53_render_begin(&document, root);
+    struct buffer document = {0};
     buffer_append_text(&document, "<CheckerIpRanges>");
     for (size_t i = 0; health_checker_range(i) != NULL; i++) {
         xml_write_element(&document, "member", health_checker_range(i));
     }
     buffer_append_text(&document, "</CheckerIpRanges>");
-    route53_render_end(&document, root);
-    aws_request_reply(world, request, 200, &document);
+    route53_reply(world, request, "GetCheckerIpRangesResponse", &document);
 }
 
 static void health_execute_on(struct world *world, struct aws_request *request,
@@ -281,7 +249,7 @@ static void health_execute_on(struct world *world, struct aws_request *request,
     default: /* AWS_DELETE_HEALTH_CHECK */
         check->deleted = true;
         health_tell_change(world);
-        health_reply_empty(world, request, "DeleteHealthCheckResponse");
+        route53_reply(world, request, "DeleteHealthCheckResponse", &(struct buffer){0});
         return;
     }
 }
@@ -295,10 +263,8 @@ void health_execute(struct world *world, struct aws_request *request) {
     } else if (request->action == AWS_LIST_CHECKER_RANGES) {
         health_list_ranges(world, request);
     } else if (check == NULL) {
-        char id[HEALTH_ID_SIZE];
-        (void)TEXT_COPY(id, request->health_id);
-        health_refuse(world, request, 404, "NoSuchHealthCheck",
-                      "A health check with id: %s does not exist.", id);
+        aws_request_fail(world, request, 404, "NoSuchHealthCheck",
+                         "A health check with id: %s does not exist.", request->health_id);
     } else {
         health_execute_on(world, request, check);
     }

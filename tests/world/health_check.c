@@ -1,6 +1,5 @@
 #include "health_check.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "xml_write.h"
+#include "xml.h"
 
 #define HEALTH_CONFIG_PREFIX "HealthCheckConfig/"
 

@@ -4,7 +4,7 @@
 
 #include "base/buffer.h"
 #include "health_check.h"
-#include "xml_read.h"
+#include "xml.h"
 
 struct health_creation {
     char reference[HEALTH_REFERENCE_SIZE];

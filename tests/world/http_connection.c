@@ -1,13 +1,11 @@
 #include "http_connection.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <limits.h>
 #include <stdio.h>
 #include <strings.h>
 
 #include "alloc.h"
-#include "base/text.h"
 
 #define HTTP_READ_CHUNK_BYTES 65536
 #define HTTP_LINGER_MS 1000
@@ -110,8 +108,7 @@ static void http_connection_write_wire(struct http_connection *connection, struc
 
 static void http_connection_write(struct http_connection *connection, const char *bytes,
                                   size_t size_bytes) {
-    struct buffer wire;
-    buffer_init(&wire, 0);
+    struct buffer wire = {0};
     bool sent = connection->tls != NULL
                     ? tls_channel_send(connection->tls, bytes, size_bytes, &wire)
                     : buffer_append(&wire, bytes, size_bytes);
@@ -317,8 +314,7 @@ static void http_connection_receive(struct http_connection *connection, const ch
     if (connection->tls == NULL) {
         buffer_append(&connection->input, bytes, size_bytes);
     } else {
-        struct buffer wire;
-        buffer_init(&wire, 0);
+        struct buffer wire = {0};
         bool alive =
             tls_channel_receive(connection->tls, bytes, size_bytes, &connection->input, &wire);
         http_connection_write_wire(connection, &wire);
@@ -391,23 +387,12 @@ void http_connection_accept(struct http_server *server) {
     http_parser_init(&connection->parser, HTTP_REQUEST);
     connection->parser.data = connection;
     http_request_init(&connection->request);
-    /* Limits are checked where the bytes come in. */
-    buffer_init(&connection->input, 0);
-    buffer_init(&connection->url, 0);
-    buffer_init(&connection->header_name, 0);
-    buffer_init(&connection->header_value, 0);
-    buffer_init(&connection->body, 0);
-    buffer_init(&connection->reply, 0);
     (void)uv_tcp_init(server->options.loop, &connection->tcp);
     (void)uv_timer_init(server->options.loop, &connection->timer);
     connection->tcp.data = connection;
     connection->timer.data = connection;
     connection->open_handles = 2;
-    connection->next = server->connections;
-    if (server->connections != NULL) {
-        server->connections->previous = connection;
-    }
-    server->connections = connection;
+    LIST_INSERT_HEAD(&server->connections, connection, link);
     server->connection_count++;
 
     bool accepted =

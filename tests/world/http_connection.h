@@ -4,6 +4,7 @@
 #define WORLD_HTTP_CONNECTION_H
 
 #include <http_parser.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 #include "base/buffer.h"
@@ -15,9 +16,10 @@ struct http_connection {
     uv_timer_t timer; /* idle, or the delay of a reply */
     unsigned open_handles;
     struct http_server *server;
-    struct http_connection *previous, *next; /* in the server's list */
-    struct tls_channel *tls;                 /* NULL: plain */
+    LIST_ENTRY(http_connection) link; /* in the server's list */
+    struct tls_channel *tls;          /* NULL: plain */
     http_parser parser;
+    /* The buffers have no limits of their own: sizes are checked where the bytes come in. */
     struct buffer input; /* not parsed yet */
     struct http_request request;
     struct buffer url;
@@ -44,7 +46,7 @@ struct http_server {
     int holder_socket;  /* bound, never listening: keeps the port ours */
     uint16_t port;
     enum http_server_mode mode;
-    struct http_connection *connections;
+    LIST_HEAD(, http_connection) connections;
     size_t connection_count;
     bool destroyed;
 };

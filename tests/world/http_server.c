@@ -1,18 +1,14 @@
 #include "http_server.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
-#include <netinet/in.h>
 #include <stdio.h>
-#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "alloc.h"
 #include "base/entropy.h"
 #include "http_connection.h"
-
-#define HTTP_BACKLOG 128
+#include "listener.h"
 
 const char *http_status_text(int status) {
     switch (status) {
@@ -36,41 +32,10 @@ static void http_server_free_if_done(struct http_server *server) {
 }
 
 void http_server_forget_connection(struct http_server *server, struct http_connection *connection) {
-    if (connection->previous != NULL) {
-        connection->previous->next = connection->next;
-    } else {
-        server->connections = connection->next;
-    }
-    if (connection->next != NULL) {
-        connection->next->previous = connection->previous;
-    }
+    LIST_REMOVE(connection, link);
     assert(server->connection_count > 0);
     server->connection_count--;
     http_server_free_if_done(server);
-}
-
-/* A socket that is bound and never listens: connecting to it is refused, and nobody else is given
- * its port by the kernel while the listener is closed. */
-static int http_server_hold_port(uint16_t port, uint16_t *ret_port) {
-    struct sockaddr_in address = {
-        .sin_family = AF_INET,
-        .sin_port = htons(port),
-        .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)},
-    };
-    socklen_t address_bytes = sizeof(address);
-    int reuse = 1;
-    int holder = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (holder < 0) {
-        return -1;
-    }
-    if (setsockopt(holder, SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse)) != 0 ||
-        bind(holder, (struct sockaddr *)&address, sizeof(address)) != 0 ||
-        getsockname(holder, (struct sockaddr *)&address, &address_bytes) != 0) {
-        (void)close(holder);
-        return -1;
-    }
-    *ret_port = ntohs(address.sin_port);
-    return holder;
 }
 
 static void http_server_on_connection(uv_stream_t *listener, int status) {
@@ -92,18 +57,10 @@ static void http_server_on_listener_closed(uv_handle_t *handle) {
 }
 
 static enum error_code http_server_listen(struct http_server *server, struct error *error) {
-    struct sockaddr_in address = {
-        .sin_family = AF_INET,
-        .sin_port = htons(server->port),
-        .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)},
-    };
     uv_tcp_t *listener = alloc_zeroed(1, sizeof(*listener));
     (void)uv_tcp_init(server->options.loop, listener);
     listener->data = server;
-    int status = uv_tcp_bind(listener, (struct sockaddr *)&address, 0);
-    if (status == 0) {
-        status = uv_listen((uv_stream_t *)listener, HTTP_BACKLOG, http_server_on_connection);
-    }
+    int status = listener_start(listener, server->port, http_server_on_connection);
     if (status != 0) {
         uv_close((uv_handle_t *)listener, http_server_on_listener_freed);
         return error_set(error, ERROR_IO, "can't listen on 127.0.0.1:%u: %s", server->port,
@@ -117,7 +74,8 @@ enum error_code http_server_create(const struct http_server_options *options,
                                    struct http_server **ret_server, struct error *error) {
     struct http_server *server = alloc_zeroed(1, sizeof(*server));
     server->options = *options;
-    server->holder_socket = http_server_hold_port(options->port, &server->port);
+    server->port = options->port;
+    server->holder_socket = listener_bind(SOCK_STREAM, &server->port);
     if (server->holder_socket < 0) {
         free(server);
         return error_set(error, ERROR_IO, "can't bind 127.0.0.1:%u", options->port);
@@ -133,8 +91,8 @@ enum error_code http_server_create(const struct http_server_options *options,
 }
 
 static void http_server_reset_connections(struct http_server *server) {
-    for (struct http_connection *connection = server->connections; connection != NULL;
-         connection = connection->next) {
+    for (struct http_connection *connection = LIST_FIRST(&server->connections); connection != NULL;
+         connection = LIST_NEXT(connection, link)) {
         http_connection_close(connection, true); /* leaves the list later, from the loop */
     }
 }
@@ -207,12 +165,11 @@ static void http_exchange_append_date(const struct http_exchange *exchange, stru
 void http_exchange_reply(struct http_exchange *exchange, int status, const char *content_type,
                          const char *extra_headers, const char *body, size_t body_bytes) {
     struct http_connection *connection = exchange->connection;
-    struct buffer reply;
+    struct buffer reply = {0};
     if (connection == NULL) {
         http_exchange_destroy(exchange);
         return;
     }
-    buffer_init(&reply, 0);
     buffer_append_format(&reply, "HTTP/1.1 %d %s\r\n", status, http_status_text(status));
     http_exchange_append_date(exchange, &reply);
     buffer_append_format(&reply, "x-amzn-RequestId: %s\r\n", exchange->request_id);

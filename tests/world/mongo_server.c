@@ -1,18 +1,17 @@
 #include "mongo_server.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
-#include <netinet/in.h>
 #include <stdio.h>
+#include <sys/queue.h>
 #include <unistd.h>
 
 #include "alloc.h"
 #include "base/buffer.h"
 #include "base/text.h"
+#include "listener.h"
 #include "mongo_control.h"
 #include "mongo_wire.h"
 
-#define BACKLOG 128
 #define HOST_SIZE 32
 #define NAME_SIZE 64
 #define READ_BYTES ((size_t)64 * 1024)
@@ -22,7 +21,6 @@
 
 struct mongo_port {
     struct mongo_server *server;
-    size_t process;
     uv_tcp_t *listener; /* NULL: refuses */
     int holder_socket;  /* bound, never listens: the port stays ours */
     uint16_t port;
@@ -32,7 +30,7 @@ struct mongo_port {
 struct mongo_client {
     uv_tcp_t tcp;
     struct mongo_server *server;
-    struct mongo_client *previous, *next;
+    LIST_ENTRY(mongo_client) link;
     uint64_t connection;
     struct buffer input;
     int32_t last_reply; /* of an exhaust series; 0: none */
@@ -51,10 +49,10 @@ struct mongo_server {
     uint64_t random_state;
     uint64_t last_connection, last_request;
     int32_t last_frame;
-    struct mongo_client *clients;
+    LIST_HEAD(, mongo_client) clients;
     unsigned open_handles;
     bool destroyed;
-    bool initiating, initiated; /* before it serves */
+    bool initiated; /* before it serves */
     char read_bytes[READ_BYTES];
 };
 
@@ -86,23 +84,14 @@ static void mongo_server_on_closed(uv_handle_t *handle) {
 }
 
 static void mongo_server_on_listener_closed(uv_handle_t *handle) {
-    struct mongo_server *server = handle->data;
+    mongo_server_on_closed(handle);
     free(handle);
-    server->open_handles--;
-    mongo_server_free_if_done(server);
 }
 
 static void mongo_client_on_closed(uv_handle_t *handle) {
     struct mongo_client *client = handle->data;
     struct mongo_server *server = client->server;
-    if (client->previous != NULL) {
-        client->previous->next = client->next;
-    } else {
-        server->clients = client->next;
-    }
-    if (client->next != NULL) {
-        client->next->previous = client->previous;
-    }
+    LIST_REMOVE(client, link);
     buffer_finish(&client->input);
     free(client);
     server->open_handles--;
@@ -117,7 +106,8 @@ static void mongo_client_close(struct mongo_client *client) {
 }
 
 static struct mongo_client *mongo_client_find(struct mongo_server *server, uint64_t connection) {
-    for (struct mongo_client *client = server->clients; client != NULL; client = client->next) {
+    for (struct mongo_client *client = LIST_FIRST(&server->clients); client != NULL;
+         client = LIST_NEXT(client, link)) {
         if (client->connection == connection) {
             return client;
         }
@@ -267,11 +257,7 @@ static void mongo_server_on_connection(uv_stream_t *listener, int status) {
     client->tcp.data = client;
     client->server = server;
     client->connection = ++server->last_connection;
-    client->next = server->clients;
-    if (client->next != NULL) {
-        client->next->previous = client;
-    }
-    server->clients = client;
+    LIST_INSERT_HEAD(&server->clients, client, link);
     buffer_init(&client->input, MONGO_WIRE_MAX_BYTES + READ_BYTES);
     if (uv_accept(listener, (uv_stream_t *)&client->tcp) != 0 ||
         uv_read_start((uv_stream_t *)&client->tcp, mongo_client_on_allocate,
@@ -284,23 +270,10 @@ static void mongo_server_on_connection(uv_stream_t *listener, int status) {
 /* --- ports --- */
 
 static bool mongo_port_hold(struct mongo_port *port, uint16_t wanted) {
-    struct sockaddr_in address = {
-        .sin_family = AF_INET,
-        .sin_port = htons(wanted),
-        .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)},
-    };
-    socklen_t address_bytes = sizeof(address);
-    int reuse = 1;
-    port->holder_socket = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (port->holder_socket < 0 ||
-        setsockopt(port->holder_socket, SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse)) != 0 ||
-        bind(port->holder_socket, (struct sockaddr *)&address, sizeof(address)) != 0 ||
-        getsockname(port->holder_socket, (struct sockaddr *)&address, &address_bytes) != 0) {
-        return false;
-    }
-    port->port = ntohs(address.sin_port);
+    port->port = wanted;
+    port->holder_socket = listener_bind(SOCK_STREAM, &port->port);
     (void)snprintf(port->host, sizeof(port->host), "127.0.0.1:%u", port->port);
-    return true;
+    return port->holder_socket >= 0;
 }
 
 static void mongo_port_close(struct mongo_port *port) {
@@ -312,19 +285,11 @@ static void mongo_port_close(struct mongo_port *port) {
 
 static void mongo_port_open(struct mongo_port *port) {
     struct mongo_server *server = port->server;
-    struct sockaddr_in address = {
-        .sin_family = AF_INET,
-        .sin_port = htons(port->port),
-        .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)},
-    };
     port->listener = alloc_zeroed(1, sizeof(*port->listener));
     (void)uv_tcp_init(server->loop, port->listener);
     server->open_handles++;
     port->listener->data = server;
-    int status = uv_tcp_bind(port->listener, (struct sockaddr *)&address, 0);
-    if (status == 0) {
-        status = uv_listen((uv_stream_t *)port->listener, BACKLOG, mongo_server_on_connection);
-    }
+    int status = listener_start(port->listener, port->port, mongo_server_on_connection);
     assert(status == 0); /* the port is held */
 }
 
@@ -467,7 +432,6 @@ static enum error_code mongo_server_open(struct mongo_server *server,
     const char *hosts[MONGO_PROCESSES_MAX];
     for (size_t i = 0; i < server->process_count; i++) {
         server->ports[i].server = server;
-        server->ports[i].process = i;
         uint16_t wanted =
             options->first_port == 0 ? 0 : (uint16_t)(options->first_port + (uint16_t)i);
         if (!mongo_port_hold(&server->ports[i], wanted)) {
@@ -531,7 +495,8 @@ void mongo_server_destroy(struct mongo_server *server) {
     server->destroyed = true;
     mongo_set_destroy(server->set);
     server->set = NULL;
-    for (struct mongo_client *client = server->clients; client != NULL; client = client->next) {
+    for (struct mongo_client *client = LIST_FIRST(&server->clients); client != NULL;
+         client = LIST_NEXT(client, link)) {
         mongo_client_close(client);
     }
     for (size_t i = 0; i < server->process_count; i++) {

@@ -9,8 +9,6 @@
 #include "base/error.h"
 #include "mongo/set.h"
 
-#define MONGO_SPEED_MAX 1000
-
 struct mongo_server;
 
 struct mongo_server_options {

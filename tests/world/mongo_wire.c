@@ -5,6 +5,7 @@
 
 #include "alloc.h"
 #include "base/text.h"
+#include "mongo/document.h"
 
 #define HEADER_BYTES 16
 #define OP_REPLY 1
@@ -129,16 +130,9 @@ static bool wire_read_message(struct wire_cursor cursor, struct mongo_wire_reque
 
 /* {$query: command, $readPreference: ...}, or the command itself. */
 static bson_t *wire_unwrap(const bson_t *query) {
-    bson_iter_t iter;
     bson_iter_t rest;
-    const uint8_t *data = NULL;
-    uint32_t size = 0;
     bson_t inner;
-    if (!bson_iter_init_find(&iter, query, "$query") || !BSON_ITER_HOLDS_DOCUMENT(&iter)) {
-        return bson_copy(query);
-    }
-    bson_iter_document(&iter, &size, &data);
-    if (!bson_init_static(&inner, data, size)) {
+    if (!mongo_document_object(query, "$query", &inner)) {
         return bson_copy(query);
     }
     bson_t *command = bson_copy(&inner);

@@ -98,6 +98,12 @@ const struct object_version *bucket_find(const struct bucket *bucket, const char
     return newest != NULL && newest->body != NULL ? newest : NULL;
 }
 
+struct object_version bucket_copy_newest(const struct bucket *bucket, const char *key) {
+    const struct object_version *version = bucket_find(bucket, key);
+
+    return version != NULL ? *version : (struct object_version){0};
+}
+
 static void object_name_content(struct object_version *version) {
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned length = 0;

@@ -65,6 +65,9 @@ struct bucket *object_store_find(const struct object_store *store, const char *n
 
 /* What a GET answers with; NULL: there is none, or it was deleted. */
 const struct object_version *bucket_find(const struct bucket *bucket, const char *key);
+/* Like bucket_find, but returns a copy, which stays valid when a write moves the versions. If there
+ * is no such object, the copy has no body. */
+struct object_version bucket_copy_newest(const struct bucket *bucket, const char *key);
 
 /* False: the condition doesn't hold; *ret_refusal says so as S3 does. `version`'s body is copied,
  * its ETag is made. */

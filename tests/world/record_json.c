@@ -205,27 +205,21 @@ enum error_code record_json_parse(const json_t *json, struct record_set **ret_se
 
     if (!json_is_object(json)) {
         code = error_set(error, ERROR_INVALID, "a record set is an object");
-        goto cleanup;
-    }
-    if (!record_json_name(json_object_get(json, "Name"), set->name)) {
+    } else if (!record_json_name(json_object_get(json, "Name"), set->name)) {
         code = record_json_fail(error, "Name");
-        goto cleanup;
-    }
-    if (type == NULL || !record_type_from_text(type, &set->type)) {
+    } else if (type == NULL || !record_type_from_text(type, &set->type)) {
         code = record_json_fail(error, "Type");
-        goto cleanup;
     }
     json_object_foreach((json_t *)json, key, value) {
-        if (!text_equal(key, "Name") && !text_equal(key, "Type") &&
+        if (code == ERROR_OK && !text_equal(key, "Name") && !text_equal(key, "Type") &&
             !record_json_field(key, value, set)) {
             code = record_json_fail(error, key);
-            goto cleanup;
         }
     }
+    if (code != ERROR_OK) {
+        record_set_unref(set);
+        return code;
+    }
     *ret_set = set;
-    set = NULL;
-
-cleanup:
-    record_set_unref(set);
-    return code;
+    return ERROR_OK;
 }

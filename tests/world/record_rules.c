@@ -1,7 +1,6 @@
 #include "record_rules.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <string.h>
 
 #include "base/text.h"

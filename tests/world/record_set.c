@@ -115,13 +115,3 @@ bool record_type_from_text(const char *text, enum record_type *ret_type) {
     }
     return false;
 }
-
-bool record_type_from_number(unsigned number, enum record_type *ret_type) {
-    for (enum record_type type = 0; type < RECORD_TYPE_COUNT; type++) {
-        if (record_types[type].number == number) {
-            *ret_type = type;
-            return true;
-        }
-    }
-    return false;
-}

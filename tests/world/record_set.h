@@ -106,6 +106,5 @@ int record_set_compare(const struct record_set *a, const struct record_set *b);
 const char *record_type_text(enum record_type type);
 unsigned record_type_number(enum record_type type);
 bool record_type_from_text(const char *text, enum record_type *ret_type);
-bool record_type_from_number(unsigned number, enum record_type *ret_type);
 
 #endif

@@ -1,28 +1,38 @@
 /* The operations of Route 53 on the zones. */
 #include <assert.h>
-#include <stdio.h>
 
 #include "alloc.h"
 #include "aws_api.h"
 #include "base/text.h"
 #include "route53_render.h"
-#include "xml_write.h"
+#include "xml.h"
 
 #define ROUTE53_RECORD_SETS_PAGE_MAX 300
 #define ROUTE53_ZONES_PAGE_MAX 100
 #define ROUTE53_CHANGE_ID_LENGTH 20
 
-static void route53_refuse(struct world *world, struct aws_request *request, int status,
-                           const char *code, const char *format, const char *text) {
-    struct aws_refusal refusal;
-    (void)aws_refuse(&refusal, status, code, format, text);
-    aws_request_refuse(world, request, &refusal);
+void route53_reply(struct world *world, struct aws_request *request, const char *root,
+                   struct buffer *content) {
+    struct buffer document = {0};
+
+    assert(!content->failed);
+    route53_render_begin(&document, root);
+    buffer_append_text(&document, content->size_bytes > 0 ? content->data : "");
+    route53_render_end(&document, root);
+    buffer_finish(content);
+    aws_request_reply(world, request, 200, &document);
 }
 
-static void route53_refuse_zone(struct world *world, struct aws_request *request) {
-    char id[RECORD_ZONE_ID_MAX + 1];
-    TEXT_COPY(id, request->zone_id);
-    route53_refuse(world, request, 404, "NoSuchHostedZone", "No hosted zone found with ID: %s", id);
+/* Returns the zone that the request names. If there is none, refuses the request and returns
+ * NULL. */
+static struct hosted_zone *route53_find_zone(struct world *world, struct aws_request *request) {
+    struct hosted_zone *zone = hosted_zones_find(&world->zones, request->zone_id);
+
+    if (zone == NULL) {
+        aws_request_fail(world, request, 404, "NoSuchHostedZone",
+                         "No hosted zone found with ID: %s", request->zone_id);
+    }
+    return zone;
 }
 
 static void route53_name_change(const struct world *world, char id[HOSTED_CHANGE_ID_SIZE]) {
@@ -37,7 +47,7 @@ static void route53_name_change(const struct world *world, char id[HOSTED_CHANGE
 /* The whole batch was refused: the messages go to the ledger, too. */
 static void route53_refuse_batch(struct world *world, struct aws_request *request,
                                  const struct change_messages *messages) {
-    struct buffer document;
+    struct buffer document = {0};
     json_t *texts = json_array();
     for (size_t i = 0; i < messages->count; i++) {
         json_array_append_new(texts, json_string(messages->texts[i]));
@@ -46,7 +56,6 @@ static void route53_refuse_batch(struct world *world, struct aws_request *reques
     aws_request_log(
         world, request, "refused",
         json_pack("{s:s,s:o,s:i}", "code", "InvalidChangeBatch", "messages", texts, "status", 400));
-    buffer_init(&document, 0);
     route53_render_invalid_batch(&document, messages, request->exchange->request_id,
                                  !world->options->old_batch_errors);
     aws_request_reply(world, request, 400, &document);
@@ -55,7 +64,7 @@ static void route53_refuse_batch(struct world *world, struct aws_request *reques
 static struct hosted_change *route53_accept(struct world *world, struct aws_request *request,
                                             struct hosted_zone *zone, struct zone_state *after) {
     char id[HOSTED_CHANGE_ID_SIZE];
-    struct buffer document;
+    struct buffer document = {0};
     route53_name_change(world, id);
     json_t *entry = ledger_describe("change", zone, &request->batch, zone->newest, after);
     TEXT_COPY(request->change_id, id);
@@ -66,11 +75,8 @@ static struct hosted_change *route53_accept(struct world *world, struct aws_requ
                            clock_boottime_ms(&world->clock), clock_wall_ms(&world->clock));
     aws_request_log(world, request, "change", entry);
 
-    buffer_init(&document, 0);
-    route53_render_begin(&document, "ChangeResourceRecordSetsResponse");
     route53_render_change_info(&document, change);
-    route53_render_end(&document, "ChangeResourceRecordSetsResponse");
-    aws_request_reply(world, request, 200, &document);
+    route53_reply(world, request, "ChangeResourceRecordSetsResponse", &document);
     return change;
 }
 
@@ -102,20 +108,17 @@ static const char *route53_find_missing_check(const struct world *world,
 }
 
 static struct hosted_change *route53_change(struct world *world, struct aws_request *request) {
-    struct hosted_zone *zone = hosted_zones_find(&world->zones, request->zone_id);
+    struct hosted_zone *zone = route53_find_zone(world, request);
     struct change_messages messages = {0};
     struct zone_state *after = NULL;
     struct hosted_change *change = NULL;
     if (zone == NULL) {
-        route53_refuse_zone(world, request);
         return NULL;
     }
     const char *check = route53_find_missing_check(world, zone->newest, &request->batch);
     if (check != NULL) {
-        char id[RECORD_HEALTH_CHECK_ID_MAX + 1];
-        (void)TEXT_COPY(id, check);
-        route53_refuse(world, request, 404, "NoSuchHealthCheck",
-                       "A health check with id: %s does not exist.", id);
+        aws_request_fail(world, request, 404, "NoSuchHealthCheck",
+                         "A health check with id: %s does not exist.", check);
         return NULL;
     }
     switch (change_batch_apply(&request->batch, zone->name, zone->newest, &after, &messages)) {
@@ -123,7 +126,7 @@ static struct hosted_change *route53_change(struct world *world, struct aws_requ
         change = route53_accept(world, request, zone, after);
         break;
     case CHANGE_BATCH_INVALID_INPUT:
-        route53_refuse(world, request, 400, "InvalidInput", "%s", messages.texts[0]);
+        aws_request_fail(world, request, 400, "InvalidInput", "%s", messages.texts[0]);
         break;
     case CHANGE_BATCH_INVALID_BATCH:
         route53_refuse_batch(world, request, &messages);
@@ -175,12 +178,11 @@ static const char *route53_find_start(const struct aws_request *request,
 }
 
 static void route53_list(struct world *world, struct aws_request *request) {
-    const struct hosted_zone *zone = hosted_zones_find(&world->zones, request->zone_id);
+    const struct hosted_zone *zone = route53_find_zone(world, request);
     uint64_t max_items = 0;
     size_t at = 0;
-    struct buffer document;
+    struct buffer document = {0};
     if (zone == NULL) {
-        route53_refuse_zone(world, request);
         return;
     }
     const struct zone_state *state = zone->newest; /* also what is PENDING */
@@ -190,11 +192,9 @@ static void route53_list(struct world *world, struct aws_request *request) {
         wrong = "The value of maxitems is not valid.";
     }
     if (wrong != NULL) {
-        route53_refuse(world, request, 400, "InvalidInput", "%s", wrong);
+        aws_request_fail(world, request, 400, "InvalidInput", "%s", wrong);
         return;
     }
-    buffer_init(&document, 0);
-    route53_render_begin(&document, "ListResourceRecordSetsResponse");
     buffer_append_text(&document, "<ResourceRecordSets>");
     size_t end = state->count - at > max_items ? at + (size_t)max_items : state->count;
     for (; at < end; at++) {
@@ -211,43 +211,33 @@ static void route53_list(struct world *world, struct aws_request *request) {
         }
     }
     xml_write_number(&document, "MaxItems", max_items);
-    route53_render_end(&document, "ListResourceRecordSetsResponse");
-    aws_request_reply(world, request, 200, &document);
+    route53_reply(world, request, "ListResourceRecordSetsResponse", &document);
 }
 
 static void route53_get_change(struct world *world, struct aws_request *request) {
     struct hosted_zone *zone = NULL;
     struct hosted_change *change =
         hosted_zones_find_change(&world->zones, request->change_id, &zone);
-    struct buffer document;
+    struct buffer document = {0};
     if (change == NULL) {
-        char id[HOSTED_CHANGE_ID_SIZE];
-        TEXT_COPY(id, request->change_id);
-        route53_refuse(world, request, 404, "NoSuchChange", "Could not find resource with ID: %s",
-                       id);
+        aws_request_fail(world, request, 404, "NoSuchChange", "Could not find resource with ID: %s",
+                         request->change_id);
         return;
     }
     hosted_zone_settle(zone, clock_boottime_ms(&world->clock));
-    buffer_init(&document, 0);
-    route53_render_begin(&document, "GetChangeResponse");
     route53_render_change_info(&document, change);
-    route53_render_end(&document, "GetChangeResponse");
-    aws_request_reply(world, request, 200, &document);
+    route53_reply(world, request, "GetChangeResponse", &document);
 }
 
 static void route53_get_zone(struct world *world, struct aws_request *request) {
-    const struct hosted_zone *zone = hosted_zones_find(&world->zones, request->zone_id);
-    struct buffer document;
+    const struct hosted_zone *zone = route53_find_zone(world, request);
+    struct buffer document = {0};
     if (zone == NULL) {
-        route53_refuse_zone(world, request);
         return;
     }
-    buffer_init(&document, 0);
-    route53_render_begin(&document, "GetHostedZoneResponse");
     route53_render_zone(&document, zone);
     route53_render_delegation_set(&document);
-    route53_render_end(&document, "GetHostedZoneResponse");
-    aws_request_reply(world, request, 200, &document);
+    route53_reply(world, request, "GetHostedZoneResponse", &document);
 }
 
 static int route53_compare_zone_ids(const void *a, const void *b) {
@@ -291,10 +281,10 @@ static void route53_list_zones(struct world *world, struct aws_request *request)
     struct hosted_zone *sorted[HOSTED_ZONES_MAX];
     char from_name[DNS_NAME_SIZE] = "";
     uint64_t max_items = 0;
-    struct buffer document;
+    struct buffer document = {0};
     if (!route53_read_max_items(request, ROUTE53_ZONES_PAGE_MAX, &max_items) ||
         (wanted != NULL && dns_name_canonicalize(wanted, from_name, NULL) != ERROR_OK)) {
-        route53_refuse(world, request, 400, "InvalidInput", "%s", "The input is not valid.");
+        aws_request_fail(world, request, 400, "InvalidInput", "The input is not valid.");
         return;
     }
     const size_t count = world->zones.count;
@@ -304,8 +294,6 @@ static void route53_list_zones(struct world *world, struct aws_request *request)
     size_t at = route53_first_zone(request, sorted, count, from_name);
     size_t end = count - at > max_items ? at + (size_t)max_items : count;
 
-    buffer_init(&document, 0);
-    route53_render_begin(&document, root);
     buffer_append_text(&document, "<HostedZones>");
     for (; at < end; at++) {
         route53_render_zone(&document, sorted[at]);
@@ -322,8 +310,7 @@ static void route53_list_zones(struct world *world, struct aws_request *request)
         xml_write_element(&document, "NextMarker", sorted[end]->id);
     }
     xml_write_number(&document, "MaxItems", max_items);
-    route53_render_end(&document, root);
-    aws_request_reply(world, request, 200, &document);
+    route53_reply(world, request, root, &document);
 }
 
 struct hosted_change *route53_api_execute(struct world *world, struct aws_request *request) {
@@ -346,7 +333,7 @@ struct hosted_change *route53_api_execute(struct world *world, struct aws_reques
     default:
         break;
     }
-    route53_refuse(world, request, 404, "UnknownOperationException", "%s",
-                   "The world doesn't have this operation of Route 53.");
+    aws_request_fail(world, request, 404, "UnknownOperationException",
+                     "The world doesn't have this operation of Route 53.");
     return NULL;
 }

@@ -12,35 +12,15 @@
 /* Between namespace and local name, as expat gives them. */
 #define ROUTE53_SEPARATOR '|'
 
-enum element {
-    ELEMENT_DOCUMENT,
-    ELEMENT_REQUEST,
-    ELEMENT_BATCH,
-    ELEMENT_COMMENT,
-    ELEMENT_CHANGES,
-    ELEMENT_CHANGE,
-    ELEMENT_ACTION,
-    ELEMENT_SET,
-    ELEMENT_NAME,
-    ELEMENT_TYPE,
-    ELEMENT_SET_IDENTIFIER,
-    ELEMENT_WEIGHT,
-    ELEMENT_REGION,
-    ELEMENT_GEO,
-    ELEMENT_CONTINENT,
-    ELEMENT_COUNTRY,
-    ELEMENT_SUBDIVISION,
-    ELEMENT_FAILOVER,
-    ELEMENT_MULTI_VALUE,
-    ELEMENT_TTL,
-    ELEMENT_RECORDS,
-    ELEMENT_RECORD,
-    ELEMENT_VALUE,
-    ELEMENT_ALIAS,
-    ELEMENT_ALIAS_ZONE,
-    ELEMENT_ALIAS_NAME,
-    ELEMENT_ALIAS_EVALUATE,
-    ELEMENT_HEALTH_CHECK,
+struct parser;
+
+/* An element that a request may contain. No two elements have the same name. */
+struct schema_row {
+    const char *parent; /* "" for the root element */
+    const char *name;
+    bool required;
+    bool repeated;
+    bool (*read)(struct parser *parser, const char *text); /* NULL if the element has children */
 };
 
 struct parser {
@@ -49,8 +29,7 @@ struct parser {
     struct aws_refusal *refusal;
     bool refused;
     struct {
-        enum element element;
-        int last_row;  /* of the schema, the newest child; -1: none yet */
+        const struct schema_row *row;
         uint64_t seen; /* bits of the rows of its children so far */
     } stack[ROUTE53_DEPTH_MAX];
     size_t depth;
@@ -59,65 +38,10 @@ struct parser {
     struct record_set *set; /* the one that is being read */
 };
 
-typedef bool (*leaf_reader)(struct parser *parser, const char *text);
-
-static bool read_comment(struct parser *parser, const char *text);
-static bool read_action(struct parser *parser, const char *text);
-static bool read_name(struct parser *parser, const char *text);
-static bool read_type(struct parser *parser, const char *text);
-static bool read_set_identifier(struct parser *parser, const char *text);
-static bool read_weight(struct parser *parser, const char *text);
-static bool read_region(struct parser *parser, const char *text);
-static bool read_continent(struct parser *parser, const char *text);
-static bool read_country(struct parser *parser, const char *text);
-static bool read_subdivision(struct parser *parser, const char *text);
-static bool read_failover(struct parser *parser, const char *text);
-static bool read_multi_value(struct parser *parser, const char *text);
-static bool read_ttl(struct parser *parser, const char *text);
-static bool read_value(struct parser *parser, const char *text);
-static bool read_alias_zone(struct parser *parser, const char *text);
-static bool read_alias_name(struct parser *parser, const char *text);
-static bool read_alias_evaluate(struct parser *parser, const char *text);
-static bool read_health_check(struct parser *parser, const char *text);
-
-/* Children may come in any order: the AWS SDK for Go, and so Terraform, sorts them by name. */
-static const struct schema_row {
-    enum element parent;
-    enum element element;
-    const char *name;
-    bool required;
-    bool repeated;
-    leaf_reader read; /* NULL: has children */
-} schema[] = {
-    {ELEMENT_DOCUMENT, ELEMENT_REQUEST, "ChangeResourceRecordSetsRequest", true, false, NULL},
-    {ELEMENT_REQUEST, ELEMENT_BATCH, "ChangeBatch", true, false, NULL},
-    {ELEMENT_BATCH, ELEMENT_COMMENT, "Comment", false, false, read_comment},
-    {ELEMENT_BATCH, ELEMENT_CHANGES, "Changes", true, false, NULL},
-    {ELEMENT_CHANGES, ELEMENT_CHANGE, "Change", true, true, NULL},
-    {ELEMENT_CHANGE, ELEMENT_ACTION, "Action", true, false, read_action},
-    {ELEMENT_CHANGE, ELEMENT_SET, "ResourceRecordSet", true, false, NULL},
-    {ELEMENT_SET, ELEMENT_NAME, "Name", true, false, read_name},
-    {ELEMENT_SET, ELEMENT_TYPE, "Type", true, false, read_type},
-    {ELEMENT_SET, ELEMENT_SET_IDENTIFIER, "SetIdentifier", false, false, read_set_identifier},
-    {ELEMENT_SET, ELEMENT_WEIGHT, "Weight", false, false, read_weight},
-    {ELEMENT_SET, ELEMENT_REGION, "Region", false, false, read_region},
-    {ELEMENT_SET, ELEMENT_GEO, "GeoLocation", false, false, NULL},
-    {ELEMENT_SET, ELEMENT_FAILOVER, "Failover", false, false, read_failover},
-    {ELEMENT_SET, ELEMENT_MULTI_VALUE, "MultiValueAnswer", false, false, read_multi_value},
-    {ELEMENT_SET, ELEMENT_TTL, "TTL", false, false, read_ttl},
-    {ELEMENT_SET, ELEMENT_RECORDS, "ResourceRecords", false, false, NULL},
-    {ELEMENT_SET, ELEMENT_ALIAS, "AliasTarget", false, false, NULL},
-    {ELEMENT_SET, ELEMENT_HEALTH_CHECK, "HealthCheckId", false, false, read_health_check},
-    {ELEMENT_GEO, ELEMENT_CONTINENT, "ContinentCode", false, false, read_continent},
-    {ELEMENT_GEO, ELEMENT_COUNTRY, "CountryCode", false, false, read_country},
-    {ELEMENT_GEO, ELEMENT_SUBDIVISION, "SubdivisionCode", false, false, read_subdivision},
-    {ELEMENT_RECORDS, ELEMENT_RECORD, "ResourceRecord", true, true, NULL},
-    {ELEMENT_RECORD, ELEMENT_VALUE, "Value", true, false, read_value},
-    {ELEMENT_ALIAS, ELEMENT_ALIAS_ZONE, "HostedZoneId", true, false, read_alias_zone},
-    {ELEMENT_ALIAS, ELEMENT_ALIAS_NAME, "DNSName", true, false, read_alias_name},
-    {ELEMENT_ALIAS, ELEMENT_ALIAS_EVALUATE, "EvaluateTargetHealth", true, false,
-     read_alias_evaluate},
-};
+/* Returns the innermost element that is open. */
+static const struct schema_row *parser_open_row(const struct parser *parser) {
+    return parser->stack[parser->depth - 1].row;
+}
 
 static bool parser_refuse(struct parser *parser, const char *code, const char *detail,
                           const char *text) {
@@ -129,9 +53,10 @@ static bool parser_refuse(struct parser *parser, const char *code, const char *d
     return false;
 }
 
-static bool parser_refuse_value(struct parser *parser, const char *field, const char *text) {
+static bool parser_refuse_value(struct parser *parser, const char *text) {
     char where[600];
-    (void)snprintf(where, sizeof(where), "'%.300s' is not a valid value of '%s'", text, field);
+    (void)snprintf(where, sizeof(where), "'%.300s' is not a valid value of '%s'", text,
+                   parser_open_row(parser)->name);
     return parser_refuse(parser, "InvalidInput", "Invalid XML ; cvc-datatype-valid: %s", where);
 }
 
@@ -154,7 +79,7 @@ static bool read_action(struct parser *parser, const char *text) {
             return true;
         }
     }
-    return parser_refuse_value(parser, "Action", text);
+    return parser_refuse_value(parser, text);
 }
 
 static bool read_domain(struct parser *parser, const char *text, char to[DNS_NAME_SIZE]) {
@@ -170,14 +95,13 @@ static bool read_name(struct parser *parser, const char *text) {
 }
 
 static bool read_type(struct parser *parser, const char *text) {
-    return record_type_from_text(text, &parser->set->type) ||
-           parser_refuse_value(parser, "Type", text);
+    return record_type_from_text(text, &parser->set->type) || parser_refuse_value(parser, text);
 }
 
 static bool read_text(struct parser *parser, enum record_field field, char *to, size_t to_size,
-                      const char *name, const char *text) {
+                      const char *text) {
     if (text[0] == '\0' || !text_copy(to, to_size, text)) {
-        return parser_refuse_value(parser, name, text);
+        return parser_refuse_value(parser, text);
     }
     parser->set->fields |= field;
     return true;
@@ -185,39 +109,39 @@ static bool read_text(struct parser *parser, enum record_field field, char *to, 
 
 static bool read_set_identifier(struct parser *parser, const char *text) {
     return read_text(parser, RECORD_FIELD_SET_IDENTIFIER, parser->set->set_identifier,
-                     RECORD_SET_IDENTIFIER_MAX + 1, "SetIdentifier", text);
+                     RECORD_SET_IDENTIFIER_MAX + 1, text);
 }
 
 static bool read_region(struct parser *parser, const char *text) {
     return read_text(parser, RECORD_FIELD_REGION, parser->set->region, sizeof(parser->set->region),
-                     "Region", text);
+                     text);
 }
 
 static bool read_continent(struct parser *parser, const char *text) {
     return read_text(parser, RECORD_FIELD_GEO_LOCATION, parser->set->continent,
-                     sizeof(parser->set->continent), "ContinentCode", text);
+                     sizeof(parser->set->continent), text);
 }
 
 static bool read_country(struct parser *parser, const char *text) {
     return read_text(parser, RECORD_FIELD_GEO_LOCATION, parser->set->country,
-                     sizeof(parser->set->country), "CountryCode", text);
+                     sizeof(parser->set->country), text);
 }
 
 static bool read_subdivision(struct parser *parser, const char *text) {
     return read_text(parser, RECORD_FIELD_GEO_LOCATION, parser->set->subdivision,
-                     sizeof(parser->set->subdivision), "SubdivisionCode", text);
+                     sizeof(parser->set->subdivision), text);
 }
 
 static bool read_health_check(struct parser *parser, const char *text) {
     return read_text(parser, RECORD_FIELD_HEALTH_CHECK, parser->set->health_check_id,
-                     sizeof(parser->set->health_check_id), "HealthCheckId", text);
+                     sizeof(parser->set->health_check_id), text);
 }
 
 static bool read_number(struct parser *parser, enum record_field field, uint64_t high, uint32_t *to,
-                        const char *name, const char *text) {
+                        const char *text) {
     uint64_t number = 0;
     if (!text_to_u64(text, 0, high, &number)) {
-        return parser_refuse_value(parser, name, text);
+        return parser_refuse_value(parser, text);
     }
     *to = (uint32_t)number;
     parser->set->fields |= field;
@@ -225,28 +149,26 @@ static bool read_number(struct parser *parser, enum record_field field, uint64_t
 }
 
 static bool read_weight(struct parser *parser, const char *text) {
-    return read_number(parser, RECORD_FIELD_WEIGHT, RECORD_WEIGHT_MAX, &parser->set->weight,
-                       "Weight", text);
+    return read_number(parser, RECORD_FIELD_WEIGHT, RECORD_WEIGHT_MAX, &parser->set->weight, text);
 }
 
 static bool read_ttl(struct parser *parser, const char *text) {
-    return read_number(parser, RECORD_FIELD_TTL, RECORD_TTL_MAX_S, &parser->set->ttl_s, "TTL",
-                       text);
+    return read_number(parser, RECORD_FIELD_TTL, RECORD_TTL_MAX_S, &parser->set->ttl_s, text);
 }
 
 static bool read_failover(struct parser *parser, const char *text) {
     if (!text_equal(text, "PRIMARY") && !text_equal(text, "SECONDARY")) {
-        return parser_refuse_value(parser, "Failover", text);
+        return parser_refuse_value(parser, text);
     }
     parser->set->failover = text[0] == 'P' ? RECORD_PRIMARY : RECORD_SECONDARY;
     parser->set->fields |= RECORD_FIELD_FAILOVER;
     return true;
 }
 
-static bool read_bool(struct parser *parser, bool *to, const char *name, const char *text) {
+static bool read_bool(struct parser *parser, bool *to, const char *text) {
     const bool yes = text_equal(text, "true") || text_equal(text, "1");
     if (!yes && !text_equal(text, "false") && !text_equal(text, "0")) {
-        return parser_refuse_value(parser, name, text);
+        return parser_refuse_value(parser, text);
     }
     *to = yes;
     return true;
@@ -254,16 +176,16 @@ static bool read_bool(struct parser *parser, bool *to, const char *name, const c
 
 static bool read_multi_value(struct parser *parser, const char *text) {
     parser->set->fields |= RECORD_FIELD_MULTI_VALUE;
-    return read_bool(parser, &parser->set->multi_value, "MultiValueAnswer", text);
+    return read_bool(parser, &parser->set->multi_value, text);
 }
 
 static bool read_value(struct parser *parser, const char *text) {
-    return record_set_add_value(parser->set, text) || parser_refuse_value(parser, "Value", text);
+    return record_set_add_value(parser->set, text) || parser_refuse_value(parser, text);
 }
 
 static bool read_alias_zone(struct parser *parser, const char *text) {
     return read_text(parser, RECORD_FIELD_ALIAS, parser->set->alias.zone_id,
-                     sizeof(parser->set->alias.zone_id), "HostedZoneId", text);
+                     sizeof(parser->set->alias.zone_id), text);
 }
 
 static bool read_alias_name(struct parser *parser, const char *text) {
@@ -271,9 +193,39 @@ static bool read_alias_name(struct parser *parser, const char *text) {
 }
 
 static bool read_alias_evaluate(struct parser *parser, const char *text) {
-    return read_bool(parser, &parser->set->alias.evaluate_target_health, "EvaluateTargetHealth",
-                     text);
+    return read_bool(parser, &parser->set->alias.evaluate_target_health, text);
 }
+
+/* Children may come in any order: the AWS SDK for Go, and so Terraform, sorts them by name. */
+static const struct schema_row schema[] = {
+    {"", "ChangeResourceRecordSetsRequest", true, false, NULL},
+    {"ChangeResourceRecordSetsRequest", "ChangeBatch", true, false, NULL},
+    {"ChangeBatch", "Comment", false, false, read_comment},
+    {"ChangeBatch", "Changes", true, false, NULL},
+    {"Changes", "Change", true, true, NULL},
+    {"Change", "Action", true, false, read_action},
+    {"Change", "ResourceRecordSet", true, false, NULL},
+    {"ResourceRecordSet", "Name", true, false, read_name},
+    {"ResourceRecordSet", "Type", true, false, read_type},
+    {"ResourceRecordSet", "SetIdentifier", false, false, read_set_identifier},
+    {"ResourceRecordSet", "Weight", false, false, read_weight},
+    {"ResourceRecordSet", "Region", false, false, read_region},
+    {"ResourceRecordSet", "GeoLocation", false, false, NULL},
+    {"ResourceRecordSet", "Failover", false, false, read_failover},
+    {"ResourceRecordSet", "MultiValueAnswer", false, false, read_multi_value},
+    {"ResourceRecordSet", "TTL", false, false, read_ttl},
+    {"ResourceRecordSet", "ResourceRecords", false, false, NULL},
+    {"ResourceRecordSet", "AliasTarget", false, false, NULL},
+    {"ResourceRecordSet", "HealthCheckId", false, false, read_health_check},
+    {"GeoLocation", "ContinentCode", false, false, read_continent},
+    {"GeoLocation", "CountryCode", false, false, read_country},
+    {"GeoLocation", "SubdivisionCode", false, false, read_subdivision},
+    {"ResourceRecords", "ResourceRecord", true, true, NULL},
+    {"ResourceRecord", "Value", true, false, read_value},
+    {"AliasTarget", "HostedZoneId", true, false, read_alias_zone},
+    {"AliasTarget", "DNSName", true, false, read_alias_name},
+    {"AliasTarget", "EvaluateTargetHealth", true, false, read_alias_evaluate},
+};
 
 _Static_assert(ARRAY_LENGTH(schema) <= 64, "a bit for each row");
 
@@ -282,19 +234,17 @@ static bool parser_has_seen(const struct parser *parser, int row) {
 }
 
 static bool parser_may_take(const struct parser *parser, int row) {
-    return schema[row].parent == parser->stack[parser->depth - 1].element &&
+    return text_equal(schema[row].parent, parser_open_row(parser)->name) &&
            (schema[row].repeated || !parser_has_seen(parser, row));
 }
 
 /* "{"namespace":A, "namespace":B}": the children that may come next. */
 static void parser_list_expected(const struct parser *parser, char *to, size_t to_size) {
-    size_t length = 0;
     to[0] = '\0';
-    for (int row = 0; row < (int)ARRAY_LENGTH(schema) && length < to_size; row++) {
+    for (int row = 0; row < (int)ARRAY_LENGTH(schema); row++) {
         if (parser_may_take(parser, row)) {
-            length += (size_t)snprintf(to + length, to_size - length,
-                                       "%s\"" AWS_NAMESPACE_ROUTE53 "\":%s", length > 0 ? ", " : "",
-                                       schema[row].name);
+            (void)text_append(to, to_size, "%s\"" AWS_NAMESPACE_ROUTE53 "\":%s",
+                              to[0] != '\0' ? ", " : "", schema[row].name);
         }
     }
 }
@@ -318,9 +268,10 @@ static bool parser_refuse_element(struct parser *parser, const char *local) {
 }
 
 static bool parser_lacks_required(const struct parser *parser) {
-    const enum element parent = parser->stack[parser->depth - 1].element;
+    const char *parent = parser_open_row(parser)->name;
     for (int row = 0; row < (int)ARRAY_LENGTH(schema); row++) {
-        if (schema[row].parent == parent && schema[row].required && !parser_has_seen(parser, row)) {
+        if (text_equal(schema[row].parent, parent) && schema[row].required &&
+            !parser_has_seen(parser, row)) {
             return true;
         }
     }
@@ -329,7 +280,7 @@ static bool parser_lacks_required(const struct parser *parser) {
 
 static int parser_find_row(const struct parser *parser, const char *local) {
     for (int row = 0; row < (int)ARRAY_LENGTH(schema); row++) {
-        if (schema[row].parent == parser->stack[parser->depth - 1].element &&
+        if (text_equal(schema[row].parent, parser_open_row(parser)->name) &&
             text_equal(schema[row].name, local)) {
             return row;
         }
@@ -360,15 +311,13 @@ static void XMLCALL parser_on_start(void *context, const XML_Char *name, const X
         (void)parser_refuse_element(parser, local);
         return;
     }
-    parser->stack[parser->depth - 1].last_row = row;
     parser->stack[parser->depth - 1].seen |= UINT64_C(1) << row;
     assert(parser->depth < ROUTE53_DEPTH_MAX); /* the schema is not that deep */
-    parser->stack[parser->depth].element = schema[row].element;
-    parser->stack[parser->depth].last_row = -1;
+    parser->stack[parser->depth].row = &schema[row];
     parser->stack[parser->depth].seen = 0;
     parser->depth++;
     buffer_clear(&parser->text);
-    if (schema[row].element == ELEMENT_SET) {
+    if (text_equal(local, "ResourceRecordSet")) {
         assert(parser->set == NULL);
         parser->set = record_set_create();
     }
@@ -380,9 +329,9 @@ static void XMLCALL parser_on_end(void *context, const XML_Char *name) {
     if (parser->refused) {
         return;
     }
-    const int row = parser->stack[parser->depth - 2].last_row;
-    if (schema[row].read != NULL) {
-        (void)schema[row].read(parser, parser->text.size_bytes > 0 ? parser->text.data : "");
+    const struct schema_row *row = parser_open_row(parser);
+    if (row->read != NULL) {
+        (void)row->read(parser, parser->text.size_bytes > 0 ? parser->text.data : "");
     } else if (parser_lacks_required(parser)) {
         char expected[1200];
         char text[1600];
@@ -390,9 +339,9 @@ static void XMLCALL parser_on_end(void *context, const XML_Char *name) {
         (void)snprintf(text, sizeof(text),
                        "cvc-complex-type.2.4.b: The content of element '%s' is not complete. One "
                        "of '{%s}' is expected.",
-                       schema[row].name, expected);
+                       row->name, expected);
         (void)parser_refuse(parser, "InvalidInput", "Invalid XML ; %s", text);
-    } else if (schema[row].element == ELEMENT_CHANGE) {
+    } else if (text_equal(row->name, "Change")) {
         change_batch_add(&parser->batch, parser->action, parser->set);
         parser->set = NULL;
     }
@@ -405,8 +354,8 @@ static void XMLCALL parser_on_text(void *context, const XML_Char *text, int leng
     if (parser->refused || parser->depth < 2) {
         return;
     }
-    const int row = parser->stack[parser->depth - 2].last_row;
-    if (schema[row].read != NULL) {
+    const struct schema_row *row = parser_open_row(parser);
+    if (row->read != NULL) {
         buffer_append(&parser->text, text, (size_t)length);
         return;
     }
@@ -416,7 +365,7 @@ static void XMLCALL parser_on_text(void *context, const XML_Char *text, int leng
                                 "Invalid XML ; cvc-complex-type.2.3: Element '%s' cannot have "
                                 "character [children], because the type's content type is "
                                 "element-only.",
-                                schema[row].name);
+                                row->name);
             return;
         }
     }
@@ -434,9 +383,9 @@ static void XMLCALL parser_on_doctype(void *context, const XML_Char *name, const
 
 bool route53_parse_batch(const char *body, size_t body_bytes, struct change_batch *ret_batch,
                          struct aws_refusal *ret_refusal) {
-    struct parser parser = {.refusal = ret_refusal, .depth = 1};
-    parser.stack[0].element = ELEMENT_DOCUMENT;
-    parser.stack[0].last_row = -1;
+    static const struct schema_row document = {.name = ""};
+    struct parser parser = {.refusal = ret_refusal, .stack = {{.row = &document}}, .depth = 1};
+
     parser.expat = XML_ParserCreateNS(NULL, ROUTE53_SEPARATOR);
     assert(parser.expat != NULL);
     change_batch_init(&parser.batch);

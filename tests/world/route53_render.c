@@ -5,7 +5,7 @@
 #include "aws_reply.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "xml_write.h"
+#include "xml.h"
 
 void route53_render_begin(struct buffer *out, const char *root) {
     buffer_append_format(out, XML_DECLARATION "<%s xmlns=\"" AWS_NAMESPACE_ROUTE53 "\">", root);

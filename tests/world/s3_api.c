@@ -6,33 +6,23 @@
 #include "aws_api.h"
 #include "base/text.h"
 #include "bucket_policy.h"
-#include "xml_read.h"
-#include "xml_write.h"
+#include "xml.h"
 
 #define S3_NAMESPACE "http://s3.amazonaws.com/doc/2006-03-01/"
 /* Where a request without LocationConstraint makes its bucket. */
 #define S3_FIRST_REGION "us-east-1"
 #define S3_ACCOUNT_IP "127.0.0.1"
 
-static void s3_refuse(struct world *world, struct aws_request *request, int status,
-                      const char *code, const char *message) {
-    struct aws_refusal refusal;
-    (void)aws_refuse(&refusal, status, code, "%s", message);
-    aws_request_refuse(world, request, &refusal);
-}
-
 static void s3_reply_empty(struct world *world, struct aws_request *request, int status,
                            const char *headers) {
-    struct buffer document;
-    buffer_init(&document, 0);
+    struct buffer document = {0};
     buffer_append_text(&document, "");
     aws_request_reply_with(world, request, status, "application/xml", headers, &document);
 }
 
 static void s3_reply_text(struct world *world, struct aws_request *request, const char *type,
                           const char *text) {
-    struct buffer document;
-    buffer_init(&document, 0);
+    struct buffer document = {0};
     buffer_append_text(&document, text);
     aws_request_reply_with(world, request, 200, type, NULL, &document);
 }
@@ -50,7 +40,7 @@ static bool s3_is_method(const struct aws_request *request, const char *method) 
 /* The line "fence: TEXT", by which a judge tells who wrote an object; null: it has none. */
 static json_t *s3_fence(const struct object_version *version) {
     static const char name[] = "\nfence: ";
-    const char *at = version != NULL ? strstr(version->body, name) : NULL;
+    const char *at = version->body != NULL ? strstr(version->body, name) : NULL;
     if (at == NULL) {
         return json_null();
     }
@@ -59,17 +49,17 @@ static json_t *s3_fence(const struct object_version *version) {
 }
 
 static json_t *s3_text(const struct object_version *version) {
-    json_t *text = version != NULL ? json_stringn(version->body, version->body_bytes) : NULL;
+    json_t *text = version->body != NULL ? json_stringn(version->body, version->body_bytes) : NULL;
     return text != NULL ? text : json_null();
 }
 
 json_t *s3_describe(const struct bucket *bucket, const char *key, const char *by,
                     const struct object_version *before) {
-    const struct object_version *after = bucket_find(bucket, key);
+    const struct object_version after = bucket_copy_newest(bucket, key);
     return json_pack("{s:s,s:s,s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:b}", "kind", "object", "by", by,
                      "region", bucket->region, "bucket", bucket->name, "key", key, "before",
-                     s3_text(before), "after", s3_text(after), "fence_before", s3_fence(before),
-                     "fence_after", s3_fence(after), "effective", 1);
+                     s3_text(before), "after", s3_text(&after), "fence_before", s3_fence(before),
+                     "fence_after", s3_fence(&after), "effective", 1);
 }
 
 static void s3_append_headers(const struct object_version *version, struct buffer *out) {
@@ -84,30 +74,18 @@ static void s3_append_headers(const struct object_version *version, struct buffe
                          version->etag, text, version->encryption);
 }
 
-static void s3_get_object(struct world *world, struct aws_request *request,
-                          const struct bucket *bucket) {
+static void s3_get_object(struct world *world, struct aws_request *request, struct bucket *bucket) {
     const struct object_version *version = bucket_find(bucket, request->key);
-    struct buffer headers;
-    struct buffer document;
+    struct buffer headers = {0};
+    struct buffer document = {0};
     if (version == NULL) {
-        s3_refuse(world, request, 404, "NoSuchKey", "The specified key does not exist.");
+        aws_request_fail(world, request, 404, "NoSuchKey", "The specified key does not exist.");
         return;
     }
-    buffer_init(&headers, 0);
-    buffer_init(&document, 0);
     s3_append_headers(version, &headers);
     buffer_append(&document, version->body, version->body_bytes);
     aws_request_reply_with(world, request, 200, "text/plain", headers.data, &document);
     buffer_finish(&headers);
-}
-
-/* The object as it was; it must outlive the write, which moves the versions. */
-static struct object_version s3_copy(const struct object_version *version) {
-    struct object_version copy = {0};
-    if (version != NULL) {
-        copy = *version;
-    }
-    return copy;
 }
 
 static void s3_put_object(struct world *world, struct aws_request *request, struct bucket *bucket) {
@@ -123,26 +101,24 @@ static void s3_put_object(struct world *world, struct aws_request *request, stru
         .if_none_match = s3_header(request, "if-none-match"),
     };
     struct aws_refusal refusal;
-    struct buffer headers;
-    const struct object_version before = s3_copy(bucket_find(bucket, request->key));
+    struct buffer headers = {0};
+    const struct object_version before = bucket_copy_newest(bucket, request->key);
     if (condition.if_none_match != NULL && !text_equal(condition.if_none_match, "*")) {
-        s3_refuse(world, request, 501, "NotImplemented",
-                  "A header you provided implies functionality that is not implemented");
+        aws_request_fail(world, request, 501, "NotImplemented",
+                         "A header you provided implies functionality that is not implemented");
         return;
     }
     if (!TEXT_COPY(version.encryption,
                    encryption != NULL ? encryption : bucket->default_encryption)) {
-        s3_refuse(world, request, 400, "InvalidArgument",
-                  "The encryption method specified is not supported");
+        aws_request_fail(world, request, 400, "InvalidArgument",
+                         "The encryption method specified is not supported");
         return;
     }
     if (!bucket_put(bucket, request->key, &version, &condition, &refusal)) {
         aws_request_refuse(world, request, &refusal);
         return;
     }
-    aws_request_log(world, request, "object",
-                    s3_describe(bucket, request->key, "api", before.body != NULL ? &before : NULL));
-    buffer_init(&headers, 0);
+    aws_request_log(world, request, "object", s3_describe(bucket, request->key, "api", &before));
     s3_append_headers(bucket_find(bucket, request->key), &headers);
     s3_reply_empty(world, request, 200, headers.data);
     buffer_finish(&headers);
@@ -150,7 +126,7 @@ static void s3_put_object(struct world *world, struct aws_request *request, stru
 
 static void s3_delete_object(struct world *world, struct aws_request *request,
                              struct bucket *bucket) {
-    const struct object_version before = s3_copy(bucket_find(bucket, request->key));
+    const struct object_version before = bucket_copy_newest(bucket, request->key);
     if (before.body != NULL) {
         bucket_delete(bucket, request->key, clock_wall_ms(&world->clock));
         aws_request_log(world, request, "object",
@@ -178,8 +154,8 @@ static void s3_execute_on_object(struct world *world, struct aws_request *reques
         const char *method, *action;
         void (*execute)(struct world *world, struct aws_request *request, struct bucket *bucket);
     } operations[] = {
-        {"GET", "s3:GetObject", NULL},
-        {"HEAD", "s3:GetObject", NULL},
+        {"GET", "s3:GetObject", s3_get_object},
+        {"HEAD", "s3:GetObject", s3_get_object},
         {"PUT", "s3:PutObject", s3_put_object},
         {"DELETE", "s3:DeleteObject", s3_delete_object},
     };
@@ -188,51 +164,45 @@ static void s3_execute_on_object(struct world *world, struct aws_request *reques
             continue;
         }
         if (s3_is_denied(request, bucket, operations[i].action)) {
-            s3_refuse(world, request, 403, "AccessDenied", "Access Denied");
-        } else if (operations[i].execute == NULL) {
-            s3_get_object(world, request, bucket);
+            aws_request_fail(world, request, 403, "AccessDenied", "Access Denied");
         } else {
             operations[i].execute(world, request, bucket);
         }
         return;
     }
-    s3_refuse(world, request, 405, "MethodNotAllowed",
-              "The specified method is not allowed against this resource.");
+    aws_request_fail(world, request, 405, "MethodNotAllowed",
+                     "The specified method is not allowed against this resource.");
 }
 
 /* --- buckets --- */
 
-struct s3_creation {
-    char region[OBJECT_REGION_MAX + 1];
-};
-
 static bool s3_on_creation(void *context, const char *path, const char *text,
                            struct aws_refusal *refusal) {
-    struct s3_creation *creation = context;
-    return (text_equal(path, "LocationConstraint") && TEXT_COPY(creation->region, text)) ||
+    char *region = context;
+    return (text_equal(path, "LocationConstraint") &&
+            text_copy(region, OBJECT_REGION_MAX + 1, text)) ||
            aws_refuse(refusal, 400, "InvalidLocationConstraint",
                       "The specified location-constraint is not valid");
 }
 
 static void s3_create_bucket(struct world *world, struct aws_request *request) {
     const struct http_request *http = &request->exchange->request;
-    struct s3_creation creation = {S3_FIRST_REGION};
+    char region[OBJECT_REGION_MAX + 1] = S3_FIRST_REGION;
     char location[sizeof(request->bucket) + 32];
     struct aws_refusal refusal;
     if (http->body_bytes > 0 && !xml_read(http->body, http->body_bytes, "CreateBucketConfiguration",
-                                          s3_on_creation, &creation, &refusal)) {
+                                          s3_on_creation, region, &refusal)) {
         aws_request_refuse(world, request, &refusal);
         return;
     }
-    if (!text_equal(creation.region, request->region)) {
-        (void)aws_refuse(&refusal, 400, "IllegalLocationConstraintException",
+    if (!text_equal(region, request->region)) {
+        aws_request_fail(world, request, 400, "IllegalLocationConstraintException",
                          "The %s location constraint is incompatible for the region specific "
                          "endpoint this request was sent to.",
-                         http->body_bytes > 0 ? creation.region : "unspecified");
-        aws_request_refuse(world, request, &refusal);
+                         http->body_bytes > 0 ? region : "unspecified");
         return;
     }
-    if (!object_store_add(&world->store, request->bucket, creation.region, &refusal)) {
+    if (!object_store_add(&world->store, request->bucket, region, &refusal)) {
         aws_request_refuse(world, request, &refusal);
         return;
     }
@@ -261,9 +231,10 @@ static void s3_put_policy(struct world *world, struct aws_request *request, stru
     }
     if (bucket->blocks_policy && bucket_policy_is_public(policy)) {
         json_decref(policy);
-        s3_refuse(world, request, 403, "AccessDenied",
-                  "User is not authorized to perform: s3:PutBucketPolicy because public policies "
-                  "are blocked by the BlockPublicPolicy block public access setting.");
+        aws_request_fail(
+            world, request, 403, "AccessDenied",
+            "User is not authorized to perform: s3:PutBucketPolicy because public policies "
+            "are blocked by the BlockPublicPolicy block public access setting.");
         return;
     }
     json_decref(bucket->policy);
@@ -273,7 +244,8 @@ static void s3_put_policy(struct world *world, struct aws_request *request, stru
 
 static void s3_get_policy(struct world *world, struct aws_request *request, struct bucket *bucket) {
     if (bucket->policy == NULL) {
-        s3_refuse(world, request, 404, "NoSuchBucketPolicy", "The bucket policy does not exist");
+        aws_request_fail(world, request, 404, "NoSuchBucketPolicy",
+                         "The bucket policy does not exist");
         return;
     }
     char *text = json_dumps(bucket->policy, JSON_COMPACT);
@@ -317,8 +289,7 @@ static void s3_put_block(struct world *world, struct aws_request *request, struc
 }
 
 static void s3_get_block(struct world *world, struct aws_request *request, struct bucket *bucket) {
-    struct buffer document;
-    buffer_init(&document, 0);
+    struct buffer document = {0};
     buffer_append_text(&document, XML_DECLARATION
                        "<PublicAccessBlockConfiguration xmlns=\"" S3_NAMESPACE "\">");
     xml_write_bool(&document, "BlockPublicAcls", true);
@@ -360,23 +331,22 @@ static void s3_execute_on_bucket(struct world *world, struct aws_request *reques
             return;
         }
     }
-    s3_refuse(world, request, 501, "NotImplemented",
-              "The world doesn't have this operation of S3.");
+    aws_request_fail(world, request, 501, "NotImplemented",
+                     "The world doesn't have this operation of S3.");
 }
 
 void s3_execute(struct world *world, struct aws_request *request) {
     struct bucket *bucket = object_store_find(&world->store, request->bucket);
-    struct aws_refusal refusal;
     if (s3_is_method(request, "PUT") && request->key[0] == '\0' && request->parameters.count == 0) {
         s3_create_bucket(world, request);
     } else if (bucket == NULL) {
-        s3_refuse(world, request, 404, "NoSuchBucket", "The specified bucket does not exist");
+        aws_request_fail(world, request, 404, "NoSuchBucket",
+                         "The specified bucket does not exist");
     } else if (!text_equal(bucket->region, request->region)) {
-        (void)aws_refuse(&refusal, 400, "AuthorizationHeaderMalformed",
+        aws_request_fail(world, request, 400, "AuthorizationHeaderMalformed",
                          "The authorization header is malformed; the region '%s' is wrong; "
                          "expecting '%s'",
                          request->region, bucket->region);
-        aws_request_refuse(world, request, &refusal);
     } else if (request->key[0] != '\0') {
         s3_execute_on_object(world, request, bucket);
     } else {

@@ -42,10 +42,8 @@ static enum error_code s3_server_edit(struct world *world, struct bucket *bucket
     const json_t *text = json_object_get(body, "text");
     const json_t *back = json_object_get(body, "restore");
     const uint64_t wall_ms = clock_wall_ms(&world->clock);
-    struct object_version before = {0};
-    if (bucket_find(bucket, key) != NULL) {
-        before = *bucket_find(bucket, key);
-    }
+    const struct object_version before = bucket_copy_newest(bucket, key);
+
     if (json_is_string(text)) {
         const struct object_condition none = {0};
         struct object_version version = {
@@ -65,8 +63,7 @@ static enum error_code s3_server_edit(struct world *world, struct bucket *bucket
     } else if (!bucket_restore(bucket, key, (size_t)json_integer_value(back), wall_ms)) {
         return error_set(error, ERROR_NOT_FOUND, "there is no such version");
     }
-    ledger_write(world->ledger,
-                 s3_describe(bucket, key, "hand", before.body != NULL ? &before : NULL));
+    ledger_write(world->ledger, s3_describe(bucket, key, "hand", &before));
     return ERROR_OK;
 }
 

@@ -252,8 +252,7 @@ static bool sigv4_append_query(const char *query, struct buffer *out) {
     }
     char **pairs = alloc_zeroed(parameters.count, sizeof(char *));
     for (size_t i = 0; i < parameters.count; i++) {
-        struct buffer pair;
-        buffer_init(&pair, 0);
+        struct buffer pair = {0};
         uri_encode(parameters.items[i].name, false, &pair);
         /* Sorts below every character of a longer name, as sorting by (name, value) would. */
         buffer_append(&pair, "\1", 1);
@@ -370,9 +369,8 @@ static bool sigv4_check_signature(const struct http_request *request,
                                   const struct sigv4_authorization *authorization,
                                   const struct credential *credential, const char *date,
                                   struct aws_refusal *refusal) {
-    struct buffer canonical;
+    struct buffer canonical = {0};
     char signature[SIGV4_HEX_SIZE];
-    buffer_init(&canonical, 0);
     bool same = sigv4_canonical_request(request, authorization, &canonical);
     if (same) {
         sigv4_sign(authorization, credential->secret, date, &canonical, signature);

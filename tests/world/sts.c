@@ -4,20 +4,13 @@
 
 #include "aws_api.h"
 #include "base/text.h"
-#include "xml_write.h"
+#include "xml.h"
 
 #define STS_VERSION "2011-06-15"
 #define STS_DURATION_MIN_S 900
 #define STS_DURATION_MAX_S 43200
 #define STS_DURATION_DEFAULT_S 3600
 #define STS_SESSION_NAME_MAX 64
-
-static void sts_refuse(struct world *world, struct aws_request *request, int status,
-                       const char *code, const char *format, const char *text) {
-    struct aws_refusal refusal;
-    (void)aws_refuse(&refusal, status, code, format, text);
-    aws_request_refuse(world, request, &refusal);
-}
 
 static const char *sts_parameter(const struct aws_request *request, const char *name) {
     const char *value = uri_parameters_get(&request->parameters, name);
@@ -26,8 +19,7 @@ static const char *sts_parameter(const struct aws_request *request, const char *
 
 static void sts_reply(struct world *world, struct aws_request *request, const char *action,
                       const char *result) {
-    struct buffer document;
-    buffer_init(&document, 0);
+    struct buffer document = {0};
     buffer_append_format(&document,
                          XML_DECLARATION "<%sResponse xmlns=\"" AWS_NAMESPACE_STS "\"><%sResult>%s"
                                          "</%sResult><ResponseMetadata>",
@@ -100,26 +92,24 @@ static void sts_assume(struct world *world, struct aws_request *request, const c
     const char *duration = uri_parameters_get(&request->parameters, "DurationSeconds");
     char session_arn[CREDENTIAL_ARN_SIZE];
     uint64_t duration_s = STS_DURATION_DEFAULT_S;
-    struct buffer result;
+    struct buffer result = {0};
 
     if (strlen(session) < 2 || strlen(session) > STS_SESSION_NAME_MAX ||
         !sts_session_arn(role_arn, session, session_arn)) {
-        sts_refuse(world, request, 400, "ValidationError", "%s",
-                   "RoleArn or RoleSessionName failed to satisfy its constraint");
+        aws_request_fail(world, request, 400, "ValidationError",
+                         "RoleArn or RoleSessionName failed to satisfy its constraint");
         return;
     }
     if (duration != NULL &&
         !text_to_u64(duration, STS_DURATION_MIN_S, STS_DURATION_MAX_S, &duration_s)) {
-        sts_refuse(world, request, 400, "ValidationError", "%s",
-                   "DurationSeconds must be between 900 and 43200");
+        aws_request_fail(world, request, 400, "ValidationError",
+                         "DurationSeconds must be between 900 and 43200");
         return;
     }
     if (!sts_is_role_allowed(world, role_arn, sts_parameter(request, "ExternalId"))) {
-        char message[AWS_REFUSAL_MESSAGE_SIZE];
-        (void)snprintf(message, sizeof(message),
-                       "User: %.600s is not authorized to perform: sts:%s on resource: %.600s",
-                       request->caller_arn, action, role_arn);
-        sts_refuse(world, request, 403, "AccessDenied", "%s", message);
+        aws_request_fail(world, request, 403, "AccessDenied",
+                         "User: %.600s is not authorized to perform: sts:%s on resource: %.600s",
+                         request->caller_arn, action, role_arn);
         return;
     }
     if (world->options->session_seconds != 0) {
@@ -127,7 +117,6 @@ static void sts_assume(struct world *world, struct aws_request *request, const c
     }
     const struct credential *credential = credentials_issue(
         &world->credentials, session_arn, clock_wall_ms(&world->clock) + duration_s * 1000);
-    buffer_init(&result, 0);
     sts_write_credential(&result, credential, session);
     sts_reply(world, request, action, result.data);
     buffer_finish(&result);
@@ -137,17 +126,16 @@ static void sts_assume_with_web_identity(struct world *world, struct aws_request
     const char *token = sts_parameter(request, "WebIdentityToken");
     const char *expected = world->options->web_identity_token;
     if (token[0] == '\0' || (expected != NULL && !text_equal(token, expected))) {
-        sts_refuse(world, request, 400, "InvalidIdentityToken", "%s",
-                   "The web identity token that was passed could not be validated");
+        aws_request_fail(world, request, 400, "InvalidIdentityToken",
+                         "The web identity token that was passed could not be validated");
         return;
     }
     sts_assume(world, request, "AssumeRoleWithWebIdentity");
 }
 
 static void sts_get_caller(struct world *world, struct aws_request *request) {
-    struct buffer result;
+    struct buffer result = {0};
     const char *account = strstr(request->caller_arn, "::");
-    buffer_init(&result, 0);
     xml_write_element(&result, "Arn", request->caller_arn);
     buffer_append_text(&result, "<UserId>AIDAWORLDWORLDWORLD12</UserId><Account>");
     buffer_append_format(&result, "%.12s</Account>", account != NULL ? account + 2 : "");
@@ -158,8 +146,8 @@ static void sts_get_caller(struct world *world, struct aws_request *request) {
 void sts_execute(struct world *world, struct aws_request *request) {
     const char *action = sts_parameter(request, "Action");
     if (!text_equal(sts_parameter(request, "Version"), STS_VERSION)) {
-        sts_refuse(world, request, 400, "InvalidAction", "%s",
-                   "Could not find the operation for this version");
+        aws_request_fail(world, request, 400, "InvalidAction",
+                         "Could not find the operation for this version");
     } else if (text_equal(action, "AssumeRole")) {
         sts_assume(world, request, "AssumeRole");
     } else if (text_equal(action, "AssumeRoleWithWebIdentity")) {
@@ -167,9 +155,7 @@ void sts_execute(struct world *world, struct aws_request *request) {
     } else if (text_equal(action, "GetCallerIdentity")) {
         sts_get_caller(world, request);
     } else {
-        char name[64];
-        (void)snprintf(name, sizeof(name), "%s", action);
-        sts_refuse(world, request, 400, "InvalidAction",
-                   "Could not find operation %s for version " STS_VERSION, name);
+        aws_request_fail(world, request, 400, "InvalidAction",
+                         "Could not find operation %.63s for version " STS_VERSION, action);
     }
 }

@@ -18,16 +18,6 @@ void uri_encode(const char *text, bool keep_slash, struct buffer *out) {
     }
 }
 
-static int uri_hex_digit(char c) {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 char *uri_decode(const char *text, size_t size_bytes, bool plus_is_space) {
     char *decoded = alloc_zeroed(size_bytes + 1, 1);
     size_t length = 0;
@@ -36,13 +26,16 @@ char *uri_decode(const char *text, size_t size_bytes, bool plus_is_space) {
         if (c == '+' && plus_is_space) {
             c = ' ';
         } else if (c == '%') {
-            int high = i + 2 < size_bytes ? uri_hex_digit(text[i + 1]) : -1;
-            int low = i + 2 < size_bytes ? uri_hex_digit(text[i + 2]) : -1;
-            if (high < 0 || low < 0 || high + low == 0) {
+            char hex[3] = "";
+            if (i + 2 < size_bytes) {
+                memcpy(hex, text + i + 1, 2);
+            }
+            if (isxdigit((unsigned char)hex[0]) == 0 || isxdigit((unsigned char)hex[1]) == 0 ||
+                text_equal(hex, "00")) {
                 free(decoded);
                 return NULL;
             }
-            c = (char)(high * 16 + low);
+            c = (char)strtoul(hex, NULL, 16);
             i += 2;
         }
         decoded[length++] = c;

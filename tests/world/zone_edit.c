@@ -1,7 +1,6 @@
 #include "zone_edit.h"
 
 #include "alloc.h"
-#include "base/text.h"
 #include "record_json.h"
 
 static enum error_code zone_edit_add_set(const json_t *json, struct change_batch *batch,

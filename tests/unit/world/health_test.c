@@ -180,9 +180,8 @@ TEST(test_settings) {
     };
     struct health_creation creation;
     struct aws_refusal refusal;
-    struct buffer out;
+    struct buffer out = {0};
     assert_true(health_parse_creation(body, strlen(body), &creation, &refusal));
-    buffer_init(&out, 0);
     health_render_config(&out, &creation.config);
     assert_string_equal(
         out.data, "<HealthCheckConfig><Port>443</Port><Type>HTTPS</Type>" HOST

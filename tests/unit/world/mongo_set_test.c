@@ -1,7 +1,6 @@
 /* The replica set's promises under random faults, on virtual time: one primary a term, nothing lost
  * that was acknowledged with w:majority, the same history from the same seed. And w:1 does lose. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"
@@ -153,7 +152,11 @@ static bson_t *configure(struct world *world, const char *command, int64_t versi
     return config;
 }
 
-static void begin(struct world *world, enum mongo_release release, size_t members, uint64_t seed) {
+/* Returns a set that has elected a primary. There is only one world: the next call replaces it. */
+static struct world *begin(enum mongo_release release, size_t members, uint64_t seed) {
+    static struct world only;
+    struct world *world = &only;
+
     *world = (struct world){.seed = seed, .members = members, .release = release};
     const struct mongo_set_options options = {
         .release = release,
@@ -175,6 +178,7 @@ static void begin(struct world *world, enum mongo_release release, size_t member
     ask(world, 0, 1, "admin", configure(world, "replSetInitiate", 1));
     run(world, 20000);
     assert_true(world->elections > 0);
+    return world;
 }
 
 static void write_some(struct world *world, size_t process, bool majority) {
@@ -245,16 +249,10 @@ static void disturb(struct world *world) {
         break;
     case 7:
     case 8:
-        for (size_t i = 0; i < world->members; i++) {
-            mongo_set_cut(world->set, one, i, false);
-            mongo_set_cut(world->set, i, one, false);
-        }
+        cut_off(world, one, false);
         break;
     case 9:
-        for (size_t i = 0; i < world->members; i++) {
-            mongo_set_cut(world->set, one, i, i != one);
-            mongo_set_cut(world->set, i, one, i != one);
-        }
+        cut_off(world, one, true);
         break;
     case 10:
         ask(world, one, 1, "admin", BCON_NEW("replSetStepUp", BCON_INT32(1)));
@@ -316,10 +314,9 @@ static void check_end(const struct world *world) {
     assert_int_equal(writable, 1);
 }
 
-/* What was said in the world of this seed. */
-static uint64_t live(enum mongo_release release, size_t members, uint64_t seed,
-                     struct world *world) {
-    begin(world, release, members, seed);
+/* Runs the world of this seed to its end, and returns it. */
+static const struct world *live(enum mongo_release release, size_t members, uint64_t seed) {
+    struct world *world = begin(release, members, seed);
     while (mongo_set_now_ms(world->set) < WORLD_MS) {
         if (draw(world, 8) == 0) {
             disturb(world);
@@ -330,24 +327,21 @@ static uint64_t live(enum mongo_release release, size_t members, uint64_t seed,
     calm(world);
     check_end(world);
     mongo_set_destroy(world->set);
-    return world->trace;
+    return world;
 }
 
 static void live_many(enum mongo_release release, size_t members) {
-    struct world *world = malloc(sizeof(*world));
     unsigned elections = 0;
     unsigned acknowledged = 0;
-    assert_non_null(world);
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         seed_of_failure = seed;
-        (void)live(release, members, seed * SEED_STEP, world);
+        const struct world *world = live(release, members, seed * SEED_STEP);
         elections += world->elections;
         acknowledged += world->acknowledged_count;
     }
     /* The worlds were worth living in. */
     assert_true(elections > 2 * SEEDS);
     assert_true(acknowledged > 25 * SEEDS);
-    free(world);
 }
 
 static int tell_seed(void **state) {
@@ -375,21 +369,15 @@ TEST(test_five_members_of_44, NULL, tell_seed) {
 /* A new primary that caught up for ever with another history; votes of one term that were counted
  * in the next. */
 TEST(test_worlds_that_were_broken_once) {
-    struct world *world = malloc(sizeof(*world));
-    assert_non_null(world);
-    (void)live(MONGO_RELEASE_4_4, 3, 158ULL * SEED_STEP, world);
-    (void)live(MONGO_RELEASE_3_6, 3, 277ULL * SEED_STEP, world);
-    (void)live(MONGO_RELEASE_3_6, 5, 163ULL * SEED_STEP, world);
-    free(world);
+    (void)live(MONGO_RELEASE_4_4, 3, 158ULL * SEED_STEP);
+    (void)live(MONGO_RELEASE_3_6, 3, 277ULL * SEED_STEP);
+    (void)live(MONGO_RELEASE_3_6, 5, 163ULL * SEED_STEP);
 }
 
 TEST(test_a_seed_is_a_history) {
-    struct world *world = malloc(sizeof(*world));
-    assert_non_null(world);
-    uint64_t one = live(MONGO_RELEASE_4_4, 3, 7, world);
-    assert_true(one == live(MONGO_RELEASE_4_4, 3, 7, world));
-    assert_true(one != live(MONGO_RELEASE_4_4, 3, 8, world));
-    free(world);
+    uint64_t one = live(MONGO_RELEASE_4_4, 3, 7)->trace;
+    assert_true(one == live(MONGO_RELEASE_4_4, 3, 7)->trace);
+    assert_true(one != live(MONGO_RELEASE_4_4, 3, 8)->trace);
 }
 
 static size_t writable_process(const struct world *world) {
@@ -412,9 +400,7 @@ static void insert(struct world *world, size_t process, const char *id) {
 }
 
 static void see_a_lonely_write(enum mongo_release release) {
-    struct world *world = malloc(sizeof(*world));
-    assert_non_null(world);
-    begin(world, release, 3, 5);
+    struct world *world = begin(release, 3, 5);
     size_t primary = writable_process(world);
     insert(world, primary, "shared");
     assert_true(finds(world, primary, "shared", "majority"));
@@ -424,7 +410,6 @@ static void see_a_lonely_write(enum mongo_release release) {
     assert_false(finds(world, primary, "lonely", "majority"));
     assert_true(finds(world, primary, "shared", "majority"));
     mongo_set_destroy(world->set);
-    free(world);
 }
 
 TEST(test_a_read_of_a_majority_sees_no_lonely_write) {
@@ -444,9 +429,7 @@ static void assert_counts(struct world *world, size_t process, int64_t inserts, 
 
 /* Statements of clients: nothing that comes by replication, and from the start of the process. */
 TEST(test_a_server_counts_writes) {
-    struct world *world = malloc(sizeof(*world));
-    assert_non_null(world);
-    begin(world, MONGO_RELEASE_4_4, 3, 5);
+    struct world *world = begin(MONGO_RELEASE_4_4, 3, 5);
     size_t primary = writable_process(world);
     size_t other = (primary + 1) % 3;
     assert_counts(world, primary, 0, 0, 0);
@@ -468,19 +451,13 @@ TEST(test_a_server_counts_writes) {
     run(world, 20000);
     assert_counts(world, primary, 0, 0, 0);
     mongo_set_destroy(world->set);
-    free(world);
 }
 
 TEST(test_w1_of_a_cut_off_primary_is_lost) {
-    struct world *world = malloc(sizeof(*world));
     struct mongo_view view;
-    assert_non_null(world);
-    begin(world, MONGO_RELEASE_3_6, 3, 5);
+    struct world *world = begin(MONGO_RELEASE_3_6, 3, 5);
     size_t old = writable_process(world);
-    for (size_t i = 0; i < 3; i++) {
-        mongo_set_cut(world->set, old, i, i != old);
-        mongo_set_cut(world->set, i, old, i != old);
-    }
+    cut_off(world, old, true);
     run(world, 100);
     write_some(world, old, false);
     run(world, 40000);
@@ -492,14 +469,11 @@ TEST(test_w1_of_a_cut_off_primary_is_lost) {
     assert_false(holds(world, old, 0));
     assert_false(holds(world, writable_process(world), 0));
     mongo_set_destroy(world->set);
-    free(world);
 }
 
 /* Nobody answers it, and then it may stand no more: that mustn't keep it from standing later. */
 static void check_candidacy_ends_with_its_config(enum mongo_release release) {
-    struct world *world = malloc(sizeof(*world));
-    assert_non_null(world);
-    begin(world, release, 3, 7);
+    struct world *world = begin(release, 3, 7);
     size_t primary = writable_process(world);
     size_t one = (primary + 1) % 3;
     for (size_t i = 0; i < 3; i++) {
@@ -518,7 +492,6 @@ static void check_candidacy_ends_with_its_config(enum mongo_release release) {
     run(world, 4000);
     assert_int_equal(writable_process(world), one);
     mongo_set_destroy(world->set);
-    free(world);
 }
 
 TEST(test_a_candidacy_ends_with_its_config) {

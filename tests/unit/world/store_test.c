@@ -1,5 +1,4 @@
 /* S3's objects: conditions are judged at the write; who reads without credentials. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "world_kit.h"

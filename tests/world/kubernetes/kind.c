@@ -1,5 +1,4 @@
 #include <stdio.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "kubernetes/private.h"

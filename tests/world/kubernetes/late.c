@@ -1,5 +1,4 @@
 /* Requests that go astray: the API's side of what a client calls "unknown". */
-#include <stdio.h>
 
 #include "alloc.h"
 #include "base/text.h"

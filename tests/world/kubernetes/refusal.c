@@ -56,10 +56,9 @@ static void refusal_list_fields(struct cluster_refusal *refusal) {
     const json_t *causes = json_object_get(refusal->details, "causes");
     const char *group = refusal_detail(refusal, "group");
     const bool several = json_array_size(causes) > 1;
-    struct buffer text;
+    struct buffer text = {0};
     size_t i = 0;
     json_t *cause = NULL;
-    buffer_init(&text, 0);
     buffer_append_format(&text, "%s%s%s \"%s\" is invalid: %s", refusal_detail(refusal, "kind"),
                          group[0] != '\0' ? "." : "", group, refusal_detail(refusal, "name"),
                          several ? "[" : "");

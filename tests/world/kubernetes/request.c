@@ -140,14 +140,13 @@ static json_t *call_scale_of(const json_t *object) {
                                        "creationTimestamp"};
     const json_t *labels =
         json_object_get(cluster_member(object, "spec", "selector"), "matchLabels");
-    struct buffer selector;
+    struct buffer selector = {0};
     json_t *metadata = json_object();
     const char *key = NULL;
     json_t *value = NULL;
     for (size_t i = 0; i < ARRAY_LENGTH(kept); i++) {
         (void)json_object_set(metadata, kept[i], cluster_member(object, "metadata", kept[i]));
     }
-    buffer_init(&selector, 0);
     json_object_foreach((json_t *)labels, key, value) {
         buffer_append_format(&selector, "%s%s=%s", selector.size_bytes > 0 ? "," : "", key,
                              json_string_value(value));

@@ -112,11 +112,6 @@ static void client_strike(struct mongo_process *process, struct mongo_call *call
     }
 }
 
-static const char *client_command_name(const bson_t *command) {
-    bson_iter_t iter;
-    return bson_iter_init(&iter, command) && bson_iter_next(&iter) ? bson_iter_key(&iter) : "";
-}
-
 void mongo_set_request(struct mongo_set *set, const struct mongo_request *request) {
     struct mongo_connection *connection = mongo_connection_find(set, request->connection);
     uint64_t delay_ms = 0;
@@ -143,7 +138,7 @@ void mongo_set_request(struct mongo_set *set, const struct mongo_request *reques
         .silent = request->no_reply,
         .received_ms = set->now_ms,
     };
-    call->name = client_command_name(call->command);
+    call->name = mongo_command_name(call->command);
     client_strike(process, call, &delay_ms, &lost);
     if (lost) {
         mongo_call_hang_up(call);

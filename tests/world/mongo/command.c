@@ -4,6 +4,7 @@
 
 #include "alloc.h"
 #include "base/text.h"
+#include "document.h"
 #include "private.h"
 
 static const struct command_row {
@@ -15,7 +16,7 @@ static const struct command_row {
     {"hello", mongo_command_hello, false, true},
     {"isMaster", mongo_command_hello, false, false},
     {"ismaster", mongo_command_hello, false, false},
-    {"ping", mongo_command_ping, false, false},
+    {"ping", mongo_call_done, false, false},
     {"buildInfo", mongo_command_build_info, false, false},
     {"buildinfo", mongo_command_build_info, false, false},
     {"serverStatus", mongo_command_server_status, false, false},
@@ -45,8 +46,8 @@ static const struct command_row {
     {"count", mongo_command_count, false, false},
     {"aggregate", mongo_command_count, false, false},
     {"getMore", mongo_command_get_more, false, false},
-    {"killCursors", mongo_command_ping, false, false},
-    {"endSessions", mongo_command_ping, false, false},
+    {"killCursors", mongo_call_done, false, false},
+    {"endSessions", mongo_call_done, false, false},
     {"listCollections", mongo_command_list_collections, false, false},
     {"listDatabases", mongo_command_list_databases, true, false},
 };
@@ -100,13 +101,14 @@ const char *mongo_code_name(enum mongo_release release, int code) {
 
 /* --- reading a request --- */
 
-bool mongo_call_find(const struct mongo_call *call, const char *key, bson_iter_t *ret_iter) {
-    return bson_iter_init_find(ret_iter, call->command, key);
+const char *mongo_command_name(const bson_t *command) {
+    bson_iter_t iter;
+
+    return bson_iter_init(&iter, command) && bson_iter_next(&iter) ? bson_iter_key(&iter) : "";
 }
 
-bool mongo_call_flag(const struct mongo_call *call, const char *key) {
-    bson_iter_t iter;
-    return mongo_call_find(call, key, &iter) && bson_iter_as_bool(&iter);
+bool mongo_call_find(const struct mongo_call *call, const char *key, bson_iter_t *ret_iter) {
+    return bson_iter_init_find(ret_iter, call->command, key);
 }
 
 double mongo_call_number(const struct mongo_call *call, const char *key, double otherwise) {
@@ -114,8 +116,7 @@ double mongo_call_number(const struct mongo_call *call, const char *key, double 
     if (!mongo_call_find(call, key, &iter) || !BSON_ITER_HOLDS_NUMBER(&iter)) {
         return otherwise;
     }
-    return BSON_ITER_HOLDS_DOUBLE(&iter) ? bson_iter_double(&iter)
-                                         : (double)bson_iter_as_int64(&iter);
+    return mongo_document_number(&iter);
 }
 
 uint64_t mongo_call_limit_ms(const struct mongo_call *call) {
@@ -207,6 +208,12 @@ void mongo_call_ok(struct mongo_call *call, bson_t *reply) {
     mongo_call_free(call);
 }
 
+void mongo_call_done(struct mongo_call *call) {
+    bson_t reply = BSON_INITIALIZER;
+
+    mongo_call_ok(call, &reply);
+}
+
 static bool command_is_not_primary(int code) {
     return code == CODE_NOT_PRIMARY || code == CODE_NOT_PRIMARY_NO_SECONDARY_OK ||
            code == CODE_NOT_PRIMARY_OR_SECONDARY || code == CODE_INTERRUPTED ||
@@ -227,12 +234,8 @@ void mongo_call_append_label(const struct mongo_call *call, int code, bson_t *re
 
 void mongo_call_fail_with(struct mongo_call *call, bson_t *reply, int code, const char *message) {
     const struct mongo_process *process = call->process;
-    bson_t version;
-    if (mongo_is_44(process) && command_is_not_primary(code)) {
-        BSON_APPEND_DOCUMENT_BEGIN(reply, "topologyVersion", &version);
-        BSON_APPEND_OID(&version, "processId", &process->process_id);
-        BSON_APPEND_INT64(&version, "counter", (int64_t)process->topology_counter);
-        bson_append_document_end(reply, &version);
+    if (command_is_not_primary(code)) {
+        mongo_append_topology(process, reply);
     }
     if (!mongo_is_44(process) && code == CODE_NOT_INITIALIZED) {
         BSON_APPEND_UTF8(reply, "info", "run rs.initiate(...) if not yet done for the set");
@@ -269,9 +272,7 @@ static const struct command_row *command_find(const struct mongo_call *call) {
 }
 
 void mongo_command_run(struct mongo_call *call) {
-    bson_iter_t iter;
-    call->name =
-        bson_iter_init(&iter, call->command) && bson_iter_next(&iter) ? bson_iter_key(&iter) : "";
+    call->name = mongo_command_name(call->command);
     struct mongo_connection *connection = mongo_connection_find(call->set, call->connection);
     const struct command_row *row = command_find(call);
     if (connection != NULL && (row == NULL || row->handle != mongo_command_hello)) {

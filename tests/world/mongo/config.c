@@ -6,6 +6,7 @@
 
 #include "alloc.h"
 #include "base/text.h"
+#include "document.h"
 
 #define CODE_INVALID_CONFIG 93
 #define CODE_INCOMPATIBLE 103
@@ -14,13 +15,13 @@
 #define DELAY_MAX_S (3600LL * 24 * 366)
 #define PORT_SUFFIX ":27017"
 
-int mongo_problem_set(struct mongo_problem *problem, int code, const char *format, ...) {
+bool mongo_problem_set(struct mongo_problem *problem, int code, const char *format, ...) {
     va_list arguments;
     problem->code = code;
     va_start(arguments, format);
     (void)vsnprintf(problem->message, sizeof(problem->message), format, arguments);
     va_end(arguments);
-    return code;
+    return false;
 }
 
 static bool config_number(const bson_iter_t *iter, double *ret_number) {
@@ -31,17 +32,15 @@ static bool config_number(const bson_iter_t *iter, double *ret_number) {
     if (!BSON_ITER_HOLDS_NUMBER(iter)) {
         return false;
     }
-    *ret_number =
-        BSON_ITER_HOLDS_DOUBLE(iter) ? bson_iter_double(iter) : (double)bson_iter_as_int64(iter);
+    *ret_number = mongo_document_number(iter);
     return true;
 }
 
 static bool config_bad_field(struct mongo_problem *problem, const bson_iter_t *iter,
                              const char *where) {
-    (void)mongo_problem_set(problem, CODE_INVALID_CONFIG,
-                            "field %.60s in %s is unknown or of a wrong type", bson_iter_key(iter),
-                            where);
-    return false;
+    return mongo_problem_set(problem, CODE_INVALID_CONFIG,
+                             "field %.60s in %s is unknown or of a wrong type", bson_iter_key(iter),
+                             where);
 }
 
 /* --- reading --- */
@@ -57,15 +56,14 @@ static bool config_parse_host(bson_iter_t *iter, struct mongo_config_member *mem
 }
 
 static bool config_parse_tags(const bson_iter_t *iter, struct mongo_config_member *member) {
-    const uint8_t *data = NULL;
-    uint32_t size = 0;
-    if (!BSON_ITER_HOLDS_DOCUMENT(iter)) {
+    bson_t tags;
+
+    if (!BSON_ITER_HOLDS_DOCUMENT(iter) || !mongo_document_of(iter, &tags)) {
         return false;
     }
-    bson_iter_document(iter, &size, &data);
     bson_destroy(member->tags);
-    member->tags = bson_new_from_data(data, size);
-    return member->tags != NULL;
+    member->tags = bson_copy(&tags);
+    return true;
 }
 
 static const char *config_delay_key(enum mongo_release release) {
@@ -127,8 +125,7 @@ static bool config_parse_member(const bson_iter_t *iter, struct mongo_config *co
         member->priority = 0;
     }
     if (member->id < 0 || member->host[0] == '\0') {
-        (void)mongo_problem_set(problem, CODE_INVALID_CONFIG, "a member needs _id and host");
-        return false;
+        return mongo_problem_set(problem, CODE_INVALID_CONFIG, "a member needs _id and host");
     }
     return true;
 }
@@ -238,8 +235,7 @@ struct mongo_config *mongo_config_parse(const bson_t *document, enum mongo_relea
         good = config_parse_field(&iter, release, config, problem);
     }
     if (good && (config->version == INT64_MIN || config->name[0] == '\0')) {
-        (void)mongo_problem_set(problem, CODE_INVALID_CONFIG, "_id or version is missing");
-        good = false;
+        good = mongo_problem_set(problem, CODE_INVALID_CONFIG, "_id or version is missing");
     }
     if (!good) {
         mongo_config_unref(config);
@@ -297,18 +293,13 @@ static bool config_check_member(const struct mongo_config_member *member,
     } else if (!member->build_indexes && member->priority != 0) {
         wrong = "priority must be 0 when buildIndexes=false";
     }
-    if (wrong != NULL) {
-        (void)mongo_problem_set(problem, CODE_INCOMPATIBLE, "%s (member %d)", wrong, member->id);
-    }
-    return wrong == NULL;
-}
-
-static bool config_is_local(const char *host) {
-    return text_starts_with(host, "localhost:");
+    return wrong == NULL ||
+           mongo_problem_set(problem, CODE_INCOMPATIBLE, "%s (member %d)", wrong, member->id);
 }
 
 static bool config_is_loopback(const char *host) {
-    return config_is_local(host) || text_starts_with(host, "127.") || text_starts_with(host, "::1");
+    return text_starts_with(host, "localhost:") || text_starts_with(host, "127.") ||
+           text_starts_with(host, "::1");
 }
 
 static bool config_check_pairs(const struct mongo_config *config, struct mongo_problem *problem) {
@@ -318,16 +309,14 @@ static bool config_check_pairs(const struct mongo_config *config, struct mongo_p
         for (size_t j = 0; j < i; j++) {
             if (config->members[i].id == config->members[j].id ||
                 text_equal(config->members[i].host, config->members[j].host)) {
-                (void)mongo_problem_set(problem, CODE_INCOMPATIBLE,
-                                        "members %zu and %zu have the same _id or host", j, i);
-                return false;
+                return mongo_problem_set(problem, CODE_INCOMPATIBLE,
+                                         "members %zu and %zu have the same _id or host", j, i);
             }
         }
     }
     if (loopback != 0 && loopback != config->member_count) {
-        (void)mongo_problem_set(problem, CODE_INCOMPATIBLE,
-                                "either all host names must be localhost, or none");
-        return false;
+        return mongo_problem_set(problem, CODE_INCOMPATIBLE,
+                                 "either all host names must be localhost, or none");
     }
     return true;
 }
@@ -355,8 +344,7 @@ bool mongo_config_check(const struct mongo_config *config, struct mongo_problem 
         wrong = "protocolVersion is 0 or 1";
     }
     if (wrong != NULL) {
-        (void)mongo_problem_set(problem, CODE_INCOMPATIBLE, "%s", wrong);
-        return false;
+        return mongo_problem_set(problem, CODE_INCOMPATIBLE, "%s", wrong);
     }
     return config_check_pairs(config, problem);
 }
@@ -387,30 +375,27 @@ bool mongo_config_check_change(const struct mongo_config *before, const struct m
                                struct mongo_problem *problem) {
     if ((!forced || release < MONGO_RELEASE_4_4) &&
         mongo_config_compare(MONGO_RELEASE_3_6, 0, after->version, 0, before->version) <= 0) {
-        (void)mongo_problem_set(problem, CODE_INCOMPATIBLE,
-                                "New and old configurations differ in version: %lld <= %lld",
-                                (long long)after->version, (long long)before->version);
-        return false;
+        return mongo_problem_set(problem, CODE_INCOMPATIBLE,
+                                 "New and old configurations differ in version: %lld <= %lld",
+                                 (long long)after->version, (long long)before->version);
     }
     if (after->has_set_id && before->has_set_id &&
         !bson_oid_equal(&after->set_id, &before->set_id)) {
-        (void)mongo_problem_set(problem, CODE_INCOMPATIBLE, "replicaSetId must not change");
-        return false;
+        return mongo_problem_set(problem, CODE_INCOMPATIBLE, "replicaSetId must not change");
     }
     for (size_t i = 0; i < after->member_count; i++) {
         const struct mongo_config_member *is = &after->members[i];
         int old = mongo_config_find(before, is->host);
         if (old >= 0 && before->members[old].id != is->id) {
-            (void)mongo_problem_set(problem, CODE_INCOMPATIBLE, "the _id of %s must not change",
-                                    is->host);
-            return false;
+            return mongo_problem_set(problem, CODE_INCOMPATIBLE, "the _id of %s must not change",
+                                     is->host);
         }
         const struct mongo_config_member *was = config_by_id(before, is->id);
         if (was != NULL && text_equal(was->host, is->host) &&
             (was->arbiter != is->arbiter || was->build_indexes != is->build_indexes)) {
-            (void)mongo_problem_set(problem, CODE_INCOMPATIBLE,
-                                    "arbiterOnly and buildIndexes of %s must not change", is->host);
-            return false;
+            return mongo_problem_set(problem, CODE_INCOMPATIBLE,
+                                     "arbiterOnly and buildIndexes of %s must not change",
+                                     is->host);
         }
     }
     if (release >= MONGO_RELEASE_4_4 && !forced &&
@@ -418,10 +403,9 @@ bool mongo_config_check_change(const struct mongo_config *before, const struct m
                 /* Votes gained: lost the other way round. */
                 config_votes_lost(after, before) > // NOLINT(readability-suspicious-call-argument)
             1) {
-        (void)mongo_problem_set(problem, CODE_INCOMPATIBLE,
-                                "Non force replica set reconfig can only add or remove at most 1 "
-                                "voting member");
-        return false;
+        return mongo_problem_set(problem, CODE_INCOMPATIBLE,
+                                 "Non force replica set reconfig can only add or remove at most 1 "
+                                 "voting member");
     }
     return true;
 }
@@ -470,21 +454,26 @@ unsigned mongo_config_voters(const struct mongo_config *config) {
     return voters;
 }
 
+unsigned mongo_config_writable_voters(const struct mongo_config *config) {
+    unsigned count = 0;
+
+    for (size_t i = 0; i < config->member_count; i++) {
+        count += config->members[i].votes == 1 && !config->members[i].arbiter ? 1 : 0;
+    }
+    return count;
+}
+
 unsigned mongo_config_write_majority(const struct mongo_config *config) {
     unsigned majority = mongo_config_voters(config) / 2 + 1;
-    unsigned writable = 0;
-    for (size_t i = 0; i < config->member_count; i++) {
-        writable += config->members[i].votes == 1 && !config->members[i].arbiter ? 1 : 0;
-    }
+    unsigned writable = mongo_config_writable_voters(config);
+
     return writable < majority ? writable : majority;
 }
 
 bool mongo_config_implies_majority(const struct mongo_config *config) {
     unsigned voters = mongo_config_voters(config);
-    unsigned writable = 0;
-    for (size_t i = 0; i < config->member_count; i++) {
-        writable += config->members[i].votes == 1 && !config->members[i].arbiter ? 1 : 0;
-    }
+    unsigned writable = mongo_config_writable_voters(config);
+
     return writable == voters || writable > voters / 2 + 1;
 }
 

@@ -50,7 +50,8 @@ struct mongo_problem {
     char message[MONGO_MESSAGE_SIZE];
 };
 
-int mongo_problem_set(struct mongo_problem *problem, int code, const char *format, ...)
+/* Fills the problem. Returns false, so that a failed check can end with this call. */
+bool mongo_problem_set(struct mongo_problem *problem, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* What can be wrong with the document alone: unknown fields, types, no version. NULL with a problem
@@ -82,6 +83,8 @@ bool mongo_config_same_content(const struct mongo_config *a, const struct mongo_
 /* Index, or -1. */
 int mongo_config_find(const struct mongo_config *config, const char *host);
 unsigned mongo_config_voters(const struct mongo_config *config);
+/* Counts the voters that are not arbiters. */
+unsigned mongo_config_writable_voters(const struct mongo_config *config);
 /* How many members a w:majority write needs: no more than hold data and vote. */
 unsigned mongo_config_write_majority(const struct mongo_config *config);
 /* The write concern of those who ask for none is majority, else w: 1 (5.0). */

@@ -16,11 +16,11 @@
  * Every answer has "replies": what came since the last one, {"connection", "id", "at", "reply"}, or
  * {"connection", "at", "closed": true}, or {"process", "at", "state", "writable"}, which run tells
  * of every change. BSON is canonical extended JSON. */
-#include <assert.h>
 #include <stdio.h>
 
 #include "alloc.h"
 #include "base/text.h"
+#include "mongo/document.h"
 #include "mongo/set.h"
 
 /* What was last told of a process. */
@@ -92,18 +92,6 @@ static int64_t console_number(const bson_t *line, const char *key) {
     return bson_iter_init_find(&iter, line, key) ? bson_iter_as_int64(&iter) : 0;
 }
 
-static bool console_flag(const bson_t *line, const char *key) {
-    bson_iter_t iter;
-    return bson_iter_init_find(&iter, line, key) && bson_iter_as_bool(&iter);
-}
-
-static const char *console_text(const bson_t *line, const char *key) {
-    bson_iter_t iter;
-    return bson_iter_init_find(&iter, line, key) && BSON_ITER_HOLDS_UTF8(&iter)
-               ? bson_iter_utf8(&iter, NULL)
-               : "";
-}
-
 static void console_watch(struct console *console) {
     for (size_t i = 0; i < console->process_count; i++) {
         struct mongo_view view;
@@ -134,9 +122,9 @@ static void console_create(struct console *console, const bson_t *line) {
         }
     }
     const struct mongo_set_options options = {
-        .release = text_equal(console_text(line, "release"), "4.4") ? MONGO_RELEASE_4_4
-                                                                    : MONGO_RELEASE_3_6,
-        .name = console_text(line, "name"),
+        .release = text_equal(mongo_document_text(line, "release"), "4.4") ? MONGO_RELEASE_4_4
+                                                                           : MONGO_RELEASE_3_6,
+        .name = mongo_document_text(line, "name"),
         .hosts = hosts,
         .host_count = count,
         .wall_ms = (uint64_t)console_number(line, "wall"),
@@ -156,21 +144,14 @@ static void console_create(struct console *console, const bson_t *line) {
 }
 
 static void console_request(struct console *console, const bson_t *line) {
-    bson_iter_t iter;
-    const uint8_t *data = NULL;
-    uint32_t size = 0;
     bson_t command;
-    if (!bson_iter_init_find(&iter, line, "command") || !BSON_ITER_HOLDS_DOCUMENT(&iter)) {
-        return;
-    }
-    bson_iter_document(&iter, &size, &data);
-    if (bson_init_static(&command, data, size)) {
+    if (mongo_document_object(line, "command", &command)) {
         const struct mongo_request request = {
             .connection = (uint64_t)console_number(line, "connection"),
             .id = (uint64_t)console_number(line, "id"),
-            .database = console_text(line, "database"),
+            .database = mongo_document_text(line, "database"),
             .command = &command,
-            .secondary_ok = console_flag(line, "secondaryOk"),
+            .secondary_ok = mongo_document_flag(line, "secondaryOk"),
         };
         mongo_set_request(console->set, &request);
     }
@@ -196,7 +177,7 @@ static bool console_fate(struct console *console, const bson_t *line) {
         {"stop", MONGO_STOP},   {"continue", MONGO_CONTINUE}, {"wipe", MONGO_WIPE},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(fates); i++) {
-        if (text_equal(fates[i].name, console_text(line, "fate"))) {
+        if (text_equal(fates[i].name, mongo_document_text(line, "fate"))) {
             mongo_set_fate(console->set, (size_t)console_number(line, "process"), fates[i].fate);
             return true;
         }
@@ -222,7 +203,7 @@ static void console_view(struct console *console, const bson_t *line, bson_t *an
 static bool console_do_with(struct console *console, const char *verb, const bson_t *line,
                             bson_t *answer) {
     size_t process = (size_t)console_number(line, "process");
-    bool on = console_flag(line, "on");
+    bool on = mongo_document_flag(line, "on");
     if (text_equal(verb, "run")) {
         console_run(console, (uint64_t)console_number(line, "until"));
     } else if (text_equal(verb, "connect")) {
@@ -253,7 +234,7 @@ static bool console_do_with(struct console *console, const char *verb, const bso
 }
 
 static bool console_do(struct console *console, const bson_t *line, bson_t *answer) {
-    const char *verb = console_text(line, "do");
+    const char *verb = mongo_document_text(line, "do");
     if (text_equal(verb, "create")) {
         console_create(console, line);
         return true;

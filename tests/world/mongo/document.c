@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "private.h"
 
 bool mongo_document_of(const bson_iter_t *iter, bson_t *ret_child) {
     const uint8_t *data = NULL;
@@ -26,6 +27,20 @@ bool mongo_document_flag(const bson_t *document, const char *key) {
     return bson_iter_init_find(&iter, document, key) && bson_iter_as_bool(&iter);
 }
 
+bool mongo_document_object(const bson_t *document, const char *key, bson_t *ret_child) {
+    bson_iter_t iter;
+
+    return bson_iter_init_find(&iter, document, key) && BSON_ITER_HOLDS_DOCUMENT(&iter) &&
+           mongo_document_of(&iter, ret_child);
+}
+
+const char *mongo_document_text(const bson_t *document, const char *key) {
+    bson_iter_t iter;
+    bool found = bson_iter_init_find(&iter, document, key) && BSON_ITER_HOLDS_UTF8(&iter);
+
+    return found ? bson_iter_utf8(&iter, NULL) : "";
+}
+
 bool mongo_document_namespace(const struct mongo_call *call, char *to, size_t to_size) {
     bson_iter_t iter;
     if (!mongo_call_find(call, call->name, &iter) || !BSON_ITER_HOLDS_UTF8(&iter)) {
@@ -35,18 +50,14 @@ bool mongo_document_namespace(const struct mongo_call *call, char *to, size_t to
     return length > 0 && (size_t)length < to_size;
 }
 
-static bool document_is_number(const bson_iter_t *iter) {
-    return BSON_ITER_HOLDS_NUMBER(iter);
-}
-
-static double document_number(const bson_iter_t *iter) {
+double mongo_document_number(const bson_iter_t *iter) {
     return BSON_ITER_HOLDS_DOUBLE(iter) ? bson_iter_double(iter) : (double)bson_iter_as_int64(iter);
 }
 
 int mongo_document_compare(const bson_iter_t *a, const bson_iter_t *b) {
-    if (document_is_number(a) && document_is_number(b)) {
-        double one = document_number(a);
-        double two = document_number(b);
+    if (BSON_ITER_HOLDS_NUMBER(a) && BSON_ITER_HOLDS_NUMBER(b)) {
+        double one = mongo_document_number(a);
+        double two = mongo_document_number(b);
         return one < two ? -1 : one > two ? 1 : 0;
     }
     if (BSON_ITER_HOLDS_UTF8(a) && BSON_ITER_HOLDS_UTF8(b)) {
@@ -132,7 +143,7 @@ static void document_set(const bson_t *document, const bson_iter_t *value, bool 
             continue;
         }
         there = true;
-        if (add && document_is_number(&field) && document_is_number(value)) {
+        if (add && BSON_ITER_HOLDS_NUMBER(&field) && BSON_ITER_HOLDS_NUMBER(value)) {
             bson_append_int64(to, key, -1, bson_iter_as_int64(&field) + bson_iter_as_int64(value));
         } else {
             bson_append_iter(to, NULL, 0, value);
@@ -143,14 +154,10 @@ static void document_set(const bson_t *document, const bson_iter_t *value, bool 
     }
 }
 
-static void document_unset(const bson_t *document, const bson_iter_t *value, bson_t *to) {
-    bson_copy_to_excluding_noinit(document, to, bson_iter_key(value), NULL);
-}
-
 static void document_change_by(bson_t *whole, const char *operator, bson_iter_t * value) {
     bson_t next = BSON_INITIALIZER;
     if (text_equal(operator, "$unset")) {
-        document_unset(whole, value, &next);
+        bson_copy_to_excluding_noinit(whole, &next, bson_iter_key(value), NULL);
     } else {
         document_set(whole, value, text_equal(operator, "$inc"), &next);
     }

@@ -1,5 +1,4 @@
 /* Elections of protocol version 1: standing, voting, catching up, giving way. */
-#include <string.h>
 
 #include "private.h"
 
@@ -311,7 +310,7 @@ void mongo_step_down(struct mongo_process *process, const char *why) {
     mongo_process_set_state(process, STATE_SECONDARY);
     mongo_connections_doom(process, 0);
     mongo_election_postpone(process);
-    mongo_replication_start(process);
+    mongo_replication_look_for_source(process);
 }
 
 uint64_t mongo_liveness_deadline_ms(const struct mongo_process *process) {

@@ -1,7 +1,5 @@
 /* Heartbeats: what a process believes of the others, and how configurations and terms spread. */
-#include <stdio.h>
 
-#include "alloc.h"
 #include "base/text.h"
 #include "private.h"
 
@@ -265,12 +263,9 @@ static void config_begin(struct mongo_process *process) {
     }
     if (self->arbiter) {
         mongo_process_set_state(process, STATE_ARBITER);
-    } else if (process->synced) {
-        mongo_process_set_state(process, STATE_SECONDARY);
-        mongo_replication_start(process);
     } else {
-        mongo_process_set_state(process, STATE_STARTUP2);
-        mongo_replication_start(process);
+        mongo_process_set_state(process, process->synced ? STATE_SECONDARY : STATE_STARTUP2);
+        mongo_replication_look_for_source(process);
     }
 }
 

@@ -44,7 +44,7 @@ static void hello_append_list(const struct mongo_config *config, enum hello_list
     bson_destroy(&array);
 }
 
-static void hello_append_topology(const struct mongo_process *process, bson_t *reply) {
+void mongo_append_topology(const struct mongo_process *process, bson_t *reply) {
     bson_t version;
     if (mongo_is_44(process)) {
         BSON_APPEND_DOCUMENT_BEGIN(reply, "topologyVersion", &version);
@@ -52,6 +52,15 @@ static void hello_append_topology(const struct mongo_process *process, bson_t *r
         BSON_APPEND_INT64(&version, "counter", (int64_t)process->topology_counter);
         bson_append_document_end(reply, &version);
     }
+}
+
+void mongo_append_election_id(const struct mongo_process *process, bson_t *reply) {
+    char id[25];
+    bson_oid_t oid;
+
+    (void)snprintf(id, sizeof(id), "7fffffff%016llx", (unsigned long long)process->term);
+    bson_oid_init_from_string(&oid, id);
+    BSON_APPEND_OID(reply, "electionId", &oid);
 }
 
 static const char *hello_word(const struct mongo_call *call) {
@@ -118,11 +127,7 @@ static void hello_append_member(const struct mongo_call *call, bson_t *reply) {
     }
     BSON_APPEND_UTF8(reply, "me", self->host);
     if (process->writable) {
-        char id[25];
-        bson_oid_t oid;
-        (void)snprintf(id, sizeof(id), "7fffffff%016llx", (unsigned long long)process->term);
-        bson_oid_init_from_string(&oid, id);
-        BSON_APPEND_OID(reply, "electionId", &oid);
+        mongo_append_election_id(process, reply);
     }
     hello_append_last_write(process, reply);
 }
@@ -133,7 +138,7 @@ static void hello_append_all(const struct mongo_call *call, bson_t *reply) {
     if (process->standalone) {
         bson_append_bool(reply, hello_word(call), -1, true);
     }
-    hello_append_topology(process, reply);
+    mongo_append_topology(process, reply);
     bool member = process->config != NULL && process->self != MONGO_NONE &&
                   process->timers[TIMER_LOADED] == 0;
     if (!process->standalone && member) {
@@ -195,12 +200,10 @@ static bool hello_check(struct mongo_waiter *waiter) {
 }
 
 static bool hello_knows_present(const struct mongo_call *call, const bson_iter_t *version) {
-    bson_iter_t iter;
     bson_iter_t child;
     int64_t counter = -1;
     bool same = false;
-    iter = *version;
-    if (!bson_iter_recurse(&iter, &child)) {
+    if (!bson_iter_recurse(version, &child)) {
         return false;
     }
     while (bson_iter_next(&child)) {
@@ -215,16 +218,15 @@ static bool hello_knows_present(const struct mongo_call *call, const bson_iter_t
 
 void mongo_command_hello(struct mongo_call *call) {
     bson_iter_t version;
-    bson_t reply = BSON_INITIALIZER;
     double await_ms = mongo_call_number(call, "maxAwaitTimeMS", -1);
     bool awaits = mongo_is_44(call->process) && await_ms >= 0 &&
                   mongo_call_find(call, "topologyVersion", &version);
     if (!awaits) {
+        bson_t reply = BSON_INITIALIZER;
         hello_append_all(call, &reply);
         mongo_call_ok(call, &reply);
         return;
     }
-    bson_destroy(&reply);
     bool present = hello_knows_present(call, &version);
     struct mongo_waiter *waiter = mongo_wait(call, hello_check, MONGO_NEVER_MS);
     waiter->counter = present ? call->process->topology_counter : UINT64_MAX;

@@ -77,16 +77,20 @@ static bool message_is_request(enum mongo_message_kind kind) {
     return kind == MESSAGE_HEARTBEAT || kind == MESSAGE_VOTE || kind == MESSAGE_FETCH;
 }
 
+static void message_fail_to(struct mongo_process *process, int from, enum mongo_message_kind kind,
+                            uint64_t number) {
+    struct mongo_message *failed = mongo_message_create(MESSAGE_FAILED, from, (int)process->index);
+    failed->failed = kind;
+    failed->number = number;
+    failed->incarnation = process->incarnation;
+    message_push(process->set, failed, process->set->now_ms + LATENCY_MS);
+}
+
 /* Nobody listens there: the sender's kernel tells at once. */
 static void message_bounce(struct mongo_set *set, struct mongo_message *message) {
     struct mongo_process *sender = mongo_process_of(set, message->from);
     if (sender != NULL && message_is_request(message->kind)) {
-        struct mongo_message *failed =
-            mongo_message_create(MESSAGE_FAILED, message->to, message->from);
-        failed->failed = message->kind;
-        failed->number = message->number;
-        failed->incarnation = sender->incarnation;
-        message_push(set, failed, set->now_ms + LATENCY_MS);
+        message_fail_to(sender, message->to, message->kind, message->number);
     }
     mongo_message_free(message);
 }
@@ -225,15 +229,6 @@ void mongo_messages_drop_requests(struct mongo_process *process) {
         mongo_message_free(process->tails[i]);
         process->tails[i] = NULL;
     }
-}
-
-static void message_fail_to(struct mongo_process *process, int from, enum mongo_message_kind kind,
-                            uint64_t number) {
-    struct mongo_message *failed = mongo_message_create(MESSAGE_FAILED, from, (int)process->index);
-    failed->failed = kind;
-    failed->number = number;
-    failed->incarnation = process->incarnation;
-    message_push(process->set, failed, process->set->now_ms + LATENCY_MS);
 }
 
 void mongo_message_connections_reset(struct mongo_process *process) {

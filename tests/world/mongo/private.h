@@ -99,7 +99,6 @@ enum mongo_timer {
 struct mongo_belief {
     bool known; /* has answered a heartbeat, or failed to */
     bool up;
-    bool removed;  /* its own configuration doesn't name it */
     bool answered; /* since this process became primary */
     enum mongo_state state;
     struct mongo_optime applied;
@@ -121,8 +120,6 @@ struct mongo_election {
     int64_t term;
     unsigned votes;
     unsigned answers, asked;
-    bool skip_dry, takeover;
-    bool stepped_up; /* by command: a waiter looks for the result */
 };
 
 enum mongo_outcome {
@@ -324,13 +321,13 @@ bool mongo_runs(const struct mongo_process *process); /* up and not hung */
 struct mongo_process *mongo_process_of(struct mongo_set *set, int host);
 /* The number of a host, known from now on; MONGO_NONE when there are too many. */
 int mongo_host_of(struct mongo_set *set, const char *host);
+/* Makes an object id that no other in this set has. */
+void mongo_new_id(struct mongo_set *set, bson_oid_t *ret_id);
 int mongo_member_host(const struct mongo_process *process, size_t member);
 const struct mongo_config_member *mongo_self(const struct mongo_process *process);
 void mongo_process_set_state(struct mongo_process *process, enum mongo_state state);
 /* Something that hello shows has changed. */
 void mongo_topology_changed(struct mongo_process *process);
-/* As if it had been killed, by its own fault. */
-void mongo_process_abort(struct mongo_process *process);
 void mongo_process_end(struct mongo_process *process);
 
 /* --- client.c --- */
@@ -392,7 +389,6 @@ uint64_t mongo_liveness_deadline_ms(const struct mongo_process *process);
 void mongo_hand_over(struct mongo_process *process);
 
 /* --- replication.c --- */
-void mongo_replication_start(struct mongo_process *process);
 void mongo_replication_stop(struct mongo_process *process);
 void mongo_replication_look_for_source(struct mongo_process *process);
 /* The same for a new primary: a source that isn't ahead of it is of no use. */
@@ -425,10 +421,12 @@ void mongo_waiters_drop(struct mongo_process *process);
 uint64_t mongo_waiters_next_ms(const struct mongo_set *set);
 
 /* --- command.c --- */
+const char *mongo_command_name(const bson_t *command);
 void mongo_command_run(struct mongo_call *call);
 void mongo_call_free(struct mongo_call *call);
 /* Each completes the call and frees it. The reply is destroyed. */
 void mongo_call_ok(struct mongo_call *call, bson_t *reply);
+void mongo_call_done(struct mongo_call *call); /* replies with nothing but "ok" */
 void mongo_call_fail(struct mongo_call *call, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* As fail, with what the reply has already. */
@@ -444,11 +442,16 @@ bool mongo_call_find(const struct mongo_call *call, const char *key, bson_iter_t
 bool mongo_call_is_initiated(struct mongo_call *call);
 /* maxTimeMS as an instant; MONGO_NEVER_MS without one. */
 uint64_t mongo_call_limit_ms(const struct mongo_call *call);
-bool mongo_call_flag(const struct mongo_call *call, const char *key);
 /* A number of any type; otherwise the default. */
 double mongo_call_number(const struct mongo_call *call, const char *key, double otherwise);
 void mongo_append_optime(bson_t *to, const char *key, struct mongo_optime optime);
 void mongo_append_date(bson_t *to, const char *key, uint64_t wall_ms);
+
+/* --- hello.c --- */
+
+/* Appends topologyVersion, if the release has it. */
+void mongo_append_topology(const struct mongo_process *process, bson_t *reply);
+void mongo_append_election_id(const struct mongo_process *process, bson_t *reply);
 
 /* --- the commands --- */
 void mongo_command_hello(struct mongo_call *call);
@@ -481,7 +484,6 @@ void mongo_command_fsync(struct mongo_call *call);
 void mongo_command_fsync_unlock(struct mongo_call *call);
 void mongo_command_default_concern(struct mongo_call *call);
 void mongo_command_set_default_concern(struct mongo_call *call);
-void mongo_command_ping(struct mongo_call *call);
 /* Adds writeConcernError or waits for the write concern, then answers. Takes call and reply. */
 void mongo_write_concern(struct mongo_call *call, bson_t *reply, struct mongo_optime optime);
 

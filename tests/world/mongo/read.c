@@ -6,7 +6,6 @@
 #include "document.h"
 #include "private.h"
 
-#define FIRST_BATCH 101
 #define MEGABYTE (1024.0 * 1024.0)
 #define NAMES_MAX 64
 
@@ -25,14 +24,8 @@ static bool read_accepts_secondary(const struct mongo_call *call) {
 
 static bool read_has_concern(const struct mongo_call *call, const char *wanted) {
     bson_t concern;
-    bson_iter_t level;
     return mongo_document_child(call->command, "readConcern", &concern) &&
-           bson_iter_init_find(&level, &concern, "level") && BSON_ITER_HOLDS_UTF8(&level) &&
-           text_equal(bson_iter_utf8(&level, NULL), wanted);
-}
-
-static bool read_is_linearizable(const struct mongo_call *call) {
-    return read_has_concern(call, "linearizable");
+           text_equal(mongo_document_text(&concern, "level"), wanted);
 }
 
 /* any_state: what lists metadata is answered in every state. */
@@ -128,34 +121,31 @@ static void read_sort(struct read_result *result, const bson_t *sort) {
     }
 }
 
-/* A cursor is the number of documents to skip: nothing is kept between requests, and what was
- * written meanwhile may be seen or not, as with a real one. */
-static void read_append_batch(const struct read_result *result, size_t from, size_t count,
-                              const char *key, bson_t *cursor) {
-    bson_t batch;
-    char index[24];
-    bson_append_array_begin(cursor, key, -1, &batch);
-    for (size_t i = 0; i < count; i++) {
-        (void)snprintf(index, sizeof(index), "%zu", i);
-        BSON_APPEND_DOCUMENT(&batch, index, result->entries[from + i]->document);
-    }
-    bson_append_array_end(cursor, &batch);
+/* Answers with a cursor whose first batch is the whole result. Destroys `batch`, an array. */
+static void read_answer(struct mongo_call *call, const char *namespace, bson_t *batch) {
+    bson_t reply = BSON_INITIALIZER;
+    bson_t cursor;
+
+    BSON_APPEND_DOCUMENT_BEGIN(&reply, "cursor", &cursor);
+    BSON_APPEND_ARRAY(&cursor, "firstBatch", batch);
+    BSON_APPEND_INT64(&cursor, "id", 0);
+    BSON_APPEND_UTF8(&cursor, "ns", namespace);
+    bson_append_document_end(&reply, &cursor);
+    bson_destroy(batch);
+    mongo_call_ok(call, &reply);
 }
 
 struct read_request {
     char namespace[2 * MONGO_NAME_SIZE];
     bson_t filter, sort;
     bool has_filter, has_sort;
-    size_t skip, limit, batch;
+    size_t skip, limit;
 };
 
 static void read_answer_find(struct mongo_call *call, const struct read_request *request) {
-    static const uint8_t empty[] = {5, 0, 0, 0, 0};
     struct read_result result = {0};
-    bson_t reply = BSON_INITIALIZER;
-    bson_t none;
-    bson_t cursor;
-    (void)bson_init_static(&none, empty, sizeof(empty));
+    bson_t batch = BSON_INITIALIZER;
+    bson_t none = BSON_INITIALIZER;
     read_collect(call, request->namespace, request->has_filter ? &request->filter : &none, &result);
     if (request->has_sort) {
         read_sort(&result, &request->sort);
@@ -163,13 +153,13 @@ static void read_answer_find(struct mongo_call *call, const struct read_request 
     size_t from = request->skip < result.count ? request->skip : result.count;
     size_t count = result.count - from;
     count = request->limit > 0 && request->limit < count ? request->limit : count;
-    BSON_APPEND_DOCUMENT_BEGIN(&reply, "cursor", &cursor);
-    read_append_batch(&result, from, count, "firstBatch", &cursor);
-    BSON_APPEND_INT64(&cursor, "id", 0);
-    BSON_APPEND_UTF8(&cursor, "ns", request->namespace);
-    bson_append_document_end(&reply, &cursor);
+    for (size_t i = 0; i < count; i++) {
+        char index[24];
+        (void)snprintf(index, sizeof(index), "%zu", i);
+        BSON_APPEND_DOCUMENT(&batch, index, result.entries[from + i]->document);
+    }
     free(result.entries);
-    mongo_call_ok(call, &reply);
+    read_answer(call, request->namespace, &batch);
 }
 
 static bool read_parse(struct mongo_call *call, const char *filter, struct read_request *request) {
@@ -216,12 +206,8 @@ static bool read_is_of_oplog_end(const struct read_request *request) {
 
 static void read_answer_oplog_end(struct mongo_call *call) {
     struct mongo_optime last = mongo_oplog_last(&call->process->log);
-    bson_t reply = BSON_INITIALIZER;
-    bson_t cursor;
-    bson_t batch;
+    bson_t batch = BSON_INITIALIZER;
     bson_t entry;
-    BSON_APPEND_DOCUMENT_BEGIN(&reply, "cursor", &cursor);
-    bson_append_array_begin(&cursor, "firstBatch", -1, &batch);
     if (call->process->log.count > 0) {
         BSON_APPEND_DOCUMENT_BEGIN(&batch, "0", &entry);
         BSON_APPEND_TIMESTAMP(&entry, "ts", last.seconds, last.increment);
@@ -230,16 +216,12 @@ static void read_answer_oplog_end(struct mongo_call *call) {
         }
         bson_append_document_end(&batch, &entry);
     }
-    bson_append_array_end(&cursor, &batch);
-    BSON_APPEND_INT64(&cursor, "id", 0);
-    BSON_APPEND_UTF8(&cursor, "ns", "local.oplog.rs");
-    bson_append_document_end(&reply, &cursor);
-    mongo_call_ok(call, &reply);
+    read_answer(call, "local.oplog.rs", &batch);
 }
 
 void mongo_command_find(struct mongo_call *call) {
     struct read_request request = {0};
-    bool linearizable = read_is_linearizable(call);
+    bool linearizable = read_has_concern(call, "linearizable");
     if (mongo_document_child(call->command, "sort", &request.sort) &&
         read_parse(call, "filter", &request) && read_is_of_oplog_end(&request)) {
         read_answer_oplog_end(call);
@@ -271,10 +253,8 @@ void mongo_command_get_more(struct mongo_call *call) {
 /* --- counting --- */
 
 static size_t read_count(struct mongo_call *call, const struct read_request *request) {
-    static const uint8_t empty[] = {5, 0, 0, 0, 0};
     struct read_result result = {0};
-    bson_t none;
-    (void)bson_init_static(&none, empty, sizeof(empty));
+    bson_t none = BSON_INITIALIZER;
     read_collect(call, request->namespace, request->has_filter ? &request->filter : &none, &result);
     free(result.entries);
     return result.count;
@@ -285,9 +265,7 @@ static void read_aggregate(struct mongo_call *call, struct read_request *request
     bson_t pipeline;
     bson_t stage;
     bson_iter_t element;
-    bson_t reply = BSON_INITIALIZER;
-    bson_t cursor;
-    bson_t batch;
+    bson_t batch = BSON_INITIALIZER;
     bson_t child;
     if (mongo_document_child(call->command, "pipeline", &pipeline) &&
         bson_iter_init(&element, &pipeline) && bson_iter_next(&element) &&
@@ -295,33 +273,25 @@ static void read_aggregate(struct mongo_call *call, struct read_request *request
         request->has_filter = mongo_document_child(&stage, "$match", &request->filter);
     }
     size_t count = read_count(call, request);
-    BSON_APPEND_DOCUMENT_BEGIN(&reply, "cursor", &cursor);
-    BSON_APPEND_ARRAY_BEGIN(&cursor, "firstBatch", &batch);
     if (count > 0) {
         BSON_APPEND_DOCUMENT_BEGIN(&batch, "0", &child);
         BSON_APPEND_INT32(&child, "_id", 1);
         BSON_APPEND_INT32(&child, "n", (int32_t)count);
         bson_append_document_end(&batch, &child);
     }
-    bson_append_array_end(&cursor, &batch);
-    BSON_APPEND_INT64(&cursor, "id", 0);
-    BSON_APPEND_UTF8(&cursor, "ns", request->namespace);
-    bson_append_document_end(&reply, &cursor);
-    mongo_call_ok(call, &reply);
+    read_answer(call, request->namespace, &batch);
 }
 
 void mongo_command_count(struct mongo_call *call) {
     struct read_request request = {0};
-    bson_t reply = BSON_INITIALIZER;
     if (!read_is_allowed(call, false) || !read_parse(call, "query", &request)) {
-        bson_destroy(&reply);
         return;
     }
     if (text_equal(call->name, "aggregate")) {
-        bson_destroy(&reply);
         read_aggregate(call, &request);
         return;
     }
+    bson_t reply = BSON_INITIALIZER;
     BSON_APPEND_INT32(&reply, "n", (int32_t)read_count(call, &request));
     mongo_call_ok(call, &reply);
 }
@@ -349,11 +319,9 @@ void mongo_command_list_collections(struct mongo_call *call) {
     static const uint8_t uuid[16] = {0};
     struct read_names names = {.count = 0};
     size_t prefix = strlen(call->database);
-    bson_t reply = BSON_INITIALIZER;
     bson_t cursor;
     bson_t batch;
     if (!read_is_allowed(call, true)) {
-        bson_destroy(&reply);
         return;
     }
     bool shown = call->process->state != STATE_STARTUP2 && call->process->maintenance == 0;
@@ -364,6 +332,7 @@ void mongo_command_list_collections(struct mongo_call *call) {
             read_add_name(&names, namespace + prefix + 1, strlen(namespace + prefix + 1));
         }
     }
+    bson_t reply = BSON_INITIALIZER;
     BSON_APPEND_DOCUMENT_BEGIN(&reply, "cursor", &cursor);
     BSON_APPEND_INT64(&cursor, "id", 0);
     BSON_APPEND_UTF8(&cursor, "ns", "$cmd.listCollections");
@@ -387,10 +356,8 @@ void mongo_command_list_collections(struct mongo_call *call) {
 
 void mongo_command_list_databases(struct mongo_call *call) {
     struct read_names names = {.count = 0};
-    bson_t reply = BSON_INITIALIZER;
     bson_t databases;
     if (!read_is_allowed(call, true)) {
-        bson_destroy(&reply);
         return;
     }
     for (size_t i = 0; i < call->process->log.count; i++) {
@@ -399,6 +366,7 @@ void mongo_command_list_databases(struct mongo_call *call) {
             read_add_name(&names, namespace, (size_t)(strchr(namespace, '.') - namespace));
         }
     }
+    bson_t reply = BSON_INITIALIZER;
     BSON_APPEND_ARRAY_BEGIN(&reply, "databases", &databases);
     for (size_t i = 0; i < names.count; i++) {
         char index[24];

@@ -1,8 +1,7 @@
 /* replSetInitiate and replSetReconfig. */
-#include <stdio.h>
 
-#include "alloc.h"
 #include "base/text.h"
+#include "document.h"
 #include "private.h"
 
 #define INITIATE_MS 20
@@ -95,9 +94,8 @@ static bool reconfig_has_room(struct mongo_set *set, const struct mongo_config *
                               struct mongo_problem *problem) {
     for (size_t i = 0; i < config->member_count; i++) {
         if (mongo_host_of(set, config->members[i].host) == MONGO_NONE) {
-            (void)mongo_problem_set(problem, CODE_INCOMPATIBLE_CONFIG,
-                                    "more than %d hosts were ever named", MONGO_HOSTS_MAX);
-            return false;
+            return mongo_problem_set(problem, CODE_INCOMPATIBLE_CONFIG,
+                                     "more than %d hosts were ever named", MONGO_HOSTS_MAX);
         }
     }
     return true;
@@ -117,17 +115,11 @@ static struct mongo_config *initiate_default(const struct mongo_process *process
 
 static struct mongo_config *initiate_parse(const struct mongo_call *call,
                                            struct mongo_problem *problem) {
-    const struct mongo_process *process = call->process;
-    const uint8_t *data = NULL;
-    uint32_t size = 0;
     bson_t document;
-    bson_iter_t iter;
-    if (!mongo_call_find(call, "replSetInitiate", &iter) || !BSON_ITER_HOLDS_DOCUMENT(&iter)) {
-        return initiate_default(process);
-    }
-    bson_iter_document(&iter, &size, &data);
-    if (!bson_init_static(&document, data, size) || bson_empty(&document)) {
-        return initiate_default(process);
+
+    if (!mongo_document_object(call->command, "replSetInitiate", &document) ||
+        bson_empty(&document)) {
+        return initiate_default(call->process);
     }
     bson_t full = BSON_INITIALIZER;
     bson_concat(&full, &document);
@@ -139,8 +131,8 @@ static struct mongo_config *initiate_parse(const struct mongo_call *call,
     return config;
 }
 
-static int initiate_judge(const struct mongo_process *process, const struct mongo_config *config,
-                          struct mongo_problem *problem) {
+static bool initiate_judge(const struct mongo_process *process, const struct mongo_config *config,
+                           struct mongo_problem *problem) {
     int self = mongo_config_find(config, process->host);
     if (!text_equal(config->name, process->set->name)) {
         return mongo_problem_set(problem, CODE_INVALID_CONFIG, "set name does not match: %s",
@@ -151,7 +143,7 @@ static int initiate_judge(const struct mongo_process *process, const struct mong
     }
     if (!mongo_config_check(config, problem) || !reconfig_has_room(process->set, config, problem)) {
         problem->code = CODE_INVALID_CONFIG;
-        return problem->code;
+        return false;
     }
     if (self < 0 || config->members[self].priority <= 0) {
         return mongo_problem_set(problem, CODE_INVALID_CONFIG,
@@ -162,7 +154,7 @@ static int initiate_judge(const struct mongo_process *process, const struct mong
         return mongo_problem_set(problem, CODE_NODE_NOT_FOUND,
                                  "Quorum check failed: not all members could be reached");
     }
-    return 0;
+    return true;
 }
 
 static void initiate_append_notes(const struct mongo_call *call, bson_t *reply) {
@@ -179,22 +171,18 @@ static void initiate_append_notes(const struct mongo_call *call, bson_t *reply) 
 
 static bool initiate_check(struct mongo_waiter *waiter) {
     struct mongo_process *process = waiter->call->process;
-    bson_t reply = BSON_INITIALIZER;
-    char id[25];
     if (process->set->now_ms < waiter->deadline_ms) {
-        bson_destroy(&reply);
         return false;
     }
-    (void)snprintf(id, sizeof(id), "%08x%016llx", (unsigned)(mongo_wall_ms(process->set) / 1000),
-                   (unsigned long long)++process->set->sequence);
     waiter->config->has_set_id = true;
-    bson_oid_init_from_string(&waiter->config->set_id, id);
+    mongo_new_id(process->set, &waiter->config->set_id);
     waiter->config->term = mongo_is_44(process) ? 0 : MONGO_NO_TERM;
     process->configuring = false;
     process->synced = true;
     /* Before there is a term. */
     (void)mongo_replication_write(process, NULL, NULL, false);
     mongo_config_install(process, waiter->config);
+    bson_t reply = BSON_INITIALIZER;
     initiate_append_notes(waiter->call, &reply);
     mongo_call_ok(waiter->call, &reply);
     return true;
@@ -203,13 +191,12 @@ static bool initiate_check(struct mongo_waiter *waiter) {
 void mongo_command_initiate(struct mongo_call *call) {
     struct mongo_process *process = call->process;
     struct mongo_problem problem = {0};
-    bson_t reply = BSON_INITIALIZER;
     if (process->standalone) {
-        bson_destroy(&reply);
         mongo_call_fail(call, CODE_NO_REPLICATION, "server is not running with --replSet");
         return;
     }
     if (process->config != NULL || process->configuring) {
+        bson_t reply = BSON_INITIALIZER;
         if (!mongo_is_44(process)) {
             initiate_append_notes(call, &reply);
             BSON_APPEND_UTF8(&reply, "info",
@@ -219,9 +206,8 @@ void mongo_command_initiate(struct mongo_call *call) {
         mongo_call_fail_with(call, &reply, CODE_ALREADY_INITIALIZED, "already initialized");
         return;
     }
-    bson_destroy(&reply);
     struct mongo_config *config = initiate_parse(call, &problem);
-    if (config == NULL || initiate_judge(process, config, &problem) != 0) {
+    if (config == NULL || !initiate_judge(process, config, &problem)) {
         mongo_config_unref(config);
         mongo_call_fail(call, problem.code, "%s", problem.message);
         return;
@@ -237,16 +223,14 @@ void mongo_command_initiate(struct mongo_call *call) {
 static struct mongo_config *reconfig_parse(const struct mongo_call *call,
                                            struct mongo_problem *problem) {
     const struct mongo_process *process = call->process;
-    const uint8_t *data = NULL;
-    uint32_t size = 0;
     bson_t document;
     bson_iter_t iter;
+
     if (!mongo_call_find(call, "replSetReconfig", &iter) || !BSON_ITER_HOLDS_DOCUMENT(&iter)) {
         (void)mongo_problem_set(problem, CODE_BAD_VALUE, "no configuration specified");
         return NULL;
     }
-    bson_iter_document(&iter, &size, &data);
-    if (!bson_init_static(&document, data, size)) {
+    if (!mongo_document_of(&iter, &document)) {
         (void)mongo_problem_set(problem, CODE_BAD_VALUE, "the configuration is not BSON");
         return NULL;
     }
@@ -260,8 +244,8 @@ static struct mongo_config *reconfig_parse(const struct mongo_call *call,
     return config;
 }
 
-static int reconfig_judge(struct mongo_process *process, struct mongo_config *config, bool force,
-                          struct mongo_problem *problem) {
+static bool reconfig_judge(struct mongo_process *process, struct mongo_config *config, bool force,
+                           struct mongo_problem *problem) {
     const struct mongo_config *before = process->config;
     bool modern = mongo_is_44(process);
     if (force) {
@@ -273,7 +257,7 @@ static int reconfig_judge(struct mongo_process *process, struct mongo_config *co
     }
     if (!mongo_config_check(config, problem) || !reconfig_has_room(process->set, config, problem) ||
         !mongo_config_check_change(before, config, process->set->release, force, problem)) {
-        return problem->code;
+        return false;
     }
     if (process->set->release >= MONGO_RELEASE_5_0 && process->set->default_concern == NULL &&
         mongo_config_implies_majority(before) != mongo_config_implies_majority(config)) {
@@ -297,7 +281,7 @@ static int reconfig_judge(struct mongo_process *process, struct mongo_config *co
         config->has_set_id = true;
         bson_oid_copy(&before->set_id, &config->set_id);
     }
-    return 0;
+    return true;
 }
 
 static bool reconfig_is_primary(const struct mongo_process *process) {
@@ -319,7 +303,7 @@ static bool reconfig_begin(struct mongo_waiter *waiter) {
     }
     waiter->config = reconfig_parse(waiter->call, &problem);
     if (waiter->config == NULL ||
-        reconfig_judge(process, waiter->config, waiter->force, &problem) != 0) {
+        !reconfig_judge(process, waiter->config, waiter->force, &problem)) {
         return reconfig_fail(waiter, problem.code, problem.message);
     }
     process->configuring = true;
@@ -331,11 +315,9 @@ static bool reconfig_begin(struct mongo_waiter *waiter) {
 
 static bool reconfig_install(struct mongo_waiter *waiter) {
     struct mongo_process *process = waiter->call->process;
-    bson_t reply = BSON_INITIALIZER;
     struct reconfig_survey survey = reconfig_ask(process, waiter->config);
     process->configuring = false;
     if (!waiter->force) {
-        bson_destroy(&reply);
         if (!process->omit_quorum && !reconfig_has_quorum(&survey, waiter->config)) {
             return reconfig_fail(waiter, CODE_NODE_NOT_FOUND,
                                  "Quorum check failed because not enough voting nodes responded");
@@ -343,29 +325,25 @@ static bool reconfig_install(struct mongo_waiter *waiter) {
         if (!reconfig_is_primary(process)) {
             return reconfig_fail(waiter, CODE_NOT_PRIMARY, "no longer primary");
         }
-        bson_init(&reply);
     }
     mongo_config_install(process, waiter->config);
     if (mongo_is_44(process) && !waiter->force) {
-        bson_destroy(&reply);
         waiter->stage = STAGE_SPREADING;
         waiter->deadline_ms = MONGO_NEVER_MS;
         return false;
     }
-    mongo_call_ok(waiter->call, &reply);
+    mongo_call_done(waiter->call);
     return true;
 }
 
 static bool reconfig_check_spreading(struct mongo_waiter *waiter) {
     struct mongo_process *process = waiter->call->process;
-    bson_t reply = BSON_INITIALIZER;
     bool superseded = process->config->version != waiter->config->version ||
                       process->config->term != waiter->config->term;
     if (superseded || mongo_config_committed(process)) {
-        mongo_call_ok(waiter->call, &reply);
+        mongo_call_done(waiter->call);
         return true;
     }
-    bson_destroy(&reply);
     if (process->state != STATE_PRIMARY) {
         return reconfig_fail(waiter, CODE_STEPPED_DOWN, "stepped down while waiting");
     }
@@ -408,7 +386,7 @@ static bool reconfig_check(struct mongo_waiter *waiter) {
 }
 
 void mongo_command_reconfig(struct mongo_call *call) {
-    bool force = mongo_call_flag(call, "force");
+    bool force = mongo_document_flag(call->command, "force");
     if (!mongo_call_is_initiated(call)) {
         return;
     }

@@ -124,10 +124,6 @@ void mongo_replication_look_ahead(struct mongo_process *process) {
     mongo_replication_look_for_source(process);
 }
 
-void mongo_replication_start(struct mongo_process *process) {
-    mongo_replication_look_for_source(process);
-}
-
 void mongo_replication_stop(struct mongo_process *process) {
     process->source = MONGO_NONE;
     process->fetching = false;
@@ -456,7 +452,7 @@ static void replication_roll_back(struct mongo_process *process,
     mongo_replication_forget(process);
     /* What a majority had can't be undone: the server ends itself. */
     if (mongo_optime_order(common, process->committed) < 0) {
-        mongo_process_abort(process);
+        mongo_process_end(process);
         return;
     }
     process->rollback_to = mine;

@@ -1,7 +1,7 @@
 /* What a server says about itself, and what only tests ask of it. */
-#include <stdio.h>
 
 #include "base/text.h"
+#include "document.h"
 #include "private.h"
 
 /* Three numbers of one digit. */
@@ -10,23 +10,16 @@ static const char *version_of(const struct mongo_call *call) {
     return versions[call->set->release];
 }
 
-void mongo_command_ping(struct mongo_call *call) {
-    bson_t reply = BSON_INITIALIZER;
-    mongo_call_ok(call, &reply);
-}
-
 void mongo_command_build_info(struct mongo_call *call) {
     bool modern = mongo_is_44(call->process);
     bson_t reply = BSON_INITIALIZER;
     const char *version = version_of(call);
-    bson_t *head = BCON_NEW(
-        "version", BCON_UTF8(version), "gitVersion", BCON_UTF8("modelled"), "modules", "[", "]",
-        "allocator", BCON_UTF8("system"), "javascriptEngine", BCON_UTF8("none"), "sysInfo",
-        BCON_UTF8("deprecated"), "versionArray", "[", BCON_INT32(version[0] - '0'),
-        BCON_INT32(version[2] - '0'), BCON_INT32(version[4] - '0'), BCON_INT32(0), "]", "openssl",
-        "{", "running", BCON_UTF8("disabled"), "compiled", BCON_UTF8("disabled"), "}");
-    bson_concat(&reply, head);
-    bson_destroy(head);
+    BCON_APPEND(&reply, "version", BCON_UTF8(version), "gitVersion", BCON_UTF8("modelled"),
+                "modules", "[", "]", "allocator", BCON_UTF8("system"), "javascriptEngine",
+                BCON_UTF8("none"), "sysInfo", BCON_UTF8("deprecated"), "versionArray", "[",
+                BCON_INT32(version[0] - '0'), BCON_INT32(version[2] - '0'),
+                BCON_INT32(version[4] - '0'), BCON_INT32(0), "]", "openssl", "{", "running",
+                BCON_UTF8("disabled"), "compiled", BCON_UTF8("disabled"), "}");
     static const char *const keys[] = {"distmod",  "distarch",  "cc",          "ccflags",  "cxx",
                                        "cxxflags", "linkflags", "target_arch", "target_os"};
     bson_t environment;
@@ -38,11 +31,8 @@ void mongo_command_build_info(struct mongo_call *call) {
         BSON_APPEND_UTF8(&environment, "cppdefines", "");
     }
     bson_append_document_end(&reply, &environment);
-    bson_t *tail =
-        BCON_NEW("bits", BCON_INT32(64), "debug", BCON_BOOL(false), "maxBsonObjectSize",
-                 BCON_INT32(16 * 1024 * 1024), "storageEngines", "[", BCON_UTF8("wiredTiger"), "]");
-    bson_concat(&reply, tail);
-    bson_destroy(tail);
+    BCON_APPEND(&reply, "bits", BCON_INT32(64), "debug", BCON_BOOL(false), "maxBsonObjectSize",
+                BCON_INT32(16 * 1024 * 1024), "storageEngines", "[", BCON_UTF8("wiredTiger"), "]");
     mongo_call_ok(call, &reply);
 }
 
@@ -80,13 +70,12 @@ void mongo_command_server_status(struct mongo_call *call) {
 }
 
 void mongo_command_get_parameter(struct mongo_call *call) {
-    bson_t reply = BSON_INITIALIZER;
     bson_t child;
-    if (!mongo_call_flag(call, "featureCompatibilityVersion")) {
-        bson_destroy(&reply);
+    if (!mongo_document_flag(call->command, "featureCompatibilityVersion")) {
         mongo_call_fail(call, CODE_BAD_VALUE, "no option found to get");
         return;
     }
+    bson_t reply = BSON_INITIALIZER;
     BSON_APPEND_DOCUMENT_BEGIN(&reply, "featureCompatibilityVersion", &child);
     BSON_APPEND_UTF8(&child, "version", mongo_release_text(call->set->release));
     bson_append_document_end(&reply, &child);
@@ -108,20 +97,17 @@ void mongo_command_default_concern(struct mongo_call *call) {
 }
 
 void mongo_command_set_default_concern(struct mongo_call *call) {
-    bson_iter_t iter;
-    const uint8_t *data = NULL;
-    uint32_t size = 0;
+    bson_t concern;
     if (!call->process->writable) {
         mongo_call_fail(call, CODE_NOT_PRIMARY, "not primary");
         return;
     }
-    if (!mongo_call_find(call, "defaultWriteConcern", &iter) || !BSON_ITER_HOLDS_DOCUMENT(&iter)) {
+    if (!mongo_document_object(call->command, "defaultWriteConcern", &concern)) {
         mongo_call_fail(call, CODE_BAD_VALUE, "defaultWriteConcern is missing");
         return;
     }
-    bson_iter_document(&iter, &size, &data);
     bson_destroy(call->set->default_concern);
-    call->set->default_concern = bson_new_from_data(data, size);
+    call->set->default_concern = bson_copy(&concern);
     mongo_command_default_concern(call);
 }
 
@@ -133,11 +119,10 @@ void mongo_command_rollback_id(struct mongo_call *call) {
 
 /* As a client asks it, to learn the term: nobody is voted for. */
 void mongo_command_request_votes(struct mongo_call *call) {
-    bson_t reply = BSON_INITIALIZER;
     if (!mongo_call_is_initiated(call)) {
-        bson_destroy(&reply);
         return;
     }
+    bson_t reply = BSON_INITIALIZER;
     BSON_APPEND_INT64(&reply, "term", call->process->term);
     BSON_APPEND_BOOL(&reply, "voteGranted", false);
     BSON_APPEND_UTF8(&reply, "reason", "candidate's term is lower than mine");
@@ -146,14 +131,8 @@ void mongo_command_request_votes(struct mongo_call *call) {
 
 void mongo_command_fail_point(struct mongo_call *call) {
     struct mongo_process *process = call->process;
-    bson_iter_t iter;
-    bson_t reply = BSON_INITIALIZER;
-    const char *name =
-        mongo_call_find(call, "configureFailPoint", &iter) && BSON_ITER_HOLDS_UTF8(&iter)
-            ? bson_iter_utf8(&iter, NULL)
-            : "";
-    bool on = mongo_call_find(call, "mode", &iter) && BSON_ITER_HOLDS_UTF8(&iter) &&
-              text_equal(bson_iter_utf8(&iter, NULL), "alwaysOn");
+    const char *name = mongo_document_text(call->command, "configureFailPoint");
+    bool on = text_equal(mongo_document_text(call->command, "mode"), "alwaysOn");
     if (text_equal(name, "blockHeartbeatReconfigFinish")) {
         process->block_config = on;
     } else if (text_equal(name, "omitConfigQuorumCheck")) {
@@ -162,10 +141,10 @@ void mongo_command_fail_point(struct mongo_call *call) {
         process->apply_stopped = on;
         mongo_replication_resume_apply(process);
     } else {
-        bson_destroy(&reply);
         mongo_call_fail(call, CODE_BAD_VALUE, "%.60s is not modelled", name);
         return;
     }
+    bson_t reply = BSON_INITIALIZER;
     BSON_APPEND_INT32(&reply, "count", 1);
     mongo_call_ok(call, &reply);
 }
@@ -173,7 +152,7 @@ void mongo_command_fail_point(struct mongo_call *call) {
 /* With lock: nothing is applied and no configuration stored until it is unlocked. */
 void mongo_command_fsync(struct mongo_call *call) {
     bson_t reply = BSON_INITIALIZER;
-    bool lock = mongo_call_flag(call, "lock");
+    bool lock = mongo_document_flag(call->command, "lock");
     if (lock) {
         call->process->fsync_locked = true;
         mongo_replication_resume_apply(call->process);

@@ -56,6 +56,14 @@ int mongo_host_of(struct mongo_set *set, const char *host) {
     return (int)set->host_count++;
 }
 
+void mongo_new_id(struct mongo_set *set, bson_oid_t *ret_id) {
+    char id[25];
+
+    (void)snprintf(id, sizeof(id), "%08x%016llx", (unsigned)(mongo_wall_ms(set) / 1000),
+                   (unsigned long long)++set->sequence);
+    bson_oid_init_from_string(ret_id, id);
+}
+
 int mongo_member_host(const struct mongo_process *process, size_t member) {
     return mongo_host_of(process->set, process->config->members[member].host);
 }
@@ -133,10 +141,6 @@ void mongo_process_end(struct mongo_process *process) {
     }
 }
 
-void mongo_process_abort(struct mongo_process *process) {
-    mongo_process_end(process);
-}
-
 static void set_start(struct mongo_process *process) {
     if (process->life != LIFE_DOWN) {
         return;
@@ -175,7 +179,7 @@ static void set_on_loaded(struct mongo_process *process) {
     mongo_config_unref(config);
 }
 
-static void set_on_awake(struct mongo_process *process) {
+static void set_deliver_held(struct mongo_process *process) {
     struct mongo_message *message = process->held_first;
     process->held_first = NULL;
     process->held_last = &process->held_first;
@@ -188,20 +192,13 @@ static void set_on_awake(struct mongo_process *process) {
 
 /* What clients have asked meanwhile comes first: it is what a stale primary lies about. */
 static void set_continue(struct mongo_process *process) {
-    struct mongo_message *message = process->held_first;
     if (process->life != LIFE_HUNG) {
         return;
     }
     process->life = LIFE_UP;
     process->timers[TIMER_AWAKE] =
         process->set->now_ms + 1 + mongo_random(process, AWAKE_SPREAD_MS);
-    process->held_first = NULL;
-    process->held_last = &process->held_first;
-    while (message != NULL) {
-        struct mongo_message *next = message->next;
-        mongo_message_deliver(process->set, message);
-        message = next;
-    }
+    set_deliver_held(process);
 }
 
 static void set_wipe(struct mongo_process *process) {
@@ -302,7 +299,7 @@ static void set_on_timer(struct mongo_process *process, enum mongo_timer timer) 
         set_on_loaded(process);
         break;
     case TIMER_AWAKE:
-        set_on_awake(process);
+        set_deliver_held(process);
         break;
     case TIMER_GONE:
         mongo_process_end(process);

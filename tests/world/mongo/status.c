@@ -1,33 +1,16 @@
 /* replSetGetStatus and replSetGetConfig. */
 #include <stdio.h>
 
+#include "document.h"
 #include "private.h"
 
-static const char *status_text(enum mongo_state state) {
-    switch (state) {
-    case STATE_STARTUP:
-        return "STARTUP";
-    case STATE_PRIMARY:
-        return "PRIMARY";
-    case STATE_SECONDARY:
-        return "SECONDARY";
-    case STATE_RECOVERING:
-        return "RECOVERING";
-    case STATE_STARTUP2:
-        return "STARTUP2";
-    case STATE_UNKNOWN:
-        return "UNKNOWN";
-    case STATE_ARBITER:
-        return "ARBITER";
-    case STATE_DOWN:
-        return "(not reachable/healthy)";
-    case STATE_ROLLBACK:
-        return "ROLLBACK";
-    case STATE_REMOVED:
-        return "REMOVED";
-    }
-    return "UNKNOWN";
-}
+static const char *const status_texts[] = {
+    [STATE_STARTUP] = "STARTUP",     [STATE_PRIMARY] = "PRIMARY",
+    [STATE_SECONDARY] = "SECONDARY", [STATE_RECOVERING] = "RECOVERING",
+    [STATE_STARTUP2] = "STARTUP2",   [STATE_UNKNOWN] = "UNKNOWN",
+    [STATE_ARBITER] = "ARBITER",     [STATE_DOWN] = "(not reachable/healthy)",
+    [STATE_ROLLBACK] = "ROLLBACK",   [STATE_REMOVED] = "REMOVED",
+};
 
 static void status_append_source(const struct mongo_process *process, int source, bson_t *to) {
     const char *host = source == MONGO_NONE ? "" : process->set->hosts[source];
@@ -62,14 +45,6 @@ static void status_append_optimes(const struct mongo_process *process, bson_t *r
         mongo_append_date(&optimes, "lastDurableWallTime", last.seconds * 1000ULL);
     }
     bson_append_document_end(reply, &optimes);
-}
-
-static unsigned status_writable_voters(const struct mongo_config *config) {
-    unsigned count = 0;
-    for (size_t i = 0; i < config->member_count; i++) {
-        count += config->members[i].votes == 1 && !config->members[i].arbiter ? 1 : 0;
-    }
-    return count;
 }
 
 /* 4.4 tells how it became primary, or for whom it voted. */
@@ -119,7 +94,7 @@ static void status_append_self(const struct mongo_process *process, bson_t *chil
     struct mongo_optime last = mongo_oplog_last(&process->log);
     BSON_APPEND_DOUBLE(child, "health", 1);
     BSON_APPEND_INT32(child, "state", (int32_t)process->state);
-    BSON_APPEND_UTF8(child, "stateStr", status_text(process->state));
+    BSON_APPEND_UTF8(child, "stateStr", status_texts[process->state]);
     BSON_APPEND_INT32(child, "uptime",
                       (int32_t)((process->set->now_ms - process->started_ms) / 1000));
     if (process->state != STATE_ARBITER) {
@@ -150,7 +125,7 @@ static void status_append_other(const struct mongo_process *process, int host, b
     struct mongo_optime applied = belief->up ? belief->applied : MONGO_OPTIME_NONE;
     BSON_APPEND_DOUBLE(child, "health", belief->up || !belief->known ? 1 : 0);
     BSON_APPEND_INT32(child, "state", (int32_t)state);
-    BSON_APPEND_UTF8(child, "stateStr", status_text(state));
+    BSON_APPEND_UTF8(child, "stateStr", status_texts[state]);
     BSON_APPEND_INT32(child, "uptime",
                       belief->up ? (int32_t)((set->now_ms - belief->up_since_ms) / 1000) : 0);
     if (!arbiter) {
@@ -205,7 +180,7 @@ static void status_fail_removed(struct mongo_call *call) {
     bson_t reply = BSON_INITIALIZER;
     if (!mongo_is_44(process)) {
         BSON_APPEND_INT32(&reply, "state", STATE_REMOVED);
-        BSON_APPEND_UTF8(&reply, "stateStr", status_text(STATE_REMOVED));
+        BSON_APPEND_UTF8(&reply, "stateStr", status_texts[STATE_REMOVED]);
         BSON_APPEND_INT32(&reply, "uptime",
                           (int32_t)((call->set->now_ms - process->started_ms) / 1000));
         mongo_append_optime(&reply, "optime", last);
@@ -220,17 +195,15 @@ static void status_fail_removed(struct mongo_call *call) {
 
 void mongo_command_status(struct mongo_call *call) {
     const struct mongo_process *process = call->process;
-    bson_t reply = BSON_INITIALIZER;
     if (!mongo_call_is_initiated(call)) {
-        bson_destroy(&reply);
         return;
     }
     if (process->self == MONGO_NONE) {
-        bson_destroy(&reply);
         status_fail_removed(call);
         return;
     }
     const struct mongo_config *config = process->config;
+    bson_t reply = BSON_INITIALIZER;
     BSON_APPEND_UTF8(&reply, "set", config->name);
     mongo_append_date(&reply, "date", mongo_wall_ms(call->set));
     BSON_APPEND_INT32(&reply, "myState", (int32_t)process->state);
@@ -244,7 +217,7 @@ void mongo_command_status(struct mongo_call *call) {
                           (int32_t)mongo_config_write_majority(config));
         BSON_APPEND_INT32(&reply, "votingMembersCount", (int32_t)mongo_config_voters(config));
         BSON_APPEND_INT32(&reply, "writableVotingMembersCount",
-                          (int32_t)status_writable_voters(config));
+                          (int32_t)mongo_config_writable_voters(config));
     }
     status_append_optimes(process, &reply);
     if (mongo_is_44(process)) {
@@ -258,18 +231,16 @@ void mongo_command_status(struct mongo_call *call) {
 
 void mongo_command_get_config(struct mongo_call *call) {
     const struct mongo_process *process = call->process;
-    bson_t reply = BSON_INITIALIZER;
     bson_t child;
-    bool status = mongo_is_44(process) && mongo_call_flag(call, "commitmentStatus");
+    bool status = mongo_is_44(process) && mongo_document_flag(call->command, "commitmentStatus");
     if (!mongo_call_is_initiated(call)) {
-        bson_destroy(&reply);
         return;
     }
     if (status && process->state != STATE_PRIMARY) {
-        bson_destroy(&reply);
         mongo_call_fail(call, CODE_NOT_PRIMARY, "commitmentStatus is only supported on primary");
         return;
     }
+    bson_t reply = BSON_INITIALIZER;
     BSON_APPEND_DOCUMENT_BEGIN(&reply, "config", &child);
     mongo_config_append(process->config, call->set->release, &child);
     bson_append_document_end(&reply, &child);

@@ -1,7 +1,6 @@
 /* Commands that ask a member to give way, to stand, or to stay out. */
-#include <string.h>
 
-#include "base/text.h"
+#include "document.h"
 #include "private.h"
 
 #define STEP_DOWN_DEFAULT_S 60
@@ -56,7 +55,6 @@ void mongo_hand_over(struct mongo_process *process) {
 static void step_down_now(struct mongo_waiter *waiter) {
     struct mongo_call *call = waiter->call;
     struct mongo_process *process = call->process;
-    bson_t reply = BSON_INITIALIZER;
     mongo_connections_doom(process, call->connection);
     /* Before the state changes: it knows the others' progress as a primary. */
     mongo_hand_over(process);
@@ -71,7 +69,7 @@ static void step_down_now(struct mongo_waiter *waiter) {
     if (process->config->member_count == 1) {
         process->timers[TIMER_STEP_UP] = process->stepped_down_until_ms;
     }
-    mongo_call_ok(call, &reply);
+    mongo_call_done(call);
 }
 
 static bool step_down_check(struct mongo_waiter *waiter) {
@@ -115,7 +113,7 @@ static struct mongo_waiter *step_down_under_way(const struct mongo_process *proc
 
 void mongo_command_step_down(struct mongo_call *call) {
     struct mongo_process *process = call->process;
-    bool force = mongo_call_flag(call, "force");
+    bool force = mongo_document_flag(call->command, "force");
     double period_s = mongo_call_number(call, "replSetStepDown", 0);
     double catch_up_s = mongo_call_number(call, "secondaryCatchUpPeriodSecs", -2);
     if (!mongo_call_is_initiated(call)) {
@@ -154,12 +152,10 @@ void mongo_command_step_down(struct mongo_call *call) {
 
 static bool step_up_check(struct mongo_waiter *waiter) {
     struct mongo_process *process = waiter->call->process;
-    bson_t reply = BSON_INITIALIZER;
     if (process->state == STATE_PRIMARY) {
-        mongo_call_ok(waiter->call, &reply);
+        mongo_call_done(waiter->call);
         return true;
     }
-    bson_destroy(&reply);
     if (process->election.standing && process->step_up_outcome == OUTCOME_NONE) {
         return false;
     }
@@ -169,16 +165,13 @@ static bool step_up_check(struct mongo_waiter *waiter) {
 
 void mongo_command_step_up(struct mongo_call *call) {
     struct mongo_process *process = call->process;
-    bson_t reply = BSON_INITIALIZER;
     if (!mongo_call_is_initiated(call)) {
-        bson_destroy(&reply);
         return;
     }
     if (process->state == STATE_PRIMARY) {
-        mongo_call_ok(call, &reply);
+        mongo_call_done(call);
         return;
     }
-    bson_destroy(&reply);
     if (mongo_election_obstacle(process) != NULL) {
         mongo_call_fail(call, CODE_COMMAND_FAILED, "Election failed.");
         return;
@@ -196,9 +189,8 @@ void mongo_command_abort_catch_up(struct mongo_call *call) {
         mongo_call_fail(call, CODE_ILLEGAL_OPERATION, "The node is not in catch-up mode.");
         return;
     }
-    bson_t reply = BSON_INITIALIZER;
     mongo_election_end_catch_up(process);
-    mongo_call_ok(call, &reply);
+    mongo_call_done(call);
 }
 
 /* --- replSetFreeze --- */
@@ -207,23 +199,21 @@ void mongo_command_freeze(struct mongo_call *call) {
     struct mongo_process *process = call->process;
     uint64_t now_ms = call->set->now_ms;
     double seconds = mongo_call_number(call, "replSetFreeze", 0);
-    bson_t reply = BSON_INITIALIZER;
     if (!mongo_call_is_initiated(call)) {
-        bson_destroy(&reply);
         return;
     }
     if (process->state == STATE_PRIMARY) {
-        bson_destroy(&reply);
         mongo_call_fail(call, CODE_NOT_SECONDARY,
                         "cannot freeze node when primary or running for election");
         return;
     }
     if (seconds < 0) {
         process->frozen_until_ms = 0; /* a moment that has passed */
-        mongo_call_ok(call, &reply);
+        mongo_call_done(call);
         return;
     }
     seconds = (double)(uint64_t)seconds;
+    bson_t reply = BSON_INITIALIZER;
     if (seconds == 0) {
         BSON_APPEND_UTF8(&reply, "info", "unfreezing");
         process->frozen_until_ms = 0;
@@ -244,22 +234,19 @@ void mongo_command_freeze(struct mongo_call *call) {
 
 void mongo_command_maintenance(struct mongo_call *call) {
     struct mongo_process *process = call->process;
-    bool on = mongo_call_flag(call, "replSetMaintenance");
-    bson_t reply = BSON_INITIALIZER;
+    bool on = mongo_document_flag(call->command, "replSetMaintenance");
     bool right = on ? process->state == STATE_SECONDARY || process->maintenance > 0
                     : process->maintenance > 0;
     if (!mongo_call_is_initiated(call)) {
-        bson_destroy(&reply);
         return;
     }
     if (!right) {
-        bson_destroy(&reply);
         mongo_call_fail(call, CODE_NOT_SECONDARY, "the member is not a secondary in maintenance");
         return;
     }
     process->maintenance += on ? 1U : -1U;
     mongo_process_set_state(process, process->maintenance > 0 ? STATE_RECOVERING : STATE_SECONDARY);
-    mongo_call_ok(call, &reply);
+    mongo_call_done(call);
 }
 
 /* --- shutdown --- */

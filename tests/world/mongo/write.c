@@ -134,16 +134,10 @@ static bool write_is_allowed(struct mongo_call *call) {
 
 static void write_append_end(const struct mongo_call *call, struct mongo_optime optime,
                              bson_t *reply) {
-    const struct mongo_process *process = call->process;
-    char id[25];
-    bson_oid_t oid;
-    if (process->standalone) {
-        return;
+    if (!call->process->standalone) {
+        mongo_append_optime(reply, "opTime", optime);
+        mongo_append_election_id(call->process, reply);
     }
-    mongo_append_optime(reply, "opTime", optime);
-    (void)snprintf(id, sizeof(id), "7fffffff%016llx", (unsigned long long)process->term);
-    bson_oid_init_from_string(&oid, id);
-    BSON_APPEND_OID(reply, "electionId", &oid);
 }
 
 /* A primary that was stopped and goes on lies at first: some of what it is sent then is
@@ -204,17 +198,11 @@ static void write_entry(struct write_job *job, const bson_t *document, bool dele
 
 /* The document with an _id first, as a server stores it. */
 static void write_with_id(const struct write_job *job, const bson_t *document, bson_t *to) {
-    bson_iter_t iter;
-    if (bson_iter_init_find(&iter, document, "_id")) {
-        bson_concat(to, document);
-        return;
+    if (!bson_has_field(document, "_id")) {
+        bson_oid_t id;
+        mongo_new_id(job->call->set, &id);
+        BSON_APPEND_OID(to, "_id", &id);
     }
-    char id[25];
-    bson_oid_t oid;
-    (void)snprintf(id, sizeof(id), "%08x%016llx", (unsigned)(mongo_wall_ms(job->call->set) / 1000),
-                   (unsigned long long)++job->call->set->sequence);
-    bson_oid_init_from_string(&oid, id);
-    BSON_APPEND_OID(to, "_id", &oid);
     bson_concat(to, document);
 }
 
@@ -420,11 +408,10 @@ void mongo_command_delete(struct mongo_call *call) {
 }
 
 void mongo_command_note(struct mongo_call *call) {
-    bson_t reply = BSON_INITIALIZER;
     if (!write_is_allowed(call)) {
-        bson_destroy(&reply);
         return;
     }
     struct mongo_optime optime = mongo_replication_write(call->process, NULL, NULL, false);
+    bson_t reply = BSON_INITIALIZER;
     mongo_write_concern(call, &reply, optime);
 }

@@ -1,7 +1,9 @@
-#include "xml_read.h"
+/* The XML of the simulated AWS services: reading small requests, and writing replies. */
+#include "xml.h"
 
 #include <assert.h>
 #include <expat.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -48,7 +50,6 @@ static void XMLCALL xml_read_on_start(void *context, const XML_Char *name,
     if (snprintf(reading->path + length, left, "%s%s", length > 0 ? "/" : "", local) >= (int)left) {
         (void)aws_refuse(reading->refusal, 400, "MalformedXML", "The document is too deep.");
         xml_read_stop(reading);
-        return;
     }
 }
 
@@ -111,4 +112,42 @@ bool xml_read(const char *body, size_t body_bytes, const char *root, xml_leaf_re
     XML_ParserFree(reading.expat);
     buffer_finish(&reading.text);
     return !reading.refused;
+}
+
+void xml_write_text(struct buffer *out, const char *text) {
+    for (const char *at = text; *at != '\0'; at++) {
+        switch (*at) {
+        case '&':
+            buffer_append_text(out, "&amp;");
+            break;
+        case '<':
+            buffer_append_text(out, "&lt;");
+            break;
+        case '>':
+            buffer_append_text(out, "&gt;");
+            break;
+        case '"':
+            buffer_append_text(out, "&quot;");
+            break;
+        case '\r':
+            buffer_append_text(out, "&#13;"); /* a parser would make it a newline */
+            break;
+        default:
+            buffer_append(out, at, 1);
+        }
+    }
+}
+
+void xml_write_element(struct buffer *out, const char *name, const char *text) {
+    buffer_append_format(out, "<%s>", name);
+    xml_write_text(out, text);
+    buffer_append_format(out, "</%s>", name);
+}
+
+void xml_write_number(struct buffer *out, const char *name, uint64_t number) {
+    buffer_append_format(out, "<%s>%" PRIu64 "</%s>", name, number, name);
+}
+
+void xml_write_bool(struct buffer *out, const char *name, bool value) {
+    xml_write_element(out, name, value ? "true" : "false");
 }
