@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 static char path[64];
@@ -25,7 +24,6 @@ const char *directory_path(void) {
         (void)snprintf(path, sizeof path, "%s/noctua-fuzz.XXXXXX", below);
         const char *made = mkdtemp(path);
         assert(made != NULL);
-        (void)made;
         (void)atexit(remove_directory);
     }
     return path;

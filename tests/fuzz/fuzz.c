@@ -80,7 +80,6 @@ void *fuzz_fresh(const void *content, size_t size_bytes) {
     assert(size_bytes == places[i].size_bytes);
     int rv = madvise(places[i].memory, size_bytes, MADV_DONTNEED);
     assert(rv == 0);
-    (void)rv;
     return places[i].memory;
 }
 

@@ -4,7 +4,6 @@
  * and read back. */
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "codec/command_codec.h"
 #include "codec/state_codec.h"

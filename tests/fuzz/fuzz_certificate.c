@@ -1,7 +1,6 @@
 /* Certificates of peers and users (DER): who they say that their holder is. OpenSSL decodes them;
  * what is read out of them is ours. */
 #include <assert.h>
-#include <string.h>
 
 #include <openssl/err.h>
 #include <openssl/x509.h>

@@ -3,7 +3,6 @@
  * cut. The owner hears of a message only while the link is up, and each link that came up goes
  * down. */
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -84,7 +83,6 @@ static struct peers *make_peers(uv_loop_t *loop) {
     struct error error;
     enum error_code code = peers_create(loop, &clock, &entropy, &options, &peers, &error);
     assert(code == ERROR_OK);
-    (void)code;
     return peers;
 }
 

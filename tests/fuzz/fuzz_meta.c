@@ -1,8 +1,6 @@
 /* The meta file of a data directory: what is taken is written back as it was, one boot later. */
 #include <assert.h>
 #include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "codec/report_codec.h"
 #include "fuzz.h"
@@ -52,8 +53,7 @@ static void check_config(const struct mongo_config *config, bool good) {
 
 /* However members share their names, each name leads to one member. */
 static void check_book(const struct mongo_config *config) {
-    struct address_book *book = calloc(1, sizeof *book);
-    assert(book != NULL);
+    struct address_book *book = allocate_zeroed(sizeof *book);
     address_book_learn(book, config);
     for (uint32_t i = 0; i < book->count; i++) {
         for (uint32_t side = 0; side < ADDRESS_SIDE_COUNT; side++) {
@@ -100,7 +100,6 @@ static void put_together(const struct set_answer *answer) {
     buffer_init(&bytes, 0);
     enum error_code code = codec_encode_report(report, &bytes, &error);
     assert(code == ERROR_OK);
-    (void)code;
     buffer_finish(&bytes);
     free(report);
     free(set);

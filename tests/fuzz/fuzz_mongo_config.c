@@ -4,7 +4,6 @@
  * preferred, and whether the config is JSON (whose changes keep BSON's lengths right); the second
  * one who is dead. */
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"

@@ -3,7 +3,6 @@
  * byte says whose report it is, what the group sees of the region that is active, and whether the
  * service has a replica set. */
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "codec/command_codec.h"
@@ -39,7 +38,6 @@ static const struct group *group_with_set(void) {
         group.mongo = &facts;
         bool suspected = group_run(&group, WITHOUT_EAST, east_down, 200, 1000, suspects);
         assert(suspected);
-        (void)suspected;
         (void)group_run(&group, WITHOUT_EAST, east_down, 28, 1000, NULL);
         assert(suspects(&group));
     }

@@ -3,7 +3,6 @@
  * Each request gets one answer, a well-formed one, or the connection is closed. The first byte says
  * who asks, whether this node leads, and which group it is. */
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -127,7 +126,6 @@ static struct operator_server *make_server(void) {
         };
         int rv = uv_loop_init(&loop);
         assert(rv == 0);
-        (void)rv;
         assert(operator_server_create(&options, &server, &error) == ERROR_OK);
     }
     return server;

@@ -1,7 +1,6 @@
 /* Pages of a zone's listing. Each record set that is taken can be written back word for word, a
  * list of them has one canonical form, and a read over pages ends. Pages are separated by NUL. */
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"

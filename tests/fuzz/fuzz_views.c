@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include <yaml.h>
 
@@ -16,7 +15,6 @@ static void check_yaml(const char *text, size_t size) {
     yaml_parser_t parser;
     int rv = yaml_parser_initialize(&parser);
     assert(rv == 1);
-    (void)rv;
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, size);
     for (bool end = false; !end;) {
         yaml_event_t event;

@@ -3,8 +3,6 @@
  * spec that only a move found wrong would be found wrong in an outage. */
 #include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "yaml/spec.h"

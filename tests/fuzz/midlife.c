@@ -14,13 +14,11 @@ static void open_moving(struct group *group) {
     group_open_adopted(group);
     bool moved = group_run(group, WITHOUT_EAST, east_down, 200, 1000, has_moved);
     assert(moved);
-    (void)moved;
 }
 
 static void carry_out_move(struct group *group, enum execution_kind kind) {
     enum core_error error = group_move(group, "us-west-2", kind, 0);
     assert(error == CORE_OK);
-    (void)error;
     group_carry_out(group);
     assert(group_execution(group)->result == RESULT_DONE);
 }
@@ -73,7 +71,6 @@ static void open_set(struct group *group, struct mongo_facts *facts, bool lost) 
     group->term = TERM_OF_SETS - 1;
     enum core_error error = group_leader(group, 2);
     assert(error == CORE_OK);
-    (void)error;
     (void)group_run(group, EVERYBODY, all_up, 3, 1000, NULL);
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "codec/command_codec.h"
 #include "codec/lease_codec.h"
@@ -29,7 +30,6 @@ static const char *root;
 static void make_directory(const char *path) {
     int rv = mkdir(path, 0755);
     assert(rv == 0 || errno == EEXIST);
-    (void)rv;
 }
 
 static void write_seed(const char *program, const char *name, unsigned number, const void *bytes,
@@ -44,7 +44,6 @@ static void write_seed(const char *program, const char *name, unsigned number, c
     assert(file != NULL);
     size_t written = fwrite(bytes, 1, size_bytes, file);
     assert(written == size_bytes);
-    (void)written;
     (void)fclose(file);
 }
 
@@ -64,7 +63,6 @@ static void write_commands(const char *program, const char *name, unsigned numbe
     buffer_init(&bytes, 0);
     enum error_code code = codec_encode_batch(commands, count, &bytes, &error);
     assert(code == ERROR_OK);
-    (void)code;
     write_buffer(program, name, number, &bytes);
 }
 
@@ -79,8 +77,7 @@ static void write_kind(unsigned kind, uint64_t seed) {
         command->origin.role = ROLE_ADMIN;
     }
     if (kind == COMMAND_SPEC) {
-        spec = calloc(1, sizeof *spec);
-        assert(spec != NULL);
+        spec = allocate_zeroed(sizeof *spec);
         fill_struct(&spec_table, spec, 1, &seed);
         command->spec.spec = spec;
         command->spec.text = "version: 1\n";
@@ -117,7 +114,6 @@ static void write_steps(struct group *group, const char *name, struct command *n
         struct command *copy = group_new(next->kind);
         enum core_error error = group_do(group, memcpy(copy, next, sizeof *copy));
         assert(error == CORE_OK);
-        (void)error;
         commands[count++] = next;
         write_commands("apply", name, count, commands, count);
     }
@@ -141,8 +137,7 @@ static void write_set_moves(void) {
     };
     for (unsigned i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct group group = *midlife_group(rows[i].in);
-        group.state = calloc(1, sizeof *group.state);
-        assert(group.state != NULL);
+        group.state = allocate_zeroed(sizeof *group.state);
         memcpy(group.state, midlife_group(MIDLIFE_SET)->state, sizeof *group.state);
         group.dead = rows[i].dead;
         group.readmit = rows[i].readmit;
@@ -196,14 +191,12 @@ static void write_state(const struct state *state, unsigned number) {
     buffer_init(&bytes, 0);
     enum error_code code = codec_encode_state(state, &bytes, &error);
     assert(code == ERROR_OK);
-    (void)code;
     write_buffer("state", "state", number, &bytes);
 }
 
 static void write_states(void) {
     struct group group;
-    struct state *empty = calloc(1, sizeof *empty);
-    assert(empty != NULL);
+    struct state *empty = allocate_zeroed(sizeof *empty);
     state_init(empty);
     write_state(empty, 0);
     free(empty);
@@ -218,8 +211,7 @@ static void write_states(void) {
 }
 
 static void write_reports(void) {
-    struct report *report = calloc(1, sizeof *report);
-    assert(report != NULL);
+    struct report *report = allocate_zeroed(sizeof *report);
     for (unsigned i = 0; i < 4; i++) {
         struct buffer bytes;
         struct error error;
@@ -236,7 +228,6 @@ static void write_reports(void) {
         buffer_init(&bytes, 0);
         enum error_code code = codec_encode_report(report, &bytes, &error);
         assert(code == ERROR_OK);
-        (void)code;
         write_buffer("report", "report", i, &bytes);
     }
     free(report);
@@ -244,8 +235,7 @@ static void write_reports(void) {
 
 /* As the nodes of a group see it; in the second half its replica set as well. */
 static void write_policy_reports(void) {
-    struct report *report = calloc(1, sizeof *report);
-    assert(report != NULL);
+    struct report *report = allocate_zeroed(sizeof *report);
     for (unsigned i = 0; i < 32; i++) {
         struct buffer bytes;
         struct error error;
@@ -264,15 +254,13 @@ static void write_policy_reports(void) {
         buffer_append(&bytes, &mode, 1);
         enum error_code code = codec_encode_report(report, &bytes, &error);
         assert(code == ERROR_OK);
-        (void)code;
         write_buffer("policy", "report", i, &bytes);
     }
     free(report);
 }
 
 static void write_leases(void) {
-    struct lease_answer *answer = calloc(1, sizeof *answer);
-    assert(answer != NULL);
+    struct lease_answer *answer = allocate_zeroed(sizeof *answer);
     for (unsigned i = 0; i < 3; i++) {
         struct buffer bytes;
         struct error error;
@@ -283,7 +271,6 @@ static void write_leases(void) {
         buffer_init(&bytes, 0);
         enum error_code code = codec_encode_lease(answer, &bytes, &error);
         assert(code == ERROR_OK);
-        (void)code;
         write_buffer("lease", "lease", i, &bytes);
     }
     free(answer);
@@ -448,7 +435,6 @@ static void write_message(const struct raft_message *message, unsigned number) {
     struct buffer bytes;
     bool written = wire_encode(message, 0, &part);
     assert(written);
-    (void)written;
     buffer_init(&bytes, 0);
     for (uint32_t i = 0; i < part.buffer_count; i++) {
         buffer_append(&bytes, part.buffers[i].base, part.buffers[i].len);
@@ -460,6 +446,13 @@ static void write_messages(void) {
     static uint8_t data[64];
     struct raft_entry entries[2] = {{4, RAFT_COMMAND, {data, 16}, NULL},
                                     {5, RAFT_BARRIER, {data + 16, 8}, NULL}};
+    const struct raft_append_entries append = {.version = 1,
+                                               .term = 5,
+                                               .prev_log_index = 3,
+                                               .prev_log_term = 4,
+                                               .leader_commit = 3,
+                                               .entries = entries,
+                                               .n_entries = 2};
     struct raft_message message = {.type = RAFT_REQUEST_VOTE};
     message.request_vote = (struct raft_request_vote){
         .version = 2, .term = 5, .candidate_id = 7, .last_log_index = 9, .last_log_term = 4};
@@ -469,13 +462,7 @@ static void write_messages(void) {
         (struct raft_request_vote_result){.version = 2, .term = 5, .vote_granted = true};
     write_message(&message, 1);
     message.type = RAFT_APPEND_ENTRIES;
-    message.append_entries = (struct raft_append_entries){.version = 1,
-                                                          .term = 5,
-                                                          .prev_log_index = 3,
-                                                          .prev_log_term = 4,
-                                                          .leader_commit = 3,
-                                                          .entries = entries,
-                                                          .n_entries = 2};
+    message.append_entries = append;
     write_message(&message, 2);
     message.type = RAFT_APPEND_ENTRIES_RESULT;
     message.append_entries_result =
@@ -497,7 +484,6 @@ static void write_messages(void) {
     assert(rv == 0);
     rv = raft_configuration_add(&snapshot->conf, 12, "n2", RAFT_STANDBY);
     assert(rv == 0);
-    (void)rv;
     snapshot->data = (struct raft_buffer){data, 16};
     write_message(&message, 5);
     struct raft_buffer encoded;
@@ -506,13 +492,7 @@ static void write_messages(void) {
     entries[0] = (struct raft_entry){4, RAFT_CHANGE, encoded, NULL};
     message.type = RAFT_APPEND_ENTRIES;
     raft_configuration_close(&snapshot->conf);
-    message.append_entries = (struct raft_append_entries){.version = 1,
-                                                          .term = 5,
-                                                          .prev_log_index = 3,
-                                                          .prev_log_term = 4,
-                                                          .leader_commit = 3,
-                                                          .entries = entries,
-                                                          .n_entries = 2};
+    message.append_entries = append;
     write_message(&message, 6);
     raft_free(encoded.base);
 }

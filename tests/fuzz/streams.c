@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 struct tls_listener_options streams_listener;
 struct tls_stream *streams_dialled;

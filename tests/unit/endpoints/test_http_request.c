@@ -1,7 +1,6 @@
 /* The request parser alone: any cut of the bytes gives the same request, and damage of any kind
  * ends in a refusal or in waiting for more, within the limits. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"

@@ -6,7 +6,6 @@
 #include "test.h"
 #include "endpoints/metrics.h"
 #include "endpoints/view.h"
-#include "base/text.h"
 #include "shown.h"
 
 struct families {

@@ -1,7 +1,5 @@
 /* What a node stores of its routing answers, and what its next process makes of that. The test
  * plays the replica and the file. */
-#include <stdlib.h>
-
 #include "test.h"
 #include "endpoints/routes.h"
 #include "endpoints/restart.h"

@@ -1,5 +1,4 @@
 /* The routing answers that a node stores, and when it may repeat them after a restart. */
-#include <stdio.h>
 #include <string.h>
 
 #include "test.h"

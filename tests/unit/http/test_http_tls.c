@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "test.h"
+#include "../../support/unit_helpers.h"
 #include <openssl/pem.h>
 
 #include "../probe/tls_server.h"
@@ -146,9 +147,7 @@ static void assert_good(const struct http_tls *tls) {
 static void assert_fails(const struct http_tls *tls, enum error_code code, const char *words) {
     call("127.0.0.1", tls);
     assert_int_equal(outcome.error.code, code);
-    if (strstr(outcome.error.message, words) == NULL) {
-        fail_msg("%s", outcome.error.message);
-    }
+    assert_says(outcome.error.message, words);
 }
 
 TEST(test_names_and_authorities, set_up, tear_down) {

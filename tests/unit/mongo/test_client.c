@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "test.h"
+#include "../../support/unit_helpers.h"
 #include <openssl/pem.h>
 
 #include "base/text.h"
@@ -23,6 +24,7 @@ struct answer {
     uint32_t count;
     enum mongo_result result;
     uint32_t took_ms;
+    char detail[MONGO_DETAIL_SIZE];
 };
 
 static void on_closed(void *context) {
@@ -56,6 +58,7 @@ static void on_reply(void *context, const struct mongo_reply *reply) {
     answer->count++;
     answer->result = reply->result;
     answer->took_ms = reply->took_ms;
+    (void)TEXT_COPY(answer->detail, reply->detail);
     assert_true(reply->document == NULL || reply->result == MONGO_RESULT_OK);
 }
 
@@ -274,8 +277,7 @@ TEST(members_that_are_gone_get_half_of_the_threads, setup, teardown) {
         gone[i] = open_link(silent, 300);
         ask(gone[i], 20000, &again[i]);
     }
-    wait_for(&again[0]);
-    for (int i = 1; i < 6; i++) {
+    for (int i = 0; i < 6; i++) {
         wait_for(&again[i]);
     }
     memset(again, 0, sizeof again);
@@ -335,13 +337,6 @@ TEST(credentials_must_be_readable, setup, teardown) {
     (void)close(fd);
 }
 
-static void write_text(const char *name, const char *text) {
-    FILE *file = fopen(name, "w");
-    assert_non_null(file);
-    assert_true(fputs(text, file) >= 0);
-    assert_int_equal(fclose(file), 0);
-}
-
 /* A certificate and its key, which has the passphrase "secret". */
 static void write_client(const char *name) {
     char passphrase[] = "secret";
@@ -361,17 +356,6 @@ static void write_client(const char *name) {
     EVP_PKEY_free(key);
 }
 
-struct told {
-    struct answer answer;
-    char detail[MONGO_DETAIL_SIZE];
-};
-
-static void on_told(void *context, const struct mongo_reply *reply) {
-    struct told *told = context;
-    (void)TEXT_COPY(told->detail, reply->detail);
-    on_reply(&told->answer, reply);
-}
-
 /* Nobody is asked for the passphrase: the URI names it, or the key counts as not there. */
 TEST(a_passphrase_is_named_or_missing, setup, teardown) {
 #define PASSWORD "&tlsCertificateKeyFilePassword=file:"
@@ -387,7 +371,6 @@ TEST(a_passphrase_is_named_or_missing, setup, teardown) {
         {PASSWORD "none", "/none", MONGO_RESULT_CREDENTIALS},
         {"&tlsCAFile=right", "right: no certificate in it", MONGO_RESULT_CREDENTIALS},
     };
-    static const char *const files[] = {"client.pem", "right", "wrong", "empty"};
     char directory[] = "/tmp/noctua-mongo-XXXXXX";
     struct mongo_target target = {.timeout_ms = TIMEOUT_MS};
     int fd = open_silent(target.host);
@@ -398,26 +381,19 @@ TEST(a_passphrase_is_named_or_missing, setup, teardown) {
     write_text("empty", "");
     (void)TEXT_COPY(target.secrets, directory);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        struct told told = {.detail = ""};
+        struct answer told = {0};
         (void)snprintf(target.uri, sizeof target.uri,
                        "mongodb://a/?replicaSet=rs0&tls=true&tlsCertificateKeyFile=client.pem%s",
                        rows[i].options);
         struct mongo_link *link = mongo_link_create(client, &target);
-        bson_t command = BSON_INITIALIZER;
-        BSON_APPEND_INT32(&command, "hello", 1);
-        mongo_link_ask(link, "admin", &command, MONGO_REPEATABLE, 20000, on_told, &told);
-        wait_for(&told.answer);
-        if (told.answer.result != rows[i].result || strstr(told.detail, rows[i].words) == NULL) {
-            fail_msg("%s: %s, %s", rows[i].options, mongo_result_text(told.answer.result),
-                     told.detail);
+        ask(link, 20000, &told);
+        wait_for(&told);
+        if (told.result != rows[i].result || strstr(told.detail, rows[i].words) == NULL) {
+            fail_msg("%s: %s, %s", rows[i].options, mongo_result_text(told.result), told.detail);
         }
-        bson_destroy(&command);
         mongo_link_destroy(link);
     }
-    for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
-        assert_int_equal(unlink(files[i]), 0);
-    }
-    assert_true(chdir("/") == 0 && rmdir(directory) == 0);
+    assert_true(chdir("/") == 0 && remove_tree(directory) == 0);
     (void)close(fd);
 }
 

@@ -2,7 +2,6 @@
  * versions that no server was at hand of, as their documentation shows them. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "test.h"
 #include "base/text.h"

@@ -1,6 +1,5 @@
 #include "kit.h"
 
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +14,8 @@ enum { IDENTITIES_MAX = 16, PATH_BYTES = 256, CA_AGE_DAYS = 30 };
 
 static char root[64];
 static uv_loop_t loop;
-static uv_timer_t timer; /* of kit_run_until */
+static uv_timer_t timer; /* of KIT_WAIT */
+static bool wait_is_over;
 static struct {
     char name[16];
     struct tls_identity *identity;
@@ -34,8 +34,7 @@ const char *kit_directory(const char *name) {
 
 static void check(enum error_code code, const struct error *error) {
     if (code != ERROR_OK) {
-        print_error("%s\n", error->message);
-        fail();
+        fail_msg("%s", error->message);
     }
 }
 
@@ -101,13 +100,6 @@ int kit_setup(void **state) {
     return 0;
 }
 
-static int remove_one(const char *path, const struct stat *status, int type, struct FTW *place) {
-    (void)status;
-    (void)type;
-    (void)place;
-    return remove(path);
-}
-
 int kit_teardown(void **state) {
     (void)state;
     for (size_t i = 0; i < IDENTITIES_MAX; i++) {
@@ -115,7 +107,7 @@ int kit_teardown(void **state) {
     }
     uv_close((uv_handle_t *)&timer, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);
-    (void)nftw(root, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+    (void)remove_tree(root);
     return uv_loop_close(&loop);
 }
 
@@ -148,35 +140,36 @@ uv_loop_t *kit_loop(void) {
 }
 
 static void on_time(uv_timer_t *handle) {
-    *(bool *)handle->data = true;
+    (void)handle;
+    wait_is_over = true;
 }
 
-bool kit_run_until(bool (*condition)(void *context), void *context, unsigned timeout_ms) {
-    bool over = false;
-    bool holds;
+void kit_wait_begin(unsigned timeout_ms) {
+    wait_is_over = false;
     uv_update_time(&loop);
-    timer.data = &over;
     assert_int_equal(uv_timer_start(&timer, on_time, timeout_ms, 0), 0);
     uv_ref((uv_handle_t *)&timer);
-    while (!(holds = condition(context)) && !over) {
-        uv_run(&loop, UV_RUN_ONCE);
-    }
-    uv_unref((uv_handle_t *)&timer);
-    uv_timer_stop(&timer);
-    return holds;
 }
 
-static bool loop_is_empty(void *context) {
-    (void)context;
-    return uv_loop_alive(&loop) == 0;
+bool kit_wait_turn(void) {
+    if (wait_is_over) {
+        return false;
+    }
+    uv_run(&loop, UV_RUN_ONCE);
+    return true;
+}
+
+void kit_wait_end(void) {
+    uv_unref((uv_handle_t *)&timer);
+    uv_timer_stop(&timer);
 }
 
 void kit_drain(void) {
-    /* Without kit_run_until, whose timer would keep the loop alive. */
-    for (unsigned i = 0; i < 100000 && !loop_is_empty(NULL); i++) {
+    /* Without KIT_WAIT, whose timer would keep the loop alive. */
+    for (unsigned i = 0; i < 100000 && uv_loop_alive(&loop) != 0; i++) {
         uv_run(&loop, UV_RUN_ONCE);
     }
-    assert_true(loop_is_empty(NULL));
+    assert_false(uv_loop_alive(&loop));
 }
 
 static uint64_t random_state;

@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "test.h"
+#include "../../support/unit_helpers.h"
 #include <uv.h>
 
 #include "net/peers.h"
@@ -32,8 +32,20 @@ struct tls_identity *kit_identity(const char *name);
 struct tls_identity *kit_load(const char *name, enum tls_kind kind);
 
 uv_loop_t *kit_loop(void);
-/* Runs the loop until the condition holds; false after the time. */
-bool kit_run_until(bool (*condition)(void *context), void *context, unsigned timeout_ms);
+/* The three steps of KIT_WAIT. kit_wait_turn runs the loop once, or returns false if the time is
+ * over. */
+void kit_wait_begin(unsigned timeout_ms);
+bool kit_wait_turn(void);
+void kit_wait_end(void);
+/* Runs the loop until the condition holds. Fails the test if that takes longer than the timeout. */
+#define KIT_WAIT(condition, timeout_ms)                                                            \
+    do {                                                                                           \
+        kit_wait_begin(timeout_ms);                                                                \
+        while (!(condition) && kit_wait_turn()) {                                                  \
+        }                                                                                          \
+        kit_wait_end();                                                                            \
+        assert_true(condition);                                                                    \
+    } while (0)
 /* Runs the loop until every handle is closed, and checks that. */
 void kit_drain(void);
 

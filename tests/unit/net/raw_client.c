@@ -1,9 +1,7 @@
 #include "raw_client.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -93,10 +91,6 @@ static void on_done(uv_async_t *event) {
     client->done = true;
 }
 
-static bool is_done(void *context) {
-    return ((struct raw_client *)context)->done;
-}
-
 bool raw_client_run(struct raw_client *client, unsigned timeout_ms) {
     client->done = false;
     client->handshake_done = false;
@@ -108,7 +102,11 @@ bool raw_client_run(struct raw_client *client, unsigned timeout_ms) {
     assert_int_equal(uv_async_init(kit_loop(), &client->done_event, on_done), 0);
     client->done_event.data = client;
     assert_int_equal(uv_thread_create(&client->thread, run, client), 0);
-    bool done = kit_run_until(is_done, client, timeout_ms);
+    kit_wait_begin(timeout_ms);
+    while (!client->done && kit_wait_turn()) {
+    }
+    kit_wait_end();
+    bool done = client->done;
     uv_thread_join(&client->thread);
     uv_close((uv_handle_t *)&client->done_event, NULL);
     uv_run(kit_loop(), UV_RUN_NOWAIT);

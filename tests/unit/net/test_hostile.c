@@ -3,7 +3,6 @@
  * hand nothing of it to its owner, and keep the link to its friend. */
 #include "kit.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include <openssl/ssl.h>
@@ -21,8 +20,6 @@ static struct kit_node nodes[3]; /* the first isn't started: fakes stand for it 
 static struct {
     struct tls_stream *stream;
     bool ready, closed;
-    struct error error;
-    struct buffer received;
     /* decoded */
     unsigned frames;
     enum frame_type last;
@@ -63,21 +60,11 @@ static void on_data(struct tls_stream *stream, const void *bytes, size_t size_by
 
 static void on_closed(struct tls_stream *stream, const struct error *error, void *context) {
     (void)stream;
+    (void)error;
     (void)context;
     fake.closed = true;
-    fake.error = *error;
     fake.stream = NULL;
     frame_parser_finish(&fake.parser);
-}
-
-static bool is_ready(void *context) {
-    (void)context;
-    return fake.ready || fake.closed;
-}
-
-static bool is_closed(void *context) {
-    (void)context;
-    return fake.closed;
 }
 
 static void fake_connect(const char *identity) {
@@ -91,7 +78,7 @@ static void fake_connect(const char *identity) {
                                         (struct sockaddr *)&address, 1 << 20, &callbacks, NULL,
                                         &fake.stream, &error),
                      ERROR_OK);
-    assert_true(kit_run_until(is_ready, NULL, WAIT_MS));
+    KIT_WAIT(fake.ready || fake.closed, WAIT_MS);
     assert_true(fake.ready);
 }
 
@@ -131,33 +118,24 @@ static void fake_hello(const struct peer_hello *hello) {
     buffer_finish(&bytes);
 }
 
-static bool got_hello_ok(void *context) {
-    (void)context;
-    return fake.last == FRAME_HELLO_OK || fake.closed;
-}
-
-static bool link_is_up(void *context) {
-    (void)context;
-    return REAL.up[1];
-}
-
-static bool link_is_down(void *context) {
-    (void)context;
-    return !REAL.up[1];
+/* Connects with the certificate `identity`, and says that it is the node `name` with that id. */
+static void fake_introduce(const char *identity, const char *name, uint64_t numeric_id) {
+    struct peer_hello hello = good_hello();
+    hello.numeric_id = numeric_id;
+    TEXT_COPY(hello.node, name);
+    fake_connect(identity);
+    fake_hello(&hello);
 }
 
 static void fake_come_up(void) {
-    struct peer_hello hello = good_hello();
-    fake_connect("n1");
-    fake_hello(&hello);
-    assert_true(kit_run_until(got_hello_ok, NULL, WAIT_MS));
+    fake_introduce("n1", "n1", 1);
+    KIT_WAIT(fake.last == FRAME_HELLO_OK || fake.closed, WAIT_MS);
     assert_string_equal(fake.hello.node, "n2");
     fake_send(FRAME_READY, NULL, 0);
-    assert_true(kit_run_until(link_is_up, NULL, WAIT_MS));
+    KIT_WAIT(REAL.up[1], WAIT_MS);
 }
 
-static bool friend_is_up(void *context) {
-    (void)context;
+static bool friend_is_up(void) {
     return REAL.up[3] && nodes[2].up[2];
 }
 
@@ -167,7 +145,7 @@ static int begin(void **state) {
     peers_close(nodes[0].peers, NULL, NULL);
     nodes[0].peers = NULL;
     kit_start_nodes(nodes + 1, 2);
-    assert_true(kit_run_until(friend_is_up, NULL, WAIT_MS));
+    KIT_WAIT(friend_is_up(), WAIT_MS);
     return 0;
 }
 
@@ -176,7 +154,7 @@ static int finish(void **state) {
     if (fake.stream != NULL) {
         tls_stream_close(fake.stream);
     }
-    bool friendly = friend_is_up(NULL);
+    bool friendly = friend_is_up();
     kit_close_nodes(nodes, 3);
     assert_true(friendly);
     assert_int_equal(REAL.downs[3], 0);
@@ -187,12 +165,10 @@ static int finish(void **state) {
 /* --- HELLO --- */
 
 static void expect_refused(enum peers_refusal refusal, const char *words) {
-    assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
+    KIT_WAIT(fake.closed, WAIT_MS);
     assert_int_equal(fake.last, FRAME_REFUSED);
     assert_int_equal(fake.refusal.code, refusal);
-    if (strstr(fake.refusal.reason, words) == NULL) {
-        fail_msg("%s", fake.refusal.reason);
-    }
+    assert_says(fake.refusal.reason, words);
     assert_int_equal(REAL.ups[1], 0);
 }
 
@@ -200,13 +176,11 @@ TEST(test_good, begin, finish) {
     fake_come_up();
     assert_int_equal(REAL.ups[1], 1);
     tls_stream_close(fake.stream);
-    assert_true(kit_run_until(link_is_down, NULL, WAIT_MS));
+    KIT_WAIT(!REAL.up[1], WAIT_MS);
 }
 
 TEST(test_other_id, begin, finish) {
-    struct peer_hello hello = good_hello();
-    fake_connect("n3"); /* right certificate, another id */
-    fake_hello(&hello);
+    fake_introduce("n3", "n1", 1); /* right certificate, another id */
     expect_refused(PEERS_REFUSAL_CERTIFICATE, "certificate of node 'n3', but it says it is 'n1'");
 }
 
@@ -219,37 +193,22 @@ TEST(test_other_cluster, begin, finish) {
 }
 
 TEST(test_not_configured, begin, finish) {
-    struct peer_hello hello = good_hello();
-    hello.numeric_id = 4;
-    TEXT_COPY(hello.node, "n4");
-    fake_connect("n4");
-    fake_hello(&hello);
+    fake_introduce("n4", "n4", 4);
     expect_refused(PEERS_REFUSAL_UNKNOWN_NODE, "not among the peers");
 }
 
 TEST(test_other_number, begin, finish) {
-    struct peer_hello hello = good_hello();
-    hello.numeric_id = 3;
-    fake_connect("n1");
-    fake_hello(&hello);
+    fake_introduce("n1", "n1", 3);
     expect_refused(PEERS_REFUSAL_UNKNOWN_NODE, "configurations differ");
 }
 
 TEST(test_own_id, begin, finish) {
-    struct peer_hello hello = good_hello();
-    hello.numeric_id = 2;
-    TEXT_COPY(hello.node, "n2");
-    fake_connect("n2");
-    fake_hello(&hello);
+    fake_introduce("n2", "n2", 2);
     expect_refused(PEERS_REFUSAL_SELF, "id of this node");
 }
 
 TEST(test_wrong_way, begin, finish) {
-    struct peer_hello hello = good_hello();
-    hello.numeric_id = 3;
-    TEXT_COPY(hello.node, "n3");
-    fake_connect("n3");
-    fake_hello(&hello);
+    fake_introduce("n3", "n3", 3);
     expect_refused(PEERS_REFUSAL_OTHER, "who dials");
 }
 
@@ -259,31 +218,22 @@ TEST(test_user, begin, finish) {
 }
 
 TEST(test_owner_refuses, begin, finish) {
-    struct peer_hello hello = good_hello();
     REAL.refusal = PEERS_REFUSAL_INCARNATION;
-    fake_connect("n1");
-    fake_hello(&hello);
+    fake_introduce("n1", "n1", 1);
     expect_refused(PEERS_REFUSAL_INCARNATION, "'n1' has boot 5");
     REAL.refusal = PEERS_REFUSAL_NONE;
 }
 
-static bool heard_refusal(void *context) {
-    (void)context;
-    return REAL.refusals > 0;
-}
-
 TEST(test_refuses_us, begin, finish) {
     struct refusal refusal = {.code = PEERS_REFUSAL_STORAGE, .reason = "wiped"};
-    struct peer_hello hello = good_hello();
     struct buffer bytes;
-    fake_connect("n1");
-    fake_hello(&hello);
-    assert_true(kit_run_until(got_hello_ok, NULL, WAIT_MS));
+    fake_introduce("n1", "n1", 1);
+    KIT_WAIT(fake.last == FRAME_HELLO_OK || fake.closed, WAIT_MS);
     buffer_init(&bytes, 0);
     refusal_encode(&refusal, &bytes);
     fake_send(FRAME_REFUSED, bytes.data, bytes.size_bytes);
     buffer_finish(&bytes);
-    assert_true(kit_run_until(heard_refusal, NULL, WAIT_MS));
+    KIT_WAIT(REAL.refusals > 0, WAIT_MS);
     assert_int_equal(REAL.refused, PEERS_REFUSAL_STORAGE);
     assert_string_equal(REAL.refused_reason, "wiped");
     assert_int_equal(REAL.ups[1], 0);
@@ -294,14 +244,13 @@ TEST(test_refuses_us, begin, finish) {
 TEST(test_no_hello, begin, finish) {
     uint64_t before = uv_hrtime();
     fake_connect("n1");
-    assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
+    KIT_WAIT(fake.closed, WAIT_MS);
     assert_in_range((uv_hrtime() - before) / 1000000, PEERS_HELLO_DEADLINE_MS - 100,
                     PEERS_HELLO_DEADLINE_MS + 3000);
 }
 
 /* A byte of HELLO now and then doesn't keep it open. */
-static bool dribble(void *context) {
-    const struct buffer *bytes = context;
+static bool dribble(const struct buffer *bytes) {
     static size_t at;
     static uint64_t last_ms;
     uint64_t now_ms = uv_hrtime() / 1000000;
@@ -330,7 +279,7 @@ TEST(test_slow_hello, begin, finish) {
     assert_int_equal(uv_timer_start(&tick, on_tick, 50, 50), 0);
     uint64_t before = uv_hrtime();
     fake_connect("n1");
-    assert_true(kit_run_until(dribble, &bytes, WAIT_MS));
+    KIT_WAIT(dribble(&bytes), WAIT_MS);
     assert_true((uv_hrtime() - before) / 1000000 < PEERS_HELLO_DEADLINE_MS + 3000);
     uv_close((uv_handle_t *)&tick, NULL);
     uv_run(kit_loop(), UV_RUN_NOWAIT);
@@ -338,10 +287,8 @@ TEST(test_slow_hello, begin, finish) {
 }
 
 TEST(test_no_ready, begin, finish) {
-    struct peer_hello hello = good_hello();
-    fake_connect("n1");
-    fake_hello(&hello);
-    assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
+    fake_introduce("n1", "n1", 1);
+    KIT_WAIT(fake.closed, WAIT_MS);
     assert_int_equal(fake.last, FRAME_HELLO_OK);
     assert_int_equal(REAL.ups[1], 0);
 }
@@ -350,10 +297,10 @@ TEST(test_no_ready, begin, finish) {
 TEST(test_silence, begin, finish) {
     uint64_t before = uv_hrtime();
     fake_come_up();
-    assert_true(kit_run_until(link_is_down, NULL, WAIT_MS));
+    KIT_WAIT(!REAL.up[1], WAIT_MS);
     uint64_t took_ms = (uv_hrtime() - before) / 1000000;
     assert_in_range(took_ms, PEERS_SILENCE_MAX_MS, PEERS_SILENCE_MAX_MS + 4000);
-    assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
+    KIT_WAIT(fake.closed, WAIT_MS);
     assert_true(fake.frames >= 4); /* it was asked */
     assert_int_equal(fake.last, FRAME_PING);
 }
@@ -367,7 +314,7 @@ TEST(test_before_hello, begin, finish) {
     for (size_t i = 0; i < ARRAY_LENGTH(types); i++) {
         fake_connect("n1");
         fake_send(types[i], NULL, 0);
-        assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
+        KIT_WAIT(fake.closed, WAIT_MS);
         assert_int_equal(fake.frames, 0);
     }
     assert_int_equal(REAL.ups[1], 0);
@@ -376,12 +323,10 @@ TEST(test_before_hello, begin, finish) {
 TEST(test_before_ready, begin, finish) {
     static const enum frame_type types[] = {FRAME_HELLO, FRAME_HELLO_OK, FRAME_PING, FRAME_RAFT,
                                             FRAME_REPORT};
-    struct peer_hello hello = good_hello();
     for (size_t i = 0; i < ARRAY_LENGTH(types); i++) {
-        fake_connect("n1");
-        fake_hello(&hello);
+        fake_introduce("n1", "n1", 1);
         fake_send(types[i], NULL, 0);
-        assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
+        KIT_WAIT(fake.closed, WAIT_MS);
     }
     assert_int_equal(REAL.ups[1], 0);
 }
@@ -398,8 +343,8 @@ TEST(test_replays_when_up, begin, finish) {
         } else {
             fake_send(types[i], NULL, 0);
         }
-        assert_true(kit_run_until(link_is_down, NULL, WAIT_MS));
-        assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
+        KIT_WAIT(!REAL.up[1], WAIT_MS);
+        KIT_WAIT(fake.closed, WAIT_MS);
     }
     assert_int_equal(REAL.ups[1], ARRAY_LENGTH(types));
 }
@@ -416,8 +361,8 @@ TEST(test_too_long_when_up, begin, finish) {
     for (size_t i = 0; i < ARRAY_LENGTH(headers); i++) {
         fake_come_up();
         fake_write(headers[i], sizeof headers[i]);
-        assert_true(kit_run_until(link_is_down, NULL, WAIT_MS));
-        assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
+        KIT_WAIT(!REAL.up[1], WAIT_MS);
+        KIT_WAIT(fake.closed, WAIT_MS);
     }
 }
 
@@ -428,7 +373,7 @@ TEST(test_truncated, begin, finish) {
     fake_come_up();
     fake_write(bytes, sizeof bytes);
     tls_stream_finish(fake.stream);
-    assert_true(kit_run_until(link_is_down, NULL, WAIT_MS));
+    KIT_WAIT(!REAL.up[1], WAIT_MS);
     assert_int_equal(REAL.messages, 0);
 }
 
@@ -444,9 +389,9 @@ TEST(test_replaced, begin, finish) {
     struct tls_stream *new_stream = fake.stream;
     assert_true(new_stream != old);
     fake_hello(&hello);
-    assert_true(kit_run_until(got_hello_ok, NULL, WAIT_MS));
+    KIT_WAIT(fake.last == FRAME_HELLO_OK || fake.closed, WAIT_MS);
     fake_send(FRAME_READY, NULL, 0);
-    assert_true(kit_run_until(is_closed, NULL, WAIT_MS)); /* the old one */
+    KIT_WAIT(fake.closed, WAIT_MS); /* the old one */
     assert_int_equal(REAL.ups[1], 2);
     assert_int_equal(REAL.downs[1], 1);
     assert_true(REAL.up[1]);
@@ -473,11 +418,6 @@ TEST(test_noise_on_the_port, begin, finish) {
         assert_true(client.connected);
     }
     assert_int_equal(REAL.ups[1], 0);
-}
-
-static bool closed_or_up(void *context) {
-    (void)context;
-    return fake.closed || REAL.up[1];
 }
 
 /* A good beginning with a few bytes changed. Either it comes up as n1, or it is ended. */
@@ -507,12 +447,12 @@ TEST(test_mutations, begin, finish) {
         fake_write(copy, bytes.size_bytes);
         fake_write("01234567",
                    8); /* no frame begins like this: the end, also after a good beginning */
-        assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
-        assert_true(kit_run_until(link_is_down, NULL, WAIT_MS));
+        KIT_WAIT(fake.closed, WAIT_MS);
+        KIT_WAIT(!REAL.up[1], WAIT_MS);
         up += fake.last == FRAME_HELLO_OK;
     }
     assert_true(up > 0 && up < MUTATION_RUNS);
-    assert_true(closed_or_up(NULL));
+    assert_true(fake.closed || REAL.up[1]);
     buffer_finish(&bytes);
     buffer_finish(&good);
 }

@@ -23,8 +23,7 @@ static void start(unsigned count, const char *const *identities) {
     kit_create_nodes(nodes, count, identities);
 }
 
-static bool all_up(void *context) {
-    (void)context;
+static bool all_up(void) {
     for (unsigned i = 0; i < node_count; i++) {
         for (unsigned j = 0; j < node_count; j++) {
             if (i != j && (nodes[i].peers == NULL || !nodes[i].up[j + 1])) {
@@ -35,10 +34,17 @@ static bool all_up(void *context) {
     return true;
 }
 
+/* Returns whether the last error of n1's link to n2 contains these words. */
+static bool failed_with(const char *words) {
+    struct peers_link link;
+    assert_true(peers_link(nodes[0].peers, 2, &link));
+    return strstr(link.last_error, words) != NULL;
+}
+
 static void start_all_up(unsigned count) {
     start(count, NULL);
     kit_start_nodes(nodes, count);
-    assert_true(kit_run_until(all_up, NULL, WAIT_MS));
+    KIT_WAIT(all_up(), WAIT_MS);
 }
 
 struct sent {
@@ -54,21 +60,12 @@ static void on_sent(enum error_code code, void *context) {
     sent->code = code;
 }
 
-static bool was_sent(void *context) {
-    return ((struct sent *)context)->done;
-}
-
 static void send_bytes(struct kit_node *node, uint64_t to, enum peers_message type,
                        const void *bytes, size_t size_bytes, struct sent *sent) {
     uv_buf_t buffer = uv_buf_init((char *)bytes, (unsigned)size_bytes);
     *sent = (struct sent){.done = false};
     peers_send(node->peers, to, type, &buffer, 1, on_sent, sent);
     assert_false(sent->done); /* never from inside */
-}
-
-static bool got_message(void *context) {
-    struct kit_node *node = context;
-    return node->messages > 0;
 }
 
 TEST(test_mesh, NULL, close_all) {
@@ -83,10 +80,10 @@ TEST(test_mesh, NULL, close_all) {
             struct sent sent;
             nodes[j].messages = 0;
             send_bytes(&nodes[i], j + 1, PEERS_MESSAGE_NOTE, "note", 4, &sent);
-            assert_true(kit_run_until(got_message, &nodes[j], WAIT_MS));
+            KIT_WAIT(nodes[j].messages > 0, WAIT_MS);
             assert_int_equal(nodes[j].message_type, PEERS_MESSAGE_NOTE);
             assert_true(nodes[j].message_sum == kit_sum("note", 4));
-            assert_true(kit_run_until(was_sent, &sent, WAIT_MS));
+            KIT_WAIT(sent.done, WAIT_MS);
             assert_int_equal(sent.code, ERROR_OK);
             assert_true(peers_link(nodes[i].peers, j + 1, &link));
             assert_true(link.up);
@@ -105,18 +102,14 @@ TEST(test_no_link, NULL, close_all) {
     struct peers_link link;
     start(2, NULL);
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_RAFT, "x", 1, &sent);
-    assert_true(kit_run_until(was_sent, &sent, WAIT_MS));
+    KIT_WAIT(sent.done, WAIT_MS);
     assert_int_equal(sent.code, ERROR_UNAVAILABLE);
     send_bytes(&nodes[0], 77, PEERS_MESSAGE_RAFT, "x", 1, &sent);
-    assert_true(kit_run_until(was_sent, &sent, WAIT_MS));
+    KIT_WAIT(sent.done, WAIT_MS);
     assert_int_equal(sent.code, ERROR_UNAVAILABLE);
     assert_true(peers_link(nodes[0].peers, 2, &link));
     assert_false(link.up);
     assert_string_not_equal(link.last_error, "");
-}
-
-static bool has_message_of(void *context) {
-    return nodes[1].message_bytes == *(size_t *)context && nodes[1].messages > 0;
 }
 
 TEST(test_big_messages, NULL, close_all) {
@@ -128,15 +121,15 @@ TEST(test_big_messages, NULL, close_all) {
     }
     start_all_up(2);
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_RAFT, bytes, size_bytes, &sent);
-    assert_true(kit_run_until(has_message_of, &size_bytes, WAIT_MS));
+    KIT_WAIT(nodes[1].messages > 0 && nodes[1].message_bytes == size_bytes, WAIT_MS);
     assert_true(nodes[1].message_sum == kit_sum(bytes, size_bytes));
     assert_int_equal(nodes[1].message_type, PEERS_MESSAGE_RAFT);
-    assert_true(kit_run_until(was_sent, &sent, WAIT_MS));
+    KIT_WAIT(sent.done, WAIT_MS);
     assert_int_equal(sent.code, ERROR_OK);
 
     size_bytes = FRAME_SNAPSHOT_MAX_BYTES;
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_SNAPSHOT, bytes, size_bytes, &sent);
-    assert_true(kit_run_until(has_message_of, &size_bytes, WAIT_MS));
+    KIT_WAIT(nodes[1].messages > 0 && nodes[1].message_bytes == size_bytes, WAIT_MS);
     assert_true(nodes[1].message_sum == kit_sum(bytes, size_bytes));
     assert_int_equal(nodes[1].message_type, PEERS_MESSAGE_SNAPSHOT);
 
@@ -149,7 +142,7 @@ TEST(test_big_messages, NULL, close_all) {
                     {PEERS_MESSAGE_NOTE, FRAME_CONTROL_MAX_BYTES + 1}};
     for (size_t i = 0; i < ARRAY_LENGTH(too_long); i++) {
         send_bytes(&nodes[0], 2, too_long[i].type, bytes, too_long[i].size_bytes, &sent);
-        assert_true(kit_run_until(was_sent, &sent, WAIT_MS));
+        KIT_WAIT(sent.done, WAIT_MS);
         assert_int_equal(sent.code, ERROR_LIMIT);
     }
     assert_true(nodes[0].up[2] && nodes[1].up[1]);
@@ -170,12 +163,12 @@ TEST(test_many_buffers, NULL, close_all) {
         used += buffers[i].len;
     }
     peers_send(nodes[0].peers, 2, PEERS_MESSAGE_RAFT, buffers, COUNT, on_sent, &sent);
-    assert_true(kit_run_until(has_message_of, &used, WAIT_MS));
+    KIT_WAIT(nodes[1].messages > 0 && nodes[1].message_bytes == used, WAIT_MS);
     assert_true(nodes[1].message_sum == kit_sum(bytes, used));
     nodes[1].messages = 0;
     peers_send(nodes[0].peers, 2, PEERS_MESSAGE_NOTE, NULL, 0, NULL, NULL);
     used = 0;
-    assert_true(kit_run_until(has_message_of, &used, WAIT_MS));
+    KIT_WAIT(nodes[1].messages > 0 && nodes[1].message_bytes == used, WAIT_MS);
 }
 
 /* --- output that waits --- */
@@ -200,8 +193,8 @@ TEST(test_full_output, NULL, close_all) {
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_REPORT, "1", 1, &reports[0]);
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_REPORT, "22", 2, &reports[1]);
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_REPORT, "333", 3, &reports[2]);
-    assert_true(kit_run_until(was_sent, &reports[2], WAIT_MS));
-    assert_true(kit_run_until(has_message_of, &report_bytes, WAIT_MS));
+    KIT_WAIT(reports[2].done, WAIT_MS);
+    KIT_WAIT(nodes[1].messages > 0 && nodes[1].message_bytes == report_bytes, WAIT_MS);
     assert_int_equal(nodes[1].message_type, PEERS_MESSAGE_REPORT);
     for (unsigned i = 0; i < SENDS; i++) {
         assert_int_equal(sent[i].count, 1);
@@ -247,16 +240,6 @@ TEST(test_close_with_output, NULL, close_all) {
 
 /* --- down and up --- */
 
-static bool one_is_down(void *context) {
-    (void)context;
-    return !nodes[0].up[2];
-}
-
-static bool two_is_down(void *context) {
-    (void)context;
-    return !nodes[1].up[1];
-}
-
 static void on_closed(void *context) {
     *(bool *)context = true;
 }
@@ -270,25 +253,17 @@ TEST(test_down_and_back, NULL, close_all) {
         uint64_t before = uv_hrtime();
         peers_close(nodes[goes].peers, on_closed, &closed);
         nodes[goes].peers = NULL;
-        assert_true(kit_run_until(goes == 1 ? one_is_down : two_is_down, NULL, WAIT_MS));
+        KIT_WAIT(!nodes[1 - goes].up[goes + 1], WAIT_MS);
         /* At once: it starts an election. */
         assert_true((uv_hrtime() - before) / 1000000 < 500);
         while (!closed) {
             uv_run(kit_loop(), UV_RUN_ONCE);
         }
         kit_restart_node(nodes, 2, goes);
-        assert_true(kit_run_until(all_up, NULL, WAIT_MS));
+        KIT_WAIT(all_up(), WAIT_MS);
         unsigned stays = 1 - goes;
         assert_int_equal(nodes[stays].ups[goes + 1], 2 + (goes == 0));
     }
-}
-
-static bool tried_for_long(void *context) {
-    struct peers_link link;
-    uint64_t *until_ms = context;
-    assert_true(peers_link(nodes[0].peers, 2, &link));
-    return clock_boottime_ms(&clock_system) >= *until_ms &&
-           strstr(link.last_error, "refused") != NULL;
 }
 
 /* The peer isn't there: tried again, with growing waits, until it is. */
@@ -299,62 +274,44 @@ TEST(test_late_peer, NULL, close_all) {
     nodes[1].peers = NULL;
     peers_start(nodes[0].peers);
     uint64_t until_ms = clock_boottime_ms(&clock_system) + 1500;
-    assert_true(kit_run_until(tried_for_long, &until_ms, WAIT_MS));
+    KIT_WAIT(clock_boottime_ms(&clock_system) >= until_ms && failed_with("refused"), WAIT_MS);
     kit_restart_node(nodes, 2, 1);
-    assert_true(kit_run_until(all_up, NULL, PEERS_BACKOFF_MAX_MS + 2000));
+    KIT_WAIT(all_up(), PEERS_BACKOFF_MAX_MS + 2000);
 }
 
 TEST(test_names_are_resolved, NULL, close_all) {
     start(2, NULL);
     kit_set_address(&nodes[0], 2, "localhost", nodes[1].port);
     kit_start_nodes(nodes, 2);
-    assert_true(kit_run_until(all_up, NULL, WAIT_MS));
-}
-
-static bool name_failed(void *context) {
-    struct peers_link link;
-    (void)context;
-    assert_true(peers_link(nodes[0].peers, 2, &link));
-    return strstr(link.last_error, "name no-such-host.invalid") != NULL;
+    KIT_WAIT(all_up(), WAIT_MS);
 }
 
 TEST(test_bad_name, NULL, close_all) {
     start(2, NULL);
     kit_set_address(&nodes[0], 2, "no-such-host.invalid", nodes[1].port);
     kit_start_nodes(nodes, 2);
-    assert_true(kit_run_until(name_failed, NULL, WAIT_MS));
+    KIT_WAIT(failed_with("name no-such-host.invalid"), WAIT_MS);
     kit_set_address(&nodes[0], 2, "127.0.0.1", nodes[1].port);
-    assert_true(kit_run_until(all_up, NULL, WAIT_MS));
+    KIT_WAIT(all_up(), WAIT_MS);
 }
 
 /* Closing at any moment of connecting and shaking hands. */
-static bool count_down(void *context) {
-    return --*(int *)context < 0;
-}
-
 TEST(test_close_while_connecting, NULL, close_all) {
     for (int turns = 0; turns < 24; turns++) {
-        int left = turns;
         start(3, NULL);
         kit_set_address(&nodes[0], 3, "localhost", nodes[2].port);
         kit_start_nodes(nodes, 3);
-        assert_true(kit_run_until(count_down, &left, WAIT_MS));
+        kit_wait_begin(WAIT_MS);
+        for (int i = 0; i < turns; i++) {
+            assert_true(kit_wait_turn());
+        }
+        kit_wait_end();
         kit_close_nodes(nodes, 3);
     }
     node_count = 0;
 }
 
 /* --- refusals --- */
-
-static bool one_refused(void *context) {
-    (void)context;
-    return nodes[0].refusals > 0;
-}
-
-static bool two_refused(void *context) {
-    (void)context;
-    return nodes[1].refusals > 0;
-}
 
 static void expect_never_up(void) {
     for (unsigned i = 0; i < 2; i++) {
@@ -367,7 +324,7 @@ TEST(test_acceptor_refuses, NULL, close_all) {
     start(2, NULL);
     nodes[1].refusal = PEERS_REFUSAL_STORAGE;
     kit_start_nodes(nodes, 2);
-    assert_true(kit_run_until(one_refused, NULL, WAIT_MS));
+    KIT_WAIT(nodes[0].refusals > 0, WAIT_MS);
     assert_int_equal(nodes[0].refused, PEERS_REFUSAL_STORAGE);
     assert_string_equal(nodes[0].refused_reason, "'n1' has boot 100");
     expect_never_up();
@@ -378,7 +335,7 @@ TEST(test_acceptor_refuses, NULL, close_all) {
     /* Asked again, but not in a hot loop; and let in once it is welcome. */
     uint64_t before = uv_hrtime();
     nodes[1].refusal = PEERS_REFUSAL_NONE;
-    assert_true(kit_run_until(all_up, NULL, WAIT_MS));
+    KIT_WAIT(all_up(), WAIT_MS);
     assert_true((uv_hrtime() - before) / 1000000 >= PEERS_BACKOFF_MAX_MS / 2 - 100);
     assert_int_equal(nodes[0].refusals, 1);
 }
@@ -387,16 +344,10 @@ TEST(test_dialler_refuses, NULL, close_all) {
     start(2, NULL);
     nodes[0].refusal = PEERS_REFUSAL_LOG_BEHIND;
     kit_start_nodes(nodes, 2);
-    assert_true(kit_run_until(two_refused, NULL, WAIT_MS));
+    KIT_WAIT(nodes[1].refusals > 0, WAIT_MS);
     assert_int_equal(nodes[1].refused, PEERS_REFUSAL_LOG_BEHIND);
     assert_string_equal(nodes[1].refused_reason, "'n2' has boot 101");
     expect_never_up();
-}
-
-static bool failed_with(void *context) {
-    struct peers_link link;
-    assert_true(peers_link(nodes[0].peers, 2, &link));
-    return strstr(link.last_error, context) != NULL;
 }
 
 /* Where n2 should be, n3 answers. */
@@ -404,7 +355,7 @@ TEST(test_right_certificate_other_id, NULL, close_all) {
     start(3, NULL);
     kit_set_address(&nodes[0], 2, "127.0.0.1", nodes[2].port);
     kit_start_nodes(nodes, 3);
-    assert_true(kit_run_until(failed_with, (void *)"certificate of node 'n3', not 'n2'", WAIT_MS));
+    KIT_WAIT(failed_with("certificate of node 'n3', not 'n2'"), WAIT_MS);
     assert_int_equal(nodes[0].ups[2], 0);
 }
 
@@ -413,7 +364,7 @@ static void expect_pair_fails(const char *identity_of_2, const char *words) {
     const char *const identities[] = {NULL, identity_of_2};
     start(2, identities);
     kit_start_nodes(nodes, 2);
-    assert_true(kit_run_until(failed_with, (void *)words, WAIT_MS));
+    KIT_WAIT(failed_with(words), WAIT_MS);
     expect_never_up();
 }
 
@@ -425,8 +376,16 @@ TEST(test_revoked, NULL, close_all) {
     expect_pair_fails("revoked", "is revoked");
 }
 
-TEST(test_own_certificate, NULL, close_all) {
+/* Tries options that peers_create must refuse, and returns its error code. */
+static enum error_code create(const struct peers_options *options, struct error *error) {
     struct peers *peers = NULL;
+    enum error_code code =
+        peers_create(kit_loop(), &clock_system, &entropy_system, options, &peers, error);
+    assert_null(peers);
+    return code;
+}
+
+TEST(test_own_certificate, NULL, close_all) {
     struct error error;
     struct peers_options options = {.id = "n1",
                                     .numeric_id = 1,
@@ -436,24 +395,16 @@ TEST(test_own_certificate, NULL, close_all) {
     node_count = 0;
     options.callbacks.on_message =
         (void (*)(uint64_t, enum peers_message, const uint8_t *, size_t, void *))abort;
-    assert_int_equal(
-        peers_create(kit_loop(), &clock_system, &entropy_system, &options, &peers, &error),
-        ERROR_INVALID);
+    assert_int_equal(create(&options, &error), ERROR_INVALID);
     assert_non_null(strstr(error.message, "certificate is of 'n2'"));
     options.identity = kit_identity("n1");
     options.cluster = "beta";
-    assert_int_equal(
-        peers_create(kit_loop(), &clock_system, &entropy_system, &options, &peers, &error),
-        ERROR_INVALID);
+    assert_int_equal(create(&options, &error), ERROR_INVALID);
     options.cluster = "alpha";
     options.listen_host = "localhost";
-    assert_int_equal(
-        peers_create(kit_loop(), &clock_system, &entropy_system, &options, &peers, &error),
-        ERROR_INVALID);
+    assert_int_equal(create(&options, &error), ERROR_INVALID);
     options.listen_host = "192.0.2.1"; /* of nobody: a documentation address */
-    assert_int_equal(
-        peers_create(kit_loop(), &clock_system, &entropy_system, &options, &peers, &error),
-        ERROR_IO);
+    assert_int_equal(create(&options, &error), ERROR_IO);
     options.listen_host = "127.0.0.1";
     const struct peers_peer twice[] = {{"n2", 2, "a", 1}, {"n3", 2, "b", 1}};
     const struct peers_peer own[] = {{"n1", 2, "a", 1}};
@@ -462,17 +413,9 @@ TEST(test_own_certificate, NULL, close_all) {
     for (size_t i = 0; i < ARRAY_LENGTH(bad); i++) {
         options.peers = bad[i];
         options.peer_count = i == 0 ? 2 : 1;
-        assert_int_equal(
-            peers_create(kit_loop(), &clock_system, &entropy_system, &options, &peers, &error),
-            ERROR_INVALID);
+        assert_int_equal(create(&options, &error), ERROR_INVALID);
     }
-    assert_null(peers);
     kit_drain();
-}
-
-static bool both_down(void *context) {
-    (void)context;
-    return !nodes[0].up[2] && !nodes[1].up[1];
 }
 
 /* A new revocation list ends the link that stands, and keeps it down. */
@@ -480,21 +423,16 @@ TEST(test_revoked_while_up, NULL, close_all) {
     const char *const identities[] = {"n1-old", "revoked"};
     start(2, identities);
     kit_start_nodes(nodes, 2);
-    assert_true(kit_run_until(all_up, NULL, WAIT_MS));
+    KIT_WAIT(all_up(), WAIT_MS);
     peers_set_identity(nodes[0].peers, kit_identity("n1-old")); /* no news: stays */
-    assert_true(all_up(NULL));
+    assert_true(all_up());
     peers_set_identity(nodes[0].peers, kit_identity("n1"));
     assert_false(nodes[0].up[2]);
-    assert_true(failed_with((void *)"is revoked"));
-    assert_true(kit_run_until(both_down, NULL, WAIT_MS));
+    assert_true(failed_with("is revoked"));
+    KIT_WAIT(!nodes[0].up[2] && !nodes[1].up[1], WAIT_MS);
     /* The next attempt fails in the handshake. */
-    assert_true(
-        kit_run_until(failed_with, (void *)"certificate /O=alpha/CN=n2 is revoked", WAIT_MS));
+    KIT_WAIT(failed_with("certificate /O=alpha/CN=n2 is revoked"), WAIT_MS);
     assert_int_equal(nodes[0].ups[2], 1);
-}
-
-static bool all_up_again(void *context) {
-    return all_up(context) && nodes[0].ups[2] == 2 && nodes[1].ups[1] == 2;
 }
 
 TEST(test_disconnect, NULL, close_all) {
@@ -507,20 +445,19 @@ TEST(test_disconnect, NULL, close_all) {
     peers_disconnect(nodes[1].peers, 1, "again"); /* it is down */
     peers_disconnect(nodes[1].peers, 99, "nobody");
     assert_int_equal(nodes[1].downs[1], 1);
-    assert_true(kit_run_until(all_up_again, NULL, WAIT_MS));
+    KIT_WAIT(all_up() && nodes[0].ups[2] == 2 && nodes[1].ups[1] == 2, WAIT_MS);
 }
 
-static bool has_round_trip(void *context) {
+static bool has_round_trip(void) {
     struct peers_link link;
-    (void)context;
     return peers_link(nodes[0].peers, 2, &link) && link.round_trip_us > 0 &&
            peers_link(nodes[1].peers, 1, &link) && link.round_trip_us > 0;
 }
 
 TEST(test_heartbeat, NULL, close_all) {
     start_all_up(2);
-    assert_true(kit_run_until(has_round_trip, NULL, WAIT_MS));
-    assert_true(all_up(NULL));
+    KIT_WAIT(has_round_trip(), WAIT_MS);
+    assert_true(all_up());
 }
 
 int main(void) {

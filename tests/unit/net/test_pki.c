@@ -2,7 +2,6 @@
 #include "kit.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -33,18 +32,24 @@ static const char *file(const char *directory, const char *name) {
     return path;
 }
 
-static void copy(const char *from_directory, const char *from, const char *to_directory,
-                 const char *to) {
+/* `mode` is that of fopen: "w" replaces the target, and "a" appends to it. */
+static void transfer(const char *from_directory, const char *from, const char *to_directory,
+                     const char *to, const char *mode) {
     char bytes[16384];
     FILE *source = fopen(file(from_directory, from), "r");
     assert_non_null(source);
     size_t size = fread(bytes, 1, sizeof bytes, source);
     (void)fclose(source);
-    FILE *target = fopen(file(to_directory, to), "w");
+    FILE *target = fopen(file(to_directory, to), mode);
     assert_non_null(target);
     assert_int_equal(fwrite(bytes, 1, size, target), size);
     assert_int_equal(fchmod(fileno(target), 0600), 0);
     (void)fclose(target);
+}
+
+static void copy(const char *from_directory, const char *from, const char *to_directory,
+                 const char *to) {
+    transfer(from_directory, from, to_directory, to, "w");
 }
 
 /* A fresh directory `to` with node n1's files. */
@@ -103,9 +108,8 @@ TEST(test_load_bad_files) {
     static const char *const all[] = {"ca.pem", "crl.pem", "node.pem", "node.key"};
     for (size_t i = 0; i < ARRAY_LENGTH(all); i++) {
         copy_node("bad");
-        FILE *out = fopen(file("bad", all[i]), "w");
-        (void)fputs("-----BEGIN CERTIFICATE-----\nnot base64\n-----END CERTIFICATE-----\n", out);
-        (void)fclose(out);
+        write_text(file("bad", all[i]),
+                   "-----BEGIN CERTIFICATE-----\nnot base64\n-----END CERTIFICATE-----\n");
         expect_load("bad", ERROR_INVALID, all[i]);
     }
     copy_node("bad");
@@ -162,13 +166,7 @@ TEST(test_load_damaged_behind_good) {
 TEST(test_load_two_cas) {
     copy_node("two");
     assert_int_equal(unlink(file("two", "crl.pem")), 0);
-    FILE *to = fopen(file("two", "ca.pem"), "a");
-    FILE *from = fopen(file("foreign", "ca.pem"), "r");
-    for (int c = fgetc(from); c != EOF; c = fgetc(from)) {
-        (void)fputc(c, to);
-    }
-    (void)fclose(from);
-    (void)fclose(to);
+    transfer("foreign", "ca.pem", "two", "ca.pem", "a");
     expect_load("two", ERROR_OK, "");
     copy("foreign", "node.pem", "two", "node.pem");
     copy("foreign", "node.key", "two", "node.key");
@@ -177,15 +175,9 @@ TEST(test_load_two_cas) {
 
 /* A chain may stand in its file issuer first, as some authorities send it. */
 TEST(test_load_a_chain_the_other_way_round) {
-    char text[16384];
     copy_node("chain");
     copy("n1", "ca.pem", "chain", "node.pem");
-    FILE *to = fopen(file("chain", "node.pem"), "a");
-    FILE *from = fopen(file("n1", "node.pem"), "r");
-    size_t size_bytes = fread(text, 1, sizeof text, from);
-    assert_int_equal(fwrite(text, 1, size_bytes, to), size_bytes);
-    (void)fclose(from);
-    (void)fclose(to);
+    transfer("n1", "node.pem", "chain", "node.pem", "a");
     expect_load("chain", ERROR_OK, "");
 }
 
@@ -248,13 +240,17 @@ TEST(test_uris) {
     assert_int_equal(tls_peer_parse_uri(long_name, &peer, &error), ERROR_INVALID);
 }
 
+static enum error_code issue_node(const struct pki *pki, const char *name, unsigned days,
+                                  const char *directory, struct error *error) {
+    return pki_issue_node(pki, name, NULL, 0, days, kit_directory(directory), NULL, error);
+}
+
 TEST(test_pki_keeps_what_exists) {
     struct error error;
     struct stat status;
     char serial[PKI_SERIAL_SIZE];
     struct pki pki = open_pki("fresh-ca");
-    assert_int_equal(pki_issue_node(&pki, "n1", NULL, 0, 10, kit_directory("out"), NULL, &error),
-                     ERROR_NOT_FOUND);
+    assert_int_equal(issue_node(&pki, "n1", 10, "out", &error), ERROR_NOT_FOUND);
     assert_non_null(strstr(error.message, "pki init"));
     pki.cluster = "gamma";
     assert_int_equal(pki_init(&pki, 100, &error), ERROR_OK);
@@ -267,11 +263,9 @@ TEST(test_pki_keeps_what_exists) {
     assert_int_equal(strlen(serial), 32);
     assert_int_equal(stat(file("out", "node.key"), &status), 0);
     assert_int_equal(status.st_mode & 0777, 0600);
-    assert_int_equal(pki_issue_node(&pki, "n1", NULL, 0, 10, kit_directory("out"), NULL, &error),
-                     ERROR_EXISTS);
+    assert_int_equal(issue_node(&pki, "n1", 10, "out", &error), ERROR_EXISTS);
     pki.overwrite = true;
-    assert_int_equal(pki_issue_node(&pki, "n1", NULL, 0, 10, kit_directory("out"), NULL, &error),
-                     ERROR_OK);
+    assert_int_equal(issue_node(&pki, "n1", 10, "out", &error), ERROR_OK);
     struct tls_identity *identity = kit_load("out", TLS_KIND_NODE);
     assert_string_equal(tls_identity_self(identity)->cluster, "gamma");
     tls_identity_unref(identity);
@@ -288,9 +282,7 @@ TEST(test_pki_refuses) {
     struct error error;
     struct pki pki = open_pki("ca");
     for (size_t i = 0; i < ARRAY_LENGTH(bad_names); i++) {
-        assert_int_equal(
-            pki_issue_node(&pki, bad_names[i], NULL, 0, 10, kit_directory("no"), NULL, &error),
-            ERROR_INVALID);
+        assert_int_equal(issue_node(&pki, bad_names[i], 10, "no", &error), ERROR_INVALID);
         assert_int_equal(pki_issue_user(&pki, bad_names[i], "admin", NULL, 0, 10,
                                         kit_directory("no"), NULL, &error),
                          ERROR_INVALID);
@@ -303,10 +295,8 @@ TEST(test_pki_refuses) {
     assert_int_equal(
         pki_issue_user(&pki, "bob", "root", NULL, 0, 10, kit_directory("no"), NULL, &error),
         ERROR_INVALID);
-    assert_int_equal(pki_issue_node(&pki, "n1", NULL, 0, 0, kit_directory("no"), NULL, &error),
-                     ERROR_INVALID);
-    assert_int_equal(pki_issue_node(&pki, "n1", NULL, 0, 366, kit_directory("no"), NULL, &error),
-                     ERROR_INVALID);
+    assert_int_equal(issue_node(&pki, "n1", 0, "no", &error), ERROR_INVALID);
+    assert_int_equal(issue_node(&pki, "n1", 366, "no", &error), ERROR_INVALID);
     assert_non_null(strstr(error.message, "outlive"));
     assert_int_equal(access(file("no", "node.pem"), F_OK), -1);
 }
@@ -319,8 +309,7 @@ TEST(test_revocation) {
     assert_int_equal(pki_init(&pki, 100, &error), ERROR_OK);
     assert_int_equal(pki_issue_node(&pki, "n1", NULL, 0, 10, kit_directory("x1"), serial, &error),
                      ERROR_OK);
-    assert_int_equal(pki_issue_node(&pki, "n2", NULL, 0, 10, kit_directory("x2"), NULL, &error),
-                     ERROR_OK);
+    assert_int_equal(issue_node(&pki, "n2", 10, "x2", &error), ERROR_OK);
     assert_int_equal(pki_revoke(&pki, serial, NULL, &error), ERROR_OK);
     assert_int_equal(pki_revoke(&pki, serial, NULL, &error), ERROR_EXISTS);
     copy("crl-ca", "crl.pem", "x1", "crl.pem");
@@ -338,8 +327,7 @@ TEST(test_revocation) {
     assert_int_equal(pki_revoke(&pki, file("n1", "node.pem"), NULL, &error), ERROR_INVALID);
     assert_non_null(strstr(error.message, "not signed by this CA"));
     /* A list that ran out refuses, and says what to do. */
-    assert_int_equal(pki_issue_node(&pki, "n3", NULL, 0, 10, kit_directory("x3"), NULL, &error),
-                     ERROR_OK);
+    assert_int_equal(issue_node(&pki, "n3", 10, "x3", &error), ERROR_OK);
     expect_load("x3", ERROR_OK, "");
     shift_ms = -INT64_C(5) * KIT_DAY_MS;
     assert_int_equal(pki_crl(&pki, 2, NULL, &error), ERROR_OK);

@@ -33,7 +33,6 @@ static struct {
     unsigned accepted_count, rejected_count;
     struct error rejected;
     bool closed;
-    size_t max_buffered_bytes;
 } server;
 
 static void on_ready(struct tls_stream *stream, const struct tls_peer *peer, void *context) {
@@ -159,34 +158,17 @@ static void dial_server(struct end *end, const char *identity) {
     dial(end, identity, tls_listener_port(server.listener));
 }
 
-static bool is_closed(void *context) {
-    return ((struct end *)context)->closed;
-}
-
-static bool both_ready(void *context) {
-    return ((struct end *)context)->ready && server.accepted.stream != NULL;
-}
-
-static bool was_rejected(void *context) {
-    (void)context;
-    return server.rejected_count > 0;
-}
-
 static void connect_both(struct end *client, const char *identity) {
     dial_server(client, identity);
-    assert_true(kit_run_until(both_ready, client, WAIT_MS));
+    KIT_WAIT(client->ready && server.accepted.stream != NULL, WAIT_MS);
 }
 
 static void close_client(struct end *client) {
     tls_stream_close(client->stream);
     tls_stream_close(client->stream); /* harmless */
     assert_false(client->closed);     /* never from inside */
-    assert_true(kit_run_until(is_closed, client, WAIT_MS));
+    KIT_WAIT(client->closed, WAIT_MS);
     assert_int_equal(client->error.code, ERROR_OK);
-}
-
-static bool echoed(void *context) {
-    return ((struct end *)context)->received_bytes == 5;
 }
 
 TEST(test_good, open_server, close_server) {
@@ -199,13 +181,13 @@ TEST(test_good, open_server, close_server) {
     assert_true(server.accepted.peer.not_after_ms > 0);
     server.accepted.echo = true;
     assert_int_equal(write_bytes(&client, "hello", 5), ERROR_OK);
-    assert_true(kit_run_until(echoed, &client, WAIT_MS));
+    KIT_WAIT(client.received_bytes == 5, WAIT_MS);
     assert_int_equal(client.sum, 'h' + 'e' * 2 + 'l' * 3 + 'l' * 4 + 'o' * 5);
     assert_int_equal(client.written, 1);
     assert_int_equal(client.write_errors, 0);
     close_client(&client);
     /* The other side hears of it, once. */
-    assert_true(kit_run_until(is_closed, &server.accepted, WAIT_MS));
+    KIT_WAIT(server.accepted.closed, WAIT_MS);
     assert_int_equal(server.accepted.error.code, ERROR_UNAVAILABLE);
     assert_int_equal(server.rejected_count, 0);
 }
@@ -223,11 +205,9 @@ TEST(test_user, open_server, close_server) {
 static void expect_server_refuses(const char *identity, const char *words) {
     struct end client;
     dial_server(&client, identity);
-    assert_true(kit_run_until(was_rejected, NULL, WAIT_MS));
-    assert_true(kit_run_until(is_closed, &client, WAIT_MS));
-    if (strstr(server.rejected.message, words) == NULL) {
-        fail_msg("%s: %s", identity, server.rejected.message);
-    }
+    KIT_WAIT(server.rejected_count > 0, WAIT_MS);
+    KIT_WAIT(client.closed, WAIT_MS);
+    assert_says(server.rejected.message, words);
     assert_int_equal(server.rejected.code, ERROR_DENIED);
     assert_int_equal(server.accepted_count, 0);
     assert_int_equal(client.error.code, ERROR_DENIED);
@@ -242,15 +222,15 @@ TEST(test_client_refuses, open_server, close_server) {
     struct end client;
     /* Here it is the client that finds the server's certificate to be of another CA or cluster. */
     dial_server(&client, "foreign");
-    assert_true(kit_run_until(is_closed, &client, WAIT_MS));
+    KIT_WAIT(client.closed, WAIT_MS);
     assert_false(client.ready);
     assert_int_equal(client.error.code, ERROR_DENIED);
     assert_non_null(strstr(client.error.message, "not signed by our CA"));
-    assert_true(kit_run_until(was_rejected, NULL, WAIT_MS));
+    KIT_WAIT(server.rejected_count > 0, WAIT_MS);
     assert_non_null(strstr(server.rejected.message, "refused us"));
 
     dial_server(&client, "beta");
-    assert_true(kit_run_until(is_closed, &client, WAIT_MS));
+    KIT_WAIT(client.closed, WAIT_MS);
     assert_false(client.ready);
     assert_non_null(strstr(client.error.message, "cluster 'alpha', ours is 'beta'"));
     assert_int_equal(server.accepted_count, 0);
@@ -261,10 +241,8 @@ static void expect_raw_refused(struct raw_client client, const char *server_word
     client.wait_for_end = true;
     assert_true(raw_client_run(&client, WAIT_MS));
     assert_true(client.connected);
-    assert_true(kit_run_until(was_rejected, NULL, WAIT_MS));
-    if (strstr(server.rejected.message, server_words) == NULL) {
-        fail_msg("%s", server.rejected.message);
-    }
+    KIT_WAIT(server.rejected_count > 0, WAIT_MS);
+    assert_says(server.rejected.message, server_words);
     assert_int_equal(server.accepted_count, 0);
     assert_int_equal(client.received_bytes, 0);
 }
@@ -301,7 +279,7 @@ TEST(test_raw_good, open_server, close_server) {
     assert_true(raw_client_run(&client, WAIT_MS));
     assert_true(client.handshake_done);
     assert_string_equal(client.failure, "");
-    assert_true(kit_run_until(is_closed, &server.accepted, WAIT_MS));
+    KIT_WAIT(server.accepted.closed, WAIT_MS);
     assert_int_equal(server.accepted_count, 1);
 }
 
@@ -320,7 +298,7 @@ TEST(test_silent_client, open_server, close_server) {
 TEST(test_nobody_listens, open_server, close_server) {
     struct end client;
     dial(&client, "n2", 1);
-    assert_true(kit_run_until(is_closed, &client, WAIT_MS));
+    KIT_WAIT(client.closed, WAIT_MS);
     assert_int_equal(client.error.code, ERROR_UNAVAILABLE);
     assert_non_null(strstr(client.error.message, "refused"));
 }
@@ -342,7 +320,7 @@ TEST(test_silent_server, open_server, close_server) {
     assert_int_equal(uv_listen((uv_stream_t *)&silent, 8, on_ignored_connection), 0);
     assert_int_equal(uv_tcp_getsockname(&silent, (struct sockaddr *)&address, &length), 0);
     dial(&client, "n2", ntohs(address.sin_port));
-    assert_true(kit_run_until(is_closed, &client, WAIT_MS));
+    KIT_WAIT(client.closed, WAIT_MS);
     assert_int_equal(client.error.code, ERROR_TIMEOUT);
     uv_close((uv_handle_t *)&silent, NULL);
     uv_run(kit_loop(), UV_RUN_NOWAIT);
@@ -366,7 +344,7 @@ TEST(test_no_answer, open_server, close_server) {
     }
     uint64_t before = uv_hrtime();
     dial(&client, "n2", ntohs(address.sin_port));
-    assert_true(kit_run_until(is_closed, &client, WAIT_MS));
+    KIT_WAIT(client.closed, WAIT_MS);
     uint64_t took_ms = (uv_hrtime() - before) / 1000000;
     assert_int_equal(client.error.code, ERROR_TIMEOUT);
     assert_non_null(strstr(client.error.message, "no connection within 1 s"));
@@ -379,10 +357,6 @@ TEST(test_no_answer, open_server, close_server) {
 }
 
 /* --- amounts --- */
-
-static bool server_has_all(void *context) {
-    return server.accepted.received_bytes == *(size_t *)context;
-}
 
 TEST(test_big_write, open_server, close_server) {
     struct end client;
@@ -398,14 +372,9 @@ TEST(test_big_write, open_server, close_server) {
     memset(bytes, 0xFF, size_bytes); /* ours again */
     free(bytes);
     assert_true(tls_stream_buffered_bytes(client.stream) > 0);
-    assert_true(kit_run_until(server_has_all, &size_bytes, WAIT_MS));
+    KIT_WAIT(server.accepted.received_bytes == size_bytes, WAIT_MS);
     assert_true(server.accepted.sum == sum);
     close_client(&client);
-}
-
-static bool all_written(void *context) {
-    struct end *end = context;
-    return tls_stream_buffered_bytes(end->stream) == 0;
 }
 
 TEST(test_output_limit, open_server, close_server) {
@@ -426,10 +395,10 @@ TEST(test_output_limit, open_server, close_server) {
     size_t received_before = server.accepted.received_bytes;
     tls_stream_set_reading(server.accepted.stream, true);
     assert_int_equal(server.accepted.received_bytes, received_before); /* never from inside */
-    assert_true(kit_run_until(all_written, &client, WAIT_MS));
+    KIT_WAIT(tls_stream_buffered_bytes(client.stream) == 0, WAIT_MS);
     assert_int_equal(write_bytes(&client, bytes, 64 * 1024), ERROR_OK);
     size_t expected = (size_t)(taken + 1) * 64 * 1024;
-    assert_true(kit_run_until(server_has_all, &expected, WAIT_MS));
+    KIT_WAIT(server.accepted.received_bytes == expected, WAIT_MS);
     assert_int_equal(client.write_errors, 0);
     free(bytes);
     close_client(&client);
@@ -461,7 +430,7 @@ TEST(test_pauses, open_server, close_server) {
         }
         assert_int_equal(write_bytes(&client, bytes, sizeof bytes), ERROR_OK);
     }
-    assert_true(kit_run_until(server_has_all, &total, WAIT_MS));
+    KIT_WAIT(server.accepted.received_bytes == total, WAIT_MS);
     assert_true(server.accepted.sum == sum);
     assert_int_equal(server.accepted.pieces, 500);
     server.accepted.pause = false;
@@ -483,10 +452,10 @@ TEST(test_finish, open_server, close_server) {
     tls_stream_finish(client.stream);
     assert_true(tls_stream_buffered_bytes(client.stream) > 0);
     assert_int_equal(write_bytes(&client, "x", 1), ERROR_UNAVAILABLE);
-    assert_true(kit_run_until(is_closed, &server.accepted, WAIT_MS));
-    assert_true(server_has_all(&size_bytes));
+    KIT_WAIT(server.accepted.closed, WAIT_MS);
+    assert_int_equal(server.accepted.received_bytes, size_bytes);
     assert_string_equal(server.accepted.error.message, "closed by the other side");
-    assert_true(kit_run_until(is_closed, &client, WAIT_MS));
+    KIT_WAIT(client.closed, WAIT_MS);
     assert_int_equal(client.error.code, ERROR_OK);
     assert_int_equal(client.received_bytes, 0);
     assert_int_equal(client.written, 1);
@@ -524,18 +493,9 @@ TEST(test_close_while_connecting, open_server, close_server) {
 
 enum { CROWD = 20 };
 
-static bool crowd_is_cut(void *context) {
-    (void)context;
-    return server.rejected_count >= CROWD + 1 - 8;
-}
-
 static void on_crowd_connected(uv_connect_t *request, int status) {
     assert_int_equal(status, 0);
     ++*(unsigned *)request->data;
-}
-
-static bool crowd_is_connected(void *context) {
-    return *(unsigned *)context == CROWD;
 }
 
 /* Connections that prove nothing are bounded; the oldest go, and a good one gets in. */
@@ -553,9 +513,9 @@ TEST(test_crowd, open_server, close_server) {
                                         on_crowd_connected),
                          0);
     }
-    assert_true(kit_run_until(crowd_is_connected, &connected, WAIT_MS));
+    KIT_WAIT(connected == CROWD, WAIT_MS);
     connect_both(&client, "n2");
-    assert_true(kit_run_until(crowd_is_cut, NULL, WAIT_MS));
+    KIT_WAIT(server.rejected_count >= CROWD + 1 - 8, WAIT_MS);
     assert_int_equal(server.rejected.code, ERROR_LIMIT);
     assert_non_null(strstr(server.rejected.message, "prove nothing"));
     for (unsigned i = 0; i < CROWD; i++) {
@@ -577,7 +537,7 @@ TEST(test_new_identity, open_server, close_server) {
     tls_listener_set_identity(server.listener, kit_identity("n3"));
     struct end second;
     dial_server(&second, "n2");
-    assert_true(kit_run_until(both_ready, &second, WAIT_MS));
+    KIT_WAIT(second.ready && server.accepted.stream != NULL, WAIT_MS);
     assert_string_equal(second.peer.name, "n3");
     close_client(&second);
     close_client(&client);

@@ -139,6 +139,18 @@ static inline void run_rounds(uint32_t count) {
     }
 }
 
+/* Gives the watcher the spec, and runs that many rounds. */
+static inline void watch_for_rounds(uint32_t count) {
+    configure();
+    run_rounds(count);
+}
+
+static inline void set_all(enum fake_mode mode) {
+    for (uint32_t i = 0; i < fake.member_count; i++) {
+        fake.members[i].mode = mode;
+    }
+}
+
 static inline void run_until_waiting(uint32_t count) {
     while (fake_waiting() < count) {
         (void)uv_run(&scene.loop, UV_RUN_ONCE);

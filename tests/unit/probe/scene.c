@@ -59,7 +59,7 @@ static void on_pulse(uv_timer_t *timer) {
     (void)timer;
 }
 
-void scene_open(struct scene *scene) {
+void scene_prepare(struct scene *scene) {
     memset(scene, 0, sizeof *scene);
     (void)uv_loop_init(&scene->loop);
     (void)uv_timer_init(&scene->loop, &scene->pulse);
@@ -81,12 +81,27 @@ void scene_open_engine(struct scene *scene) {
                      ERROR_OK);
 }
 
+void scene_open(struct scene *scene) {
+    scene_prepare(scene);
+    scene_open_engine(scene);
+}
+
+struct server *scene_serve(struct scene *scene, enum server_mode mode, const char *answer) {
+    assert_true(scene->server_count < SCENE_SERVER_MAX);
+    struct server *server = &scene->servers[scene->server_count++];
+    server_start(server, &scene->loop, "127.0.0.1", 0, mode, answer);
+    return server;
+}
+
 static void on_closed(void *context) {
     struct scene *scene = context;
     scene->closed_count++;
 }
 
 void scene_close(struct scene *scene) {
+    for (uint32_t i = 0; i < scene->server_count; i++) {
+        server_stop(&scene->servers[i]);
+    }
     probe_engine_destroy(scene->engine, on_closed, scene);
     SCENE_WAIT(scene, scene->closed_count > 0);
     assert_int_equal(scene->closed_count, 1);
@@ -154,6 +169,23 @@ bool scene_has_code(const struct scene *scene, const char *check, enum probe_res
         }
     }
     return false;
+}
+
+void scene_expect_codes(struct scene *scene, const struct probe_target *targets,
+                        const enum probe_result_code *codes, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        SCENE_WAIT(scene, scene_result_count(scene, targets[i].check) >= 3);
+        enum probe_result_code code = scene_last(scene, targets[i].check)->code;
+        if (code != codes[i]) {
+            fail_msg("%s: %s", targets[i].check, probe_result_text(code));
+        }
+    }
+}
+
+struct probe_engine_stats scene_stats(const struct scene *scene) {
+    struct probe_engine_stats stats;
+    probe_engine_stats(scene->engine, &stats);
+    return stats;
 }
 
 static struct {

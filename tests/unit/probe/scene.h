@@ -9,7 +9,7 @@
 #include "probe/engine.h"
 #include "server.h"
 
-enum { SCENE_RECORD_MAX = 4096, SCENE_LIMIT_MS = 20000 };
+enum { SCENE_RECORD_MAX = 4096, SCENE_SERVER_MAX = 4, SCENE_LIMIT_MS = 20000 };
 
 struct record {
     char check[NAME_SIZE];
@@ -37,12 +37,17 @@ struct scene {
     uint32_t record_count, change_count;
     struct change changes[256]; /* ring */
     int closed_count;
+    struct server servers[SCENE_SERVER_MAX];
+    uint32_t server_count;
 };
 
 void scene_open(struct scene *scene);
-/* Before scene_open_engine: options may be changed. */
+/* The two halves of scene_open, for a test that changes the engine's options in between. */
+void scene_prepare(struct scene *scene);
 void scene_open_engine(struct scene *scene);
-/* Engine (if it is there), loop; asserts that nothing is left open. */
+/* Starts a server on a free port of 127.0.0.1. It runs until the scene is closed. */
+struct server *scene_serve(struct scene *scene, enum server_mode mode, const char *answer);
+/* Closes the scene's servers, the engine and the loop, and asserts that nothing is left open. */
 void scene_close(struct scene *scene);
 
 /* A target that fits most tests: critical, 1 of fall and rise, interval 50 ms, timeout 1 s. */
@@ -54,6 +59,11 @@ void scene_configure(struct scene *scene, const struct probe_target *targets, si
 uint32_t scene_result_count(const struct scene *scene, const char *check);
 const struct record *scene_last(const struct scene *scene, const char *check);
 bool scene_has_code(const struct scene *scene, const char *check, enum probe_result_code code);
+
+/* Waits for three results of each target, and asserts that the last has the target's code. */
+void scene_expect_codes(struct scene *scene, const struct probe_target *targets,
+                        const enum probe_result_code *codes, size_t count);
+struct probe_engine_stats scene_stats(const struct scene *scene);
 
 uint64_t scene_now_ms(void);
 void scene_fail_late(const char *condition, const char *file, int line);

@@ -4,7 +4,8 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "base/allocate.h"
 
 enum { READ_BYTES = 4096, DRIP_INTERVAL_MS = 10 };
 
@@ -12,7 +13,7 @@ struct connection {
     uv_tcp_t tcp;
     uv_timer_t drip;
     struct server *server;
-    struct connection *next, *previous;
+    LIST_ENTRY(connection) link;
     int open_handles;
     size_t used;
     char input[2048];
@@ -27,13 +28,8 @@ static void on_handle_closed(uv_handle_t *handle) {
 }
 
 static void unlink_connection(struct connection *connection) {
-    struct server *server = connection->server;
-    *(connection->previous == NULL ? &server->connections : &connection->previous->next) =
-        connection->next;
-    if (connection->next != NULL) {
-        connection->next->previous = connection->previous;
-    }
-    server->open_count--;
+    LIST_REMOVE(connection, link);
+    connection->server->open_count--;
     uv_close((uv_handle_t *)&connection->drip, on_handle_closed);
 }
 
@@ -46,7 +42,6 @@ static void reset_connection(struct connection *connection) {
     unlink_connection(connection);
     int rc = uv_tcp_close_reset(&connection->tcp, on_handle_closed);
     assert(rc == 0);
-    (void)rc;
 }
 
 struct writing {
@@ -64,8 +59,7 @@ static void on_written(uv_write_t *request, int status) {
 
 static void write_out(struct connection *connection, const char *bytes, size_t size_bytes,
                       bool then_close) {
-    struct writing *writing = calloc(1, sizeof *writing);
-    assert(writing != NULL);
+    struct writing *writing = allocate_zeroed(sizeof *writing);
     writing->connection = then_close ? connection : NULL;
     uv_buf_t buffer = uv_buf_init((char *)(uintptr_t)bytes, (unsigned)size_bytes);
     if (uv_write(&writing->request, (uv_stream_t *)&connection->tcp, &buffer, 1, on_written) != 0) {
@@ -131,20 +125,14 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer) {
 static void on_connection(uv_stream_t *stream, int status) {
     struct server *server = stream->data;
     assert(status == 0);
-    (void)status;
-    struct connection *connection = calloc(1, sizeof *connection);
-    assert(connection != NULL);
+    struct connection *connection = allocate_zeroed(sizeof *connection);
     (void)uv_tcp_init(stream->loop, &connection->tcp);
     (void)uv_timer_init(stream->loop, &connection->drip);
     connection->open_handles = 2;
     connection->tcp.data = connection;
     connection->drip.data = connection;
     connection->server = server;
-    connection->next = server->connections;
-    if (connection->next != NULL) {
-        connection->next->previous = connection;
-    }
-    server->connections = connection;
+    LIST_INSERT_HEAD(&server->connections, connection, link);
     server->accept_count++;
     server->open_count++;
     if (server->open_count > server->open_peak) {
@@ -152,7 +140,6 @@ static void on_connection(uv_stream_t *stream, int status) {
     }
     int rc = uv_accept(stream, (uv_stream_t *)&connection->tcp);
     assert(rc == 0);
-    (void)rc;
     (void)uv_read_start((uv_stream_t *)&connection->tcp, on_alloc, on_read);
 }
 
@@ -171,20 +158,19 @@ void server_start(struct server *server, uv_loop_t *loop, const char *address, u
     rc |= uv_listen((uv_stream_t *)&server->listener, 4096, on_connection);
     rc |= uv_tcp_getsockname(&server->listener, (struct sockaddr *)&bound, &length);
     assert(rc == 0);
-    (void)rc;
     server->listener.data = server;
     server->port = ntohs(bound.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&bound)->sin6_port
                                                      : ((struct sockaddr_in *)&bound)->sin_port);
 }
 
 uv_handle_t *server_newest(struct server *server) {
-    assert(server->connections != NULL);
-    return (uv_handle_t *)&server->connections->tcp;
+    assert(!LIST_EMPTY(&server->connections));
+    return (uv_handle_t *)&LIST_FIRST(&server->connections)->tcp;
 }
 
 void server_drop(struct server *server) {
-    while (server->connections != NULL) {
-        close_connection(server->connections);
+    while (!LIST_EMPTY(&server->connections)) {
+        close_connection(LIST_FIRST(&server->connections));
     }
 }
 
@@ -205,31 +191,29 @@ static uint16_t bind_any(int fd) {
     int rc = bind(fd, (const struct sockaddr *)&address, sizeof address);
     rc |= getsockname(fd, (struct sockaddr *)&address, &length);
     assert(rc == 0);
-    (void)rc;
     return ntohs(address.sin_port);
 }
 
-/* Nobody accepts and the backlog is full: the kernel drops further SYNs. */
-void hang_open(struct hang *hang) {
-    hang->listener = socket(AF_INET, SOCK_STREAM, 0);
-    hang->port = bind_any(hang->listener);
-    int rc = listen(hang->listener, 0);
+/* Nobody accepts and the backlog is full: the kernel drops further SYNs. The sockets stay open
+ * until the process ends. */
+uint16_t hanging_port(void) {
+    enum { FILLERS = 4 };
+    static uint16_t port;
+    if (port != 0) {
+        return port;
+    }
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    port = bind_any(listener);
+    int rc = listen(listener, 0);
     assert(rc == 0);
-    (void)rc;
     struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(hang->port),
+                                  .sin_port = htons(port),
                                   .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}};
-    for (size_t i = 0; i < sizeof hang->fillers / sizeof hang->fillers[0]; i++) {
-        hang->fillers[i] = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-        (void)connect(hang->fillers[i], (const struct sockaddr *)&address, sizeof address);
+    for (size_t i = 0; i < FILLERS; i++) {
+        int filler = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+        (void)connect(filler, (const struct sockaddr *)&address, sizeof address);
     }
-}
-
-void hang_close(struct hang *hang) {
-    for (size_t i = 0; i < sizeof hang->fillers / sizeof hang->fillers[0]; i++) {
-        (void)close(hang->fillers[i]);
-    }
-    (void)close(hang->listener);
+    return port;
 }
 
 /* Bound, never listening: refused, and nobody else's as long as this process lives. */

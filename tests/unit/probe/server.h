@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 enum server_mode {
@@ -25,8 +26,8 @@ struct server {
     uint16_t port;
     bool closed;
     const char *answer;
-    size_t answer_bytes; /* 0: strlen(answer) */
-    struct connection *connections;
+    size_t answer_bytes;                 /* 0: strlen(answer) */
+    LIST_HEAD(, connection) connections; /* the newest first */
     uint32_t accept_count, request_count, open_count, open_peak;
     char request[2048]; /* the last one */
 };
@@ -41,14 +42,8 @@ uv_handle_t *server_newest(struct server *server);
 /* Closes all; `closed` when done. */
 void server_stop(struct server *server);
 
-/* A port that takes no connection and refuses none: connects hang. -1 is never returned; free with
- * hang_close. */
-struct hang {
-    int listener, fillers[4];
-    uint16_t port;
-};
-void hang_open(struct hang *hang);
-void hang_close(struct hang *hang);
+/* A port that neither accepts nor refuses a connection, so that connecting hangs. */
+uint16_t hanging_port(void);
 
 /* A port where nobody listens. */
 uint16_t closed_port(void);

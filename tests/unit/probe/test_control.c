@@ -47,7 +47,6 @@ TEST(test_half_is_enough) {
     struct server servers[2];
     char texts[3][64];
     scene_open(&scene);
-    scene_open_engine(&scene);
     for (size_t i = 0; i < 2; i++) {
         server_start(&servers[i], &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
         (void)snprintf(texts[i], sizeof texts[i], "good%zu.test:%u", i, servers[i].port);
@@ -78,7 +77,6 @@ TEST(test_half_is_enough) {
 
 TEST(test_none_is_always) {
     scene_open(&scene);
-    scene_open_engine(&scene);
     struct probe_control *control = open_control(NULL, 0);
     assert_true(probe_control_reaches(control));
     assert_int_equal(probe_control_total_count(control), 0);
@@ -105,7 +103,6 @@ TEST(test_refusals) {
                 {"user@host:1", ERROR_INVALID},
                 {too_long, ERROR_LIMIT}};
     scene_open(&scene);
-    scene_open_engine(&scene);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct probe_control *control = NULL;
         struct error error = {0};

@@ -1,5 +1,4 @@
 /* The debounce and the opinion, without any I/O. */
-#include <stdio.h>
 #include <string.h>
 
 #include "test.h"
@@ -25,6 +24,12 @@ static bool feed(struct probe_debounce *debounce, enum probe_result_code code, u
     return probe_debounce_feed(debounce, &result);
 }
 
+static void feed_run(struct probe_debounce *debounce, uint64_t from, uint64_t to) {
+    for (uint64_t index = from; index <= to; index++) {
+        (void)feed(debounce, PROBE_TIMEOUT, index);
+    }
+}
+
 static enum probe_result_code code_of(char letter) {
     switch (letter) {
     case '+':
@@ -43,11 +48,13 @@ static enum probe_result_code code_of(char letter) {
 }
 
 /* results: + good, - bad, 0 stalled, i internal; states: the state after each, ? u d. */
-static const struct {
+struct run_case {
     const char *name;
     uint32_t rise, fall;
     const char *results, *states;
-} runs[] = {
+};
+
+static const struct run_case runs[] = {
     {"one of each is enough at 1/1", 1, 1, "+-+-", "udud"},
     {"unknown until rise", 2, 3, "+-+", "???"},
     {"up by the run of rise", 2, 3, "++", "?u"},
@@ -66,32 +73,33 @@ static const struct {
     {"the longest run allowed", 1, 20, "+--------------------", "uuuuuuuuuuuuuuuuuuuud"},
 };
 
+static void check_run(const struct run_case *run) {
+    struct probe_debounce debounce = make(run->rise, run->fall);
+    char states[64] = "";
+    char before = '?';
+    for (size_t i = 0; run->results[i] != '\0'; i++) {
+        char letter = run->results[i];
+        bool changed = letter == '!' ? probe_debounce_excuse(&debounce, PROBE_NO_PRIMARY)
+                                     : feed(&debounce, code_of(letter), i + 1);
+        states[i] = "?ud"[debounce.state];
+        if (changed != (states[i] != before)) {
+            fail_msg("%s: change not told at %zu", run->name, i);
+        }
+        before = states[i];
+    }
+    if (strcmp(states, run->states) != 0) {
+        fail_msg("%s: %s gave %s, not %s", run->name, run->results, states, run->states);
+    }
+}
+
 TEST(test_runs) {
     for (size_t r = 0; r < ARRAY_LENGTH(runs); r++) {
-        struct probe_debounce debounce = make(runs[r].rise, runs[r].fall);
-        char states[64] = "";
-        char before = '?';
-        for (size_t i = 0; runs[r].results[i] != '\0'; i++) {
-            bool changed = feed(&debounce, code_of(runs[r].results[i]), i + 1);
-            states[i] = "?ud"[debounce.state];
-            if (changed != (states[i] != before)) {
-                fail_msg("%s: change not told at %zu", runs[r].name, i);
-            }
-            before = states[i];
-        }
-        if (strcmp(states, runs[r].states) != 0) {
-            fail_msg("%s: %s gave %s, not %s", runs[r].name, runs[r].results, states,
-                     runs[r].states);
-        }
+        check_run(&runs[r]);
     }
 }
 
 /* As above, with p for no_primary and n for no_member; ! excuses no_primary. */
-static const struct {
-    const char *name;
-    uint32_t rise, fall;
-    const char *results, *states;
-} excuses[] = {
+static const struct run_case excuses[] = {
     {"down is up again", 2, 3, "++ppp!", "?uuudu"},
     {"and falls by a whole run", 2, 3, "++ppp!pp-", "?uuuduuud"},
     {"a run that isn't whole begins anew", 2, 3, "++pp!pp-", "?uuuuuud"},
@@ -110,23 +118,7 @@ static const struct {
 
 TEST(test_excused) {
     for (size_t r = 0; r < ARRAY_LENGTH(excuses); r++) {
-        struct probe_debounce debounce = make(excuses[r].rise, excuses[r].fall);
-        char states[64] = "";
-        char before = '?';
-        for (size_t i = 0; excuses[r].results[i] != '\0'; i++) {
-            char letter = excuses[r].results[i];
-            bool changed = letter == '!' ? probe_debounce_excuse(&debounce, PROBE_NO_PRIMARY)
-                                         : feed(&debounce, code_of(letter), i + 1);
-            states[i] = "?ud"[debounce.state];
-            if (changed != (states[i] != before)) {
-                fail_msg("%s: change not told at %zu", excuses[r].name, i);
-            }
-            before = states[i];
-        }
-        if (strcmp(states, excuses[r].states) != 0) {
-            fail_msg("%s: %s gave %s, not %s", excuses[r].name, excuses[r].results, states,
-                     excuses[r].states);
-        }
+        check_run(&excuses[r]);
     }
 }
 
@@ -180,9 +172,7 @@ TEST(test_evidence_needs_a_whole_run) {
     struct probe_debounce debounce = make(2, 3);
     uint64_t first = 0;
     uint64_t last = 0;
-    for (uint64_t index = 1; index <= 5; index++) {
-        (void)feed(&debounce, PROBE_TIMEOUT, index);
-    }
+    feed_run(&debounce, 1, 5);
     /* One good result of the two that it takes: still down, but by no evidence. */
     (void)feed(&debounce, PROBE_OK, 6);
     assert_int_equal(debounce.state, PROBE_DOWN);
@@ -200,9 +190,7 @@ TEST(test_evidence_of_the_longest_run) {
     struct probe_debounce debounce = make(1, PROBE_RUN_MAX);
     uint64_t first = 0;
     uint64_t last = 0;
-    for (uint64_t index = 1; index < PROBE_RUN_MAX; index++) {
-        (void)feed(&debounce, PROBE_TIMEOUT, index);
-    }
+    feed_run(&debounce, 1, PROBE_RUN_MAX - 1);
     assert_false(probe_debounce_evidence(&debounce, &first, &last));
     for (uint64_t index = PROBE_RUN_MAX; index < 100; index++) {
         (void)feed(&debounce, PROBE_TIMEOUT, index);
@@ -292,12 +280,6 @@ TEST(test_opinion_table) {
         bool failing = opinion.value == OPINION_DOWN || opinion.value == OPINION_DEGRADED;
         assert_int_equal(opinion.worst_code, failing ? PROBE_REFUSED : PROBE_OK);
         assert_int_equal(opinion.failing_since_ms, failing ? 2000 : 0);
-    }
-}
-
-static void feed_run(struct probe_debounce *debounce, uint64_t from, uint64_t to) {
-    for (uint64_t index = from; index <= to; index++) {
-        (void)feed(debounce, PROBE_TIMEOUT, index);
     }
 }
 

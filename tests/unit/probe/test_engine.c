@@ -14,28 +14,18 @@ static struct probe_opinion opinion_of(uint32_t service, uint32_t region) {
     return opinion;
 }
 
-static struct probe_engine_stats stats_now(void) {
-    struct probe_engine_stats stats;
-    probe_engine_stats(scene.engine, &stats);
-    return stats;
-}
-
 TEST(test_tcp) {
-    struct server server;
-    struct hang hang;
-    hang_open(&hang);
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
+    struct server *server = scene_serve(&scene, SERVER_SILENT, NULL);
     struct probe_target targets[] = {
-        scene_target(PROBE_TYPE_TCP, "ok", "tcp://127.0.0.1:%u", server.port),
-        scene_target(PROBE_TYPE_TCP, "name", "tcp://good.test:%u", server.port),
+        scene_target(PROBE_TYPE_TCP, "ok", "tcp://127.0.0.1:%u", server->port),
+        scene_target(PROBE_TYPE_TCP, "name", "tcp://good.test:%u", server->port),
         /* ::1 refuses, 127.0.0.1 answers */
-        scene_target(PROBE_TYPE_TCP, "both", "tcp://both.test:%u", server.port),
+        scene_target(PROBE_TYPE_TCP, "both", "tcp://both.test:%u", server->port),
         scene_target(PROBE_TYPE_TCP, "refused", "tcp://both.test:%u", closed_port()),
-        scene_target(PROBE_TYPE_TCP, "hang", "tcp://127.0.0.1:%u", hang.port),
+        scene_target(PROBE_TYPE_TCP, "hang", "tcp://127.0.0.1:%u", hanging_port()),
         /* ::1 refuses, 127.0.0.1 says nothing: not known to be refused by all */
-        scene_target(PROBE_TYPE_TCP, "half", "tcp://both.test:%u", hang.port),
+        scene_target(PROBE_TYPE_TCP, "half", "tcp://both.test:%u", hanging_port()),
         scene_target(PROBE_TYPE_TCP, "unreachable", "tcp://255.255.255.255:80"),
     };
     static const enum probe_result_code codes[] = {PROBE_OK,
@@ -49,26 +39,16 @@ TEST(test_tcp) {
         targets[i].timeout_ms = i < 3 ? 5000 : 150;
     }
     scene_configure(&scene, targets, ARRAY_LENGTH(targets));
-    for (size_t i = 0; i < ARRAY_LENGTH(targets); i++) {
-        SCENE_WAIT(&scene, scene_result_count(&scene, targets[i].check) >= 3);
-        if (scene_last(&scene, targets[i].check)->code != codes[i]) {
-            fail_msg("%s: %s", targets[i].check,
-                     probe_result_text(scene_last(&scene, targets[i].check)->code));
-        }
-    }
-    server_stop(&server);
+    scene_expect_codes(&scene, targets, codes, ARRAY_LENGTH(targets));
     scene_close(&scene);
-    hang_close(&hang);
 }
 
 /* The index is asked when a probe starts, and the evidence slides with the run. */
 TEST(test_evidence) {
-    struct server server;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
+    struct server *server = scene_serve(&scene, SERVER_SILENT, NULL);
     struct probe_target target =
-        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/", server.port);
+        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/", server->port);
     target.timeout_ms = 100;
     target.service = 3;
     target.region = 7;
@@ -76,7 +56,7 @@ TEST(test_evidence) {
     scene.index = 41;
     scene_configure(&scene, &target, 1);
     assert_int_equal(opinion_of(3, 7).value, OPINION_UNKNOWN);
-    SCENE_WAIT(&scene, server.request_count == 1);
+    SCENE_WAIT(&scene, server->request_count == 1);
     scene.index = 42; /* in mid-flight: too late for the first probe */
     SCENE_WAIT(&scene, scene.record_count == 1);
     assert_int_equal(scene.records[0].start_index, 41);
@@ -97,20 +77,16 @@ TEST(test_evidence) {
     assert_int_equal(opinion.changed_at_ms, scene.records[2].finish_ms);
     SCENE_WAIT(&scene, scene.record_count == 4);
     assert_int_equal(opinion_of(3, 7).first_start_index, 42);
-    server_stop(&server);
     scene_close(&scene);
 }
 
 TEST(test_no_overlap_and_jitter) {
-    struct server silent;
-    struct server quick;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&silent, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
-    server_start(&quick, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
+    struct server *silent = scene_serve(&scene, SERVER_SILENT, NULL);
+    struct server *quick = scene_serve(&scene, SERVER_ANSWER, SERVER_OK);
     struct probe_target targets[] = {
-        scene_target(PROBE_TYPE_HTTP, "silent", "http://127.0.0.1:%u/", silent.port),
-        scene_target(PROBE_TYPE_HTTP, "quick", "http://127.0.0.1:%u/", quick.port),
+        scene_target(PROBE_TYPE_HTTP, "silent", "http://127.0.0.1:%u/", silent->port),
+        scene_target(PROBE_TYPE_HTTP, "quick", "http://127.0.0.1:%u/", quick->port),
     };
     targets[0].timeout_ms = 200; /* four intervals */
     targets[1].interval_ms = 100;
@@ -118,7 +94,7 @@ TEST(test_no_overlap_and_jitter) {
     SCENE_WAIT(&scene, scene_result_count(&scene, "silent") >= 5);
     SCENE_WAIT(&scene, scene_result_count(&scene, "quick") >= 12);
     /* The server may see the end of one only after the beginning of the next. */
-    assert_true(silent.open_peak <= 2);
+    assert_true(silent->open_peak <= 2);
     uint64_t before_ms = 0;
     uint64_t least_ms = UINT64_MAX;
     uint64_t most_ms = 0;
@@ -139,19 +115,15 @@ TEST(test_no_overlap_and_jitter) {
     }
     assert_true(least_ms >= 88); /* 90, and what the loop's clock rounds */
     assert_true(most_ms > least_ms);
-    server_stop(&silent);
-    server_stop(&quick);
     scene_close(&scene);
 }
 
 /* From 200 ms on, starts lie on a grid. The grid never shortens the interval beyond its jitter. */
 TEST(test_grid_keeps_the_interval) {
-    struct server server;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
+    struct server *server = scene_serve(&scene, SERVER_SILENT, NULL);
     struct probe_target target =
-        scene_target(PROBE_TYPE_TCP, "c", "tcp://127.0.0.1:%u", server.port);
+        scene_target(PROBE_TYPE_TCP, "c", "tcp://127.0.0.1:%u", server->port);
     target.interval_ms = 205;
     scene_configure(&scene, &target, 1);
     SCENE_WAIT(&scene, scene.record_count >= 8);
@@ -159,20 +131,17 @@ TEST(test_grid_keeps_the_interval) {
         /* 185, and what the loop's clock rounds */
         assert_true(scene.records[i].start_ms - scene.records[i - 1].start_ms >= 183);
     }
-    server_stop(&server);
     scene_close(&scene);
 }
 
 TEST(test_first_probes_are_spread) {
-    struct server server;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
+    struct server *server = scene_serve(&scene, SERVER_SILENT, NULL);
     struct probe_target targets[200];
     for (size_t i = 0; i < ARRAY_LENGTH(targets); i++) {
         char name[8];
         (void)snprintf(name, sizeof name, "c%zu", i);
-        targets[i] = scene_target(PROBE_TYPE_TCP, name, "tcp://127.0.0.1:%u", server.port);
+        targets[i] = scene_target(PROBE_TYPE_TCP, name, "tcp://127.0.0.1:%u", server->port);
         targets[i].interval_ms = 1000;
         targets[i].service = (uint32_t)i;
     }
@@ -187,34 +156,30 @@ TEST(test_first_probes_are_spread) {
     for (size_t i = 0; i < 10; i++) {
         assert_in_range(tenths[i], 1, 60); /* 20 each, on average */
     }
-    server_stop(&server);
     scene_close(&scene);
 }
 
 TEST(test_stall) {
-    struct server silent;
-    struct server quick;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&silent, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
-    server_start(&quick, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
+    struct server *silent = scene_serve(&scene, SERVER_SILENT, NULL);
+    struct server *quick = scene_serve(&scene, SERVER_ANSWER, SERVER_OK);
     struct probe_target targets[] = {
-        scene_target(PROBE_TYPE_HTTP, "silent", "http://127.0.0.1:%u/", silent.port),
-        scene_target(PROBE_TYPE_HTTP, "quick", "http://127.0.0.1:%u/", quick.port),
-        scene_target(PROBE_TYPE_HTTP, "late", "http://127.0.0.1:%u/", quick.port),
+        scene_target(PROBE_TYPE_HTTP, "silent", "http://127.0.0.1:%u/", silent->port),
+        scene_target(PROBE_TYPE_HTTP, "quick", "http://127.0.0.1:%u/", quick->port),
+        scene_target(PROBE_TYPE_HTTP, "late", "http://127.0.0.1:%u/", quick->port),
     };
     targets[0].timeout_ms = 300;
     targets[0].fall = 2;
     targets[2].interval_ms = 60000; /* idle for all of the test, most likely */
     scene_configure(&scene, targets, 3);
     SCENE_WAIT(&scene, scene_result_count(&scene, "silent") == 1);
-    SCENE_WAIT(&scene, silent.request_count == 2);
+    SCENE_WAIT(&scene, silent->request_count == 2);
     scene.clock_push_ms = 5000; /* as after a stop of the process */
     SCENE_WAIT(&scene, scene_result_count(&scene, "silent") == 2);
     assert_int_equal(scene_last(&scene, "silent")->code, PROBE_STALLED);
     assert_int_equal(scene_last(&scene, "silent")->state, PROBE_UNKNOWN);
-    assert_int_equal(stats_now().stall_count, 1);
-    assert_true(stats_now().last_stall_ms >= 5000);
+    assert_int_equal(scene_stats(&scene).stall_count, 1);
+    assert_true(scene_stats(&scene).last_stall_ms >= 5000);
     /* The next ones count again, and complete the run. */
     SCENE_WAIT(&scene, scene_result_count(&scene, "silent") == 3);
     assert_int_equal(scene_last(&scene, "silent")->code, PROBE_TIMEOUT);
@@ -222,9 +187,7 @@ TEST(test_stall) {
     uint32_t before = scene_result_count(&scene, "quick");
     SCENE_WAIT(&scene, scene_result_count(&scene, "quick") >= before + 3);
     assert_int_equal(scene_last(&scene, "quick")->code, PROBE_OK);
-    assert_int_equal(stats_now().stall_count, 1);
-    server_stop(&silent);
-    server_stop(&quick);
+    assert_int_equal(scene_stats(&scene).stall_count, 1);
     scene_close(&scene);
 }
 
@@ -237,62 +200,55 @@ static void send_answer(struct server *server) {
 /* A stop within the timeout: the answer may be from before it, so a good one counts no more than a
  * bad one. */
 TEST(test_stall_within_timeout) {
-    struct server server;
-    scene_open(&scene);
+    scene_prepare(&scene);
     scene.options.stall_ms = 500;
     scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
+    struct server *server = scene_serve(&scene, SERVER_SILENT, NULL);
     struct probe_target target =
-        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/", server.port);
+        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/", server->port);
     target.timeout_ms = 10000;
     scene_configure(&scene, &target, 1);
-    SCENE_WAIT(&scene, server.request_count == 1);
+    SCENE_WAIT(&scene, server->request_count == 1);
     scene.clock_push_ms += 700;
-    send_answer(&server);
+    send_answer(server);
     SCENE_WAIT(&scene, scene.record_count == 1);
     assert_int_equal(scene.records[0].code, PROBE_STALLED);
     assert_int_equal(opinion_of(0, 0).value, OPINION_UNKNOWN);
-    SCENE_WAIT(&scene, server.request_count == 2);
+    SCENE_WAIT(&scene, server->request_count == 2);
     scene.clock_push_ms += 300; /* not long enough */
-    send_answer(&server);
+    send_answer(server);
     SCENE_WAIT(&scene, scene.record_count == 2);
     assert_int_equal(scene.records[1].code, PROBE_OK);
-    assert_int_equal(stats_now().stall_count, 1);
-    server_stop(&server);
+    assert_int_equal(scene_stats(&scene).stall_count, 1);
     scene_close(&scene);
 }
 
 /* A stop that is too short to be a stall: what came meanwhile is looked at before the timeout. */
 TEST(test_short_block_loses_no_answer) {
-    struct server server;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
+    struct server *server = scene_serve(&scene, SERVER_SILENT, NULL);
     struct probe_target target =
-        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/", server.port);
+        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/", server->port);
     target.timeout_ms = 200;
     scene_configure(&scene, &target, 1);
     for (uint32_t round = 1; round <= 3; round++) {
-        SCENE_WAIT(&scene, server.request_count == round);
-        send_answer(&server);
+        SCENE_WAIT(&scene, server->request_count == round);
+        send_answer(server);
         /* The answer lies there; the loop doesn't turn until the timeout is over. */
         for (uint64_t end_ms = scene_now_ms() + 300; scene_now_ms() < end_ms;) {
         }
         SCENE_WAIT(&scene, scene.record_count == round);
         assert_int_equal(scene_last(&scene, "web")->code, PROBE_OK);
     }
-    server_stop(&server);
     scene_close(&scene);
 }
 
 TEST(test_configure_keeps_state) {
-    struct server server;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
+    struct server *server = scene_serve(&scene, SERVER_ANSWER, SERVER_OK);
     struct probe_target targets[] = {
-        scene_target(PROBE_TYPE_HTTP, "a", "http://127.0.0.1:%u/a", server.port),
-        scene_target(PROBE_TYPE_HTTP, "b", "http://127.0.0.1:%u/b", server.port),
+        scene_target(PROBE_TYPE_HTTP, "a", "http://127.0.0.1:%u/a", server->port),
+        scene_target(PROBE_TYPE_HTTP, "b", "http://127.0.0.1:%u/b", server->port),
     };
     targets[1].service = 1;
     scene_configure(&scene, targets, 2);
@@ -332,41 +288,34 @@ TEST(test_configure_keeps_state) {
 
     scene_configure(&scene, NULL, 0);
     assert_false(probe_engine_opinion(scene.engine, 1, 0, &opinion));
-    assert_int_equal(stats_now().check_count, 0);
-    server_stop(&server);
+    assert_int_equal(scene_stats(&scene).check_count, 0);
     scene_close(&scene);
 }
 
 TEST(test_configure_in_flight) {
-    struct server server;
-    struct hang hang;
-    hang_open(&hang);
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
+    struct server *server = scene_serve(&scene, SERVER_SILENT, NULL);
     struct probe_target targets[] = {
-        scene_target(PROBE_TYPE_HTTP, "http", "http://127.0.0.1:%u/", server.port),
-        scene_target(PROBE_TYPE_HTTP, "hang", "http://127.0.0.1:%u/", hang.port),
-        scene_target(PROBE_TYPE_TCP, "tcp", "tcp://127.0.0.1:%u/", hang.port),
+        scene_target(PROBE_TYPE_HTTP, "http", "http://127.0.0.1:%u/", server->port),
+        scene_target(PROBE_TYPE_HTTP, "hang", "http://127.0.0.1:%u/", hanging_port()),
+        scene_target(PROBE_TYPE_TCP, "tcp", "tcp://127.0.0.1:%u/", hanging_port()),
         scene_target(PROBE_TYPE_TCP, "name", "tcp://hang.test:1"),
-        scene_target(PROBE_TYPE_HTTP, "stays", "http://127.0.0.1:%u/", server.port),
+        scene_target(PROBE_TYPE_HTTP, "stays", "http://127.0.0.1:%u/", server->port),
     };
     for (size_t i = 0; i < ARRAY_LENGTH(targets); i++) {
         targets[i].timeout_ms = 5000;
     }
     targets[4].timeout_ms = 400;
     scene_configure(&scene, targets, 5);
-    SCENE_WAIT(&scene, stats_now().in_flight_count == 5 && server.request_count == 2 &&
+    SCENE_WAIT(&scene, scene_stats(&scene).in_flight_count == 5 && server->request_count == 2 &&
                            names_inside_count() == 1);
     scene_configure(&scene, &targets[4], 1);
-    assert_int_equal(stats_now().in_flight_count, 1);
-    SCENE_WAIT(&scene, server.open_count == 1);
+    assert_int_equal(scene_stats(&scene).in_flight_count, 1);
+    SCENE_WAIT(&scene, server->open_count == 1);
     SCENE_WAIT(&scene, scene.record_count == 1); /* its probe went on */
     assert_int_equal(scene_last(&scene, "stays")->code, PROBE_TIMEOUT);
-    assert_int_equal(server.request_count, 2);
-    server_stop(&server);
+    assert_int_equal(server->request_count, 2);
     scene_close(&scene);
-    hang_close(&hang);
 }
 
 static void expect_refused(const struct probe_target *targets, size_t count, enum error_code code) {
@@ -378,7 +327,6 @@ static void expect_refused(const struct probe_target *targets, size_t count, enu
 
 TEST(test_limits) {
     scene_open(&scene);
-    scene_open_engine(&scene);
     struct probe_target *targets = calloc(PROBE_TARGET_MAX + 1, sizeof *targets);
     assert_non_null(targets);
     uint16_t port = closed_port();
@@ -389,25 +337,25 @@ TEST(test_limits) {
     }
     scene_configure(&scene, targets, 2);
     expect_refused(targets, PROBE_TARGET_MAX + 1, ERROR_LIMIT);
-    assert_int_equal(stats_now().check_count, 2);
+    assert_int_equal(scene_stats(&scene).check_count, 2);
     scene_configure(&scene, targets, PROBE_TARGET_MAX);
-    assert_int_equal(stats_now().check_count, PROBE_TARGET_MAX);
+    assert_int_equal(scene_stats(&scene).check_count, PROBE_TARGET_MAX);
 
     for (uint32_t i = 0; i <= PROBE_GROUP_CHECK_MAX; i++) {
         (void)snprintf(targets[i].check, sizeof targets[i].check, "c%u", i);
         targets[i].service = 5;
     }
     expect_refused(targets, PROBE_GROUP_CHECK_MAX + 1, ERROR_LIMIT);
-    assert_int_equal(stats_now().check_count, PROBE_TARGET_MAX);
+    assert_int_equal(scene_stats(&scene).check_count, PROBE_TARGET_MAX);
     scene_configure(&scene, targets, PROBE_GROUP_CHECK_MAX);
-    assert_int_equal(stats_now().check_count, PROBE_GROUP_CHECK_MAX);
+    assert_int_equal(scene_stats(&scene).check_count, PROBE_GROUP_CHECK_MAX);
 
     targets[1] = targets[0];
     expect_refused(targets, 2, ERROR_INVALID);
     memset(targets[1].url, 'x', sizeof targets[1].url);
     targets[1].service = 6;
     expect_refused(targets, 2, ERROR_LIMIT);
-    assert_int_equal(stats_now().check_count, PROBE_GROUP_CHECK_MAX);
+    assert_int_equal(scene_stats(&scene).check_count, PROBE_GROUP_CHECK_MAX);
     free(targets);
     scene_close(&scene);
 }
@@ -471,10 +419,8 @@ TEST(test_unusable) {
         "https://a b/",
     };
     enum { BAD_KINDS = 12 };
-    struct server server;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
+    struct server *server = scene_serve(&scene, SERVER_ANSWER, SERVER_OK);
     struct probe_target targets[ARRAY_LENGTH(urls) + BAD_KINDS + 2];
     uint32_t count = 0;
     for (; count < ARRAY_LENGTH(urls); count++) {
@@ -489,10 +435,10 @@ TEST(test_unusable) {
     targets[count] = scene_target(PROBE_TYPE_TCP, "path", "tcp://127.0.0.1:1/path");
     targets[count].service = count;
     count++;
-    targets[count] = scene_target(PROBE_TYPE_HTTP, "good", "http://127.0.0.1:%u/", server.port);
+    targets[count] = scene_target(PROBE_TYPE_HTTP, "good", "http://127.0.0.1:%u/", server->port);
     targets[count].service = count;
     scene_configure(&scene, targets, count + 1);
-    assert_int_equal(stats_now().unusable_count, count);
+    assert_int_equal(scene_stats(&scene).unusable_count, count);
     SCENE_WAIT(&scene, scene_result_count(&scene, "good") >= 3);
     assert_int_equal(opinion_of(count, 0).value, OPINION_UP);
     for (uint32_t i = 0; i < count; i++) {
@@ -500,8 +446,7 @@ TEST(test_unusable) {
         assert_int_equal(opinion_of(i, 0).worst_code, PROBE_INTERNAL);
     }
     scene_configure(&scene, targets, count); /* kept and dropped as any other */
-    assert_int_equal(stats_now().unusable_count, count);
-    server_stop(&server);
+    assert_int_equal(scene_stats(&scene).unusable_count, count);
     scene_close(&scene);
 }
 
@@ -518,7 +463,6 @@ static void see(void *context, const struct probe_check_view *check) {
 
 TEST(test_each) {
     scene_open(&scene);
-    scene_open_engine(&scene);
     struct probe_target targets[4];
     for (uint32_t i = 0; i < 4; i++) {
         targets[i] = scene_target(PROBE_TYPE_TCP, i == 2 ? "b" : "a", "tcp://127.0.0.1:1");
@@ -533,17 +477,13 @@ TEST(test_each) {
 }
 
 TEST(test_destroy_in_flight) {
-    struct server server;
-    struct hang hang;
-    hang_open(&hang);
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
+    struct server *server = scene_serve(&scene, SERVER_SILENT, NULL);
     struct probe_target targets[] = {
-        scene_target(PROBE_TYPE_HTTP, "http", "http://127.0.0.1:%u/", server.port),
-        scene_target(PROBE_TYPE_HTTP, "named", "http://good.test:%u/", server.port),
-        scene_target(PROBE_TYPE_HTTP, "hang", "http://127.0.0.1:%u/", hang.port),
-        scene_target(PROBE_TYPE_TCP, "tcp", "tcp://127.0.0.1:%u/", hang.port),
+        scene_target(PROBE_TYPE_HTTP, "http", "http://127.0.0.1:%u/", server->port),
+        scene_target(PROBE_TYPE_HTTP, "named", "http://good.test:%u/", server->port),
+        scene_target(PROBE_TYPE_HTTP, "hang", "http://127.0.0.1:%u/", hanging_port()),
+        scene_target(PROBE_TYPE_TCP, "tcp", "tcp://127.0.0.1:%u/", hanging_port()),
         scene_target(PROBE_TYPE_HTTP, "name", "http://hang1.test:1"),
         scene_target(PROBE_TYPE_TCP, "name2", "tcp://hang2.test:1"),
         scene_target(PROBE_TYPE_TCP, "name3", "tcp://hang3.test:1"),
@@ -554,16 +494,14 @@ TEST(test_destroy_in_flight) {
         targets[i].timeout_ms = 10000;
     }
     scene_configure(&scene, targets, 2); /* before the names below take all threads */
-    SCENE_WAIT(&scene, server.request_count == 2);
+    SCENE_WAIT(&scene, server->request_count == 2);
     scene_configure(&scene, targets, ARRAY_LENGTH(targets));
-    SCENE_WAIT(&scene,
-               stats_now().in_flight_count == ARRAY_LENGTH(targets) && names_inside_count() == 4);
+    SCENE_WAIT(&scene, scene_stats(&scene).in_flight_count == ARRAY_LENGTH(targets) &&
+                           names_inside_count() == 4);
     uint64_t start_ms = scene_now_ms();
-    server_stop(&server);
     scene_close(&scene); /* closes while the lookups still hang, and asserts once */
     assert_true(scene_now_ms() - start_ms < 2000);
     assert_int_equal(scene.record_count, 0);
-    hang_close(&hang);
 }
 
 static void feed(const char *check, enum probe_result_code code, uint64_t index,
@@ -578,7 +516,6 @@ static void feed(const char *check, enum probe_result_code code, uint64_t index,
 /* Results that come from elsewhere are counted as its own are; nothing is probed for them. */
 TEST(test_fed) {
     scene_open(&scene);
-    scene_open_engine(&scene);
     struct probe_target target = scene_target(PROBE_TYPE_FED, "mongo", "anything at all");
     target.fall = 2;
     scene_configure(&scene, &target, 1);
@@ -611,7 +548,6 @@ TEST(test_fed) {
 /* The region that is left needs no primary any more: what it failed by is taken back at once. */
 TEST(test_excused) {
     scene_open(&scene);
-    scene_open_engine(&scene);
     struct probe_target target = scene_target(PROBE_TYPE_FED, "mongo", "anything at all");
     target.fall = 2;
     scene_configure(&scene, &target, 1);
@@ -643,6 +579,5 @@ TEST(test_destroy_nothing) {
     probe_engine_destroy(NULL, on_none_closed, &closed);
     assert_int_equal(closed, 1);
     scene_open(&scene);
-    scene_open_engine(&scene);
     scene_close(&scene);
 }

@@ -5,31 +5,31 @@
 #include <unistd.h>
 
 #include "test.h"
+#include "../../support/unit_helpers.h"
 #include "base/text.h"
 #include "scene.h"
 
 static struct scene scene;
 
 struct ending {
+    const char *what;
     enum server_mode mode;
     const char *answer;
     const char *match;
-    struct probe_status_range expect; /* low 0: the default */
+    uint16_t low, high; /* the expected statuses; 0 for the default */
     enum probe_result_code code;
     uint32_t http_status;
 };
 
-static void run_ending(const struct ending *ending, size_t answer_bytes, const char *what) {
-    struct server server;
+static void run_ending(const struct ending *ending, size_t answer_bytes) {
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, ending->mode, ending->answer);
-    server.answer_bytes = answer_bytes;
+    struct server *server = scene_serve(&scene, ending->mode, ending->answer);
+    server->answer_bytes = answer_bytes;
     struct probe_target target =
-        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/health?a=b", server.port);
+        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/health?a=b", server->port);
     target.timeout_ms = ending->code == PROBE_TIMEOUT ? 150 : 5000;
-    target.expect[0] = ending->expect;
-    target.expect_count = ending->expect.low != 0;
+    target.expect[0] = (struct probe_status_range){ending->low, ending->high};
+    target.expect_count = ending->low != 0;
     if (ending->match != NULL) {
         (void)TEXT_COPY(target.match, ending->match);
     }
@@ -37,133 +37,73 @@ static void run_ending(const struct ending *ending, size_t answer_bytes, const c
     SCENE_WAIT(&scene, scene_result_count(&scene, "web") >= 3);
     for (uint32_t i = 0; i < scene.record_count; i++) {
         if (scene.records[i].code != ending->code) {
-            fail_msg("%s: %s, not %s", what, probe_result_text(scene.records[i].code),
+            fail_msg("%s: %s, not %s", ending->what, probe_result_text(scene.records[i].code),
                      probe_result_text(ending->code));
         }
         assert_int_equal(scene.records[i].http_status, ending->http_status);
     }
-    assert_true(text_starts_with(server.request, "GET /health?a=b HTTP/1.1\r\n"));
-    assert_non_null(strstr(server.request, "User-Agent: noctua/" NOCTUA_VERSION "\r\n"));
-    assert_non_null(strstr(server.request, "\r\nAccept-Encoding: identity\r\n"));
-    server_stop(&server);
+    assert_true(text_starts_with(server->request, "GET /health?a=b HTTP/1.1\r\n"));
+    assert_non_null(strstr(server->request, "User-Agent: noctua/" NOCTUA_VERSION "\r\n"));
+    assert_non_null(strstr(server->request, "\r\nAccept-Encoding: identity\r\n"));
     scene_close(&scene);
-    assert_true(server.closed);
+    assert_true(server->closed);
 }
 
 TEST(test_endings) {
-    static const struct {
-        const char *what;
-        struct ending ending;
-    } rows[] = {
-        {"200", {SERVER_ANSWER, SERVER_OK, NULL, {0, 0}, PROBE_OK, 200}},
-        {"204 without a body",
-         {SERVER_ANSWER, "HTTP/1.1 204 No Content\r\n\r\n", NULL, {0, 0}, PROBE_OK, 204}},
-        {"a redirect is an answer, not followed",
-         {SERVER_ANSWER,
-          "HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:1/\r\nContent-Length: 0"
-          "\r\n\r\n",
-          NULL,
-          {0, 0},
-          PROBE_OK,
-          302}},
-        {"HTTP/1.0 until close",
-         {SERVER_ANSWER_AND_CLOSE, "HTTP/1.0 200 OK\r\n\r\nhello", "hello", {0, 0}, PROBE_OK, 200}},
-        {"404",
-         {SERVER_ANSWER,
-          "HTTP/1.1 404 No\r\nContent-Length: 0\r\n\r\n",
-          NULL,
-          {0, 0},
-          PROBE_STATUS,
-          404}},
-        {"500",
-         {SERVER_ANSWER,
-          "HTTP/1.1 500 No\r\nContent-Length: 2\r\n\r\nok",
-          "ok",
-          {0, 0},
-          PROBE_STATUS,
-          500}},
-        {"exactly 503",
-         {SERVER_ANSWER,
-          "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n",
-          NULL,
-          {503, 503},
-          PROBE_OK,
-          503}},
-        {"200 when 201-204 is wanted",
-         {SERVER_ANSWER, SERVER_OK, NULL, {201, 204}, PROBE_STATUS, 200}},
-        {"match", {SERVER_ANSWER, SERVER_OK, "\"ok\": true", {0, 0}, PROBE_OK, 200}},
-        {"no match", {SERVER_ANSWER, SERVER_OK, "\"ok\":true", {0, 0}, PROBE_BODY, 200}},
-        {"match in no body",
-         {SERVER_ANSWER,
-          "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n",
-          "x",
-          {0, 0},
-          PROBE_BODY,
-          200}},
-        {"compressed all the same",
-         {SERVER_ANSWER,
-          "HTTP/1.1 200 OK\r\ncontent-encoding: gzip\r\nContent-Length: 3\r\n\r\n\x1f\x8b\x08",
-          "ok",
-          {0, 0},
-          PROBE_COMPRESSED,
-          200}},
-        {"compressed, and nothing to match",
-         {SERVER_ANSWER,
-          "HTTP/1.1 200 OK\r\nContent-Encoding: br\r\nContent-Length: 3\r\n\r\n\x1f\x8b\x08",
-          NULL,
-          {0, 0},
-          PROBE_OK,
-          200}},
-        {"said not to be compressed",
-         {SERVER_ANSWER,
-          "HTTP/1.1 200 OK\r\nContent-Encoding: identity\r\nContent-Length: 2\r\n\r\nno",
-          "ok",
-          {0, 0},
-          PROBE_BODY,
-          200}},
-        {"chunks",
-         {SERVER_ANSWER,
-          "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
-          "3\r\nabc\r\n3\r\ndef\r\n0\r\n\r\n",
-          "cd",
-          {0, 0},
-          PROBE_OK,
-          200}},
-        {"silence", {SERVER_SILENT, NULL, NULL, {0, 0}, PROBE_TIMEOUT, 0}},
-        {"an endless header", {SERVER_DRIP, NULL, NULL, {0, 0}, PROBE_TIMEOUT, 200}},
-        {"a body that never ends",
-         {SERVER_ANSWER,
-          "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n1",
-          NULL,
-          {0, 0},
-          PROBE_TIMEOUT,
-          200}},
-        {"hang up", {SERVER_HANG_UP, NULL, NULL, {0, 0}, PROBE_RESET, 0}},
-        {"reset", {SERVER_RESET, NULL, NULL, {0, 0}, PROBE_RESET, 0}},
-        {"hang up in the body",
-         {SERVER_ANSWER_AND_CLOSE,
-          "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n1",
-          NULL,
-          {0, 0},
-          PROBE_RESET,
-          200}},
-        {"another protocol",
-         {SERVER_ANSWER_AND_CLOSE, "220 mail.test ESMTP\r\n", NULL, {0, 0}, PROBE_PROTOCOL, 0}},
-        {"a bad length",
-         {SERVER_ANSWER,
-          "HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n",
-          NULL,
-          {0, 0},
-          PROBE_PROTOCOL,
-          200}},
+    static const struct ending rows[] = {
+        {"200", SERVER_ANSWER, SERVER_OK, NULL, 0, 0, PROBE_OK, 200},
+        {"204 without a body", SERVER_ANSWER, "HTTP/1.1 204 No Content\r\n\r\n", NULL, 0, 0,
+         PROBE_OK, 204},
+        {"a redirect is an answer, not followed", SERVER_ANSWER,
+         "HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:1/\r\nContent-Length: 0"
+         "\r\n\r\n",
+         NULL, 0, 0, PROBE_OK, 302},
+        {"HTTP/1.0 until close", SERVER_ANSWER_AND_CLOSE, "HTTP/1.0 200 OK\r\n\r\nhello", "hello",
+         0, 0, PROBE_OK, 200},
+        {"404", SERVER_ANSWER, "HTTP/1.1 404 No\r\nContent-Length: 0\r\n\r\n", NULL, 0, 0,
+         PROBE_STATUS, 404},
+        {"500", SERVER_ANSWER, "HTTP/1.1 500 No\r\nContent-Length: 2\r\n\r\nok", "ok", 0, 0,
+         PROBE_STATUS, 500},
+        {"exactly 503", SERVER_ANSWER, "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n", NULL, 503,
+         503, PROBE_OK, 503},
+        {"200 when 201-204 is wanted", SERVER_ANSWER, SERVER_OK, NULL, 201, 204, PROBE_STATUS, 200},
+        {"match", SERVER_ANSWER, SERVER_OK, "\"ok\": true", 0, 0, PROBE_OK, 200},
+        {"no match", SERVER_ANSWER, SERVER_OK, "\"ok\":true", 0, 0, PROBE_BODY, 200},
+        {"match in no body", SERVER_ANSWER, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", "x", 0,
+         0, PROBE_BODY, 200},
+        {"compressed all the same", SERVER_ANSWER,
+         "HTTP/1.1 200 OK\r\ncontent-encoding: gzip\r\nContent-Length: 3\r\n\r\n\x1f\x8b\x08", "ok",
+         0, 0, PROBE_COMPRESSED, 200},
+        {"compressed, and nothing to match", SERVER_ANSWER,
+         "HTTP/1.1 200 OK\r\nContent-Encoding: br\r\nContent-Length: 3\r\n\r\n\x1f\x8b\x08", NULL,
+         0, 0, PROBE_OK, 200},
+        {"said not to be compressed", SERVER_ANSWER,
+         "HTTP/1.1 200 OK\r\nContent-Encoding: identity\r\nContent-Length: 2\r\n\r\nno", "ok", 0, 0,
+         PROBE_BODY, 200},
+        {"chunks", SERVER_ANSWER,
+         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+         "3\r\nabc\r\n3\r\ndef\r\n0\r\n\r\n",
+         "cd", 0, 0, PROBE_OK, 200},
+        {"silence", SERVER_SILENT, NULL, NULL, 0, 0, PROBE_TIMEOUT, 0},
+        {"an endless header", SERVER_DRIP, NULL, NULL, 0, 0, PROBE_TIMEOUT, 200},
+        {"a body that never ends", SERVER_ANSWER, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n1",
+         NULL, 0, 0, PROBE_TIMEOUT, 200},
+        {"hang up", SERVER_HANG_UP, NULL, NULL, 0, 0, PROBE_RESET, 0},
+        {"reset", SERVER_RESET, NULL, NULL, 0, 0, PROBE_RESET, 0},
+        {"hang up in the body", SERVER_ANSWER_AND_CLOSE,
+         "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n1", NULL, 0, 0, PROBE_RESET, 200},
+        {"another protocol", SERVER_ANSWER_AND_CLOSE, "220 mail.test ESMTP\r\n", NULL, 0, 0,
+         PROBE_PROTOCOL, 0},
+        {"a bad length", SERVER_ANSWER, "HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n", NULL, 0, 0,
+         PROBE_PROTOCOL, 200},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         /* What a timeout has seen of a status doesn't matter: it is shown as none. */
-        struct ending ending = rows[i].ending;
+        struct ending ending = rows[i];
         if (ending.code == PROBE_TIMEOUT) {
             ending.http_status = 0;
         }
-        run_ending(&ending, 0, rows[i].what);
+        run_ending(&ending, 0);
     }
 }
 
@@ -202,8 +142,9 @@ TEST(test_large_bodies) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         size_t answer_bytes = 0;
         char *answer = large_answer(rows[i].body_bytes, rows[i].at, "HERE", &answer_bytes);
-        struct ending ending = {SERVER_ANSWER, answer, rows[i].match, {0, 0}, rows[i].code, 200};
-        run_ending(&ending, answer_bytes, rows[i].what);
+        struct ending ending = {
+            rows[i].what, SERVER_ANSWER, answer, rows[i].match, 0, 0, rows[i].code, 200};
+        run_ending(&ending, answer_bytes);
         free(answer);
     }
 }
@@ -220,20 +161,18 @@ TEST(test_large_headers) {
             put(answer + i, "\r\nX: ");
         }
         put(answer + SIZE, "\r\nContent-Length: 0\r\n\r\n");
-        struct ending ending = {SERVER_ANSWER, answer, NULL, {0, 0}, PROBE_PROTOCOL, 200};
-        run_ending(&ending, SIZE + 23, many ? "many headers" : "a long header");
+        const char *what = many ? "many headers" : "a long header";
+        struct ending ending = {what, SERVER_ANSWER, answer, NULL, 0, 0, PROBE_PROTOCOL, 200};
+        run_ending(&ending, SIZE + 23);
     }
     free(answer);
 }
 
 TEST(test_no_connection) {
-    struct hang hang;
-    hang_open(&hang);
     scene_open(&scene);
-    scene_open_engine(&scene);
     struct probe_target targets[] = {
         scene_target(PROBE_TYPE_HTTP, "refused", "http://127.0.0.1:%u/", closed_port()),
-        scene_target(PROBE_TYPE_HTTP, "hang", "http://127.0.0.1:%u/", hang.port),
+        scene_target(PROBE_TYPE_HTTP, "hang", "http://127.0.0.1:%u/", hanging_port()),
         scene_target(PROBE_TYPE_HTTP, "unreachable", "http://255.255.255.255:80/"),
         scene_target(PROBE_TYPE_HTTP, "refused6", "http://[::1]:%u/", closed_port()),
     };
@@ -251,52 +190,43 @@ TEST(test_no_connection) {
     const struct record *hung = scene_last(&scene, "hang");
     assert_in_range(hung->finish_ms - hung->start_ms, 150, 1000);
     scene_close(&scene);
-    hang_close(&hang);
 }
 
 TEST(test_keep_alive) {
-    struct server kept;
-    struct server fresh;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&kept, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
-    server_start(&fresh, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
+    struct server *kept = scene_serve(&scene, SERVER_ANSWER, SERVER_OK);
+    struct server *fresh = scene_serve(&scene, SERVER_ANSWER, SERVER_OK);
     struct probe_target targets[] = {
-        scene_target(PROBE_TYPE_HTTP, "kept", "http://good.test:%u/", kept.port),
-        scene_target(PROBE_TYPE_HTTP, "fresh", "http://good.test:%u/", fresh.port),
+        scene_target(PROBE_TYPE_HTTP, "kept", "http://good.test:%u/", kept->port),
+        scene_target(PROBE_TYPE_HTTP, "fresh", "http://good.test:%u/", fresh->port),
     };
     targets[0].keep_alive = true;
     scene_configure(&scene, targets, 2);
     SCENE_WAIT(&scene, scene_result_count(&scene, "kept") >= 5);
     SCENE_WAIT(&scene, scene_result_count(&scene, "fresh") >= 5);
-    assert_int_equal(kept.accept_count, 1);
-    assert_true(kept.request_count >= 5);
-    assert_int_equal(fresh.accept_count, fresh.request_count);
+    assert_int_equal(kept->accept_count, 1);
+    assert_true(kept->request_count >= 5);
+    assert_int_equal(fresh->accept_count, fresh->request_count);
 
     /* The server drops the idle connection: nobody notices. */
     uint32_t before = scene_result_count(&scene, "kept");
-    server_drop(&kept);
+    server_drop(kept);
     SCENE_WAIT(&scene, scene_result_count(&scene, "kept") >= before + 3);
     assert_false(scene_has_code(&scene, "kept", PROBE_RESET));
-    assert_int_equal(kept.accept_count, 2);
-    server_stop(&kept);
-    server_stop(&fresh);
+    assert_int_equal(kept->accept_count, 2);
     scene_close(&scene);
 }
 
 TEST(test_a_failure_is_followed_by_a_new_connection) {
-    struct server server;
     scene_open(&scene);
-    scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER,
-                 "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
+    struct server *server =
+        scene_serve(&scene, SERVER_ANSWER, "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
     struct probe_target target =
-        scene_target(PROBE_TYPE_HTTP, "kept", "http://good.test:%u/", server.port);
+        scene_target(PROBE_TYPE_HTTP, "kept", "http://good.test:%u/", server->port);
     target.keep_alive = true;
     scene_configure(&scene, &target, 1);
-    SCENE_WAIT(&scene, server.request_count >= 5);
-    assert_true(server.accept_count >= server.request_count);
-    server_stop(&server);
+    SCENE_WAIT(&scene, server->request_count >= 5);
+    assert_true(server->accept_count >= server->request_count);
     scene_close(&scene);
 }
 
@@ -306,7 +236,6 @@ TEST(test_moved_host) {
     struct server here;
     struct server there;
     scene_open(&scene);
-    scene_open_engine(&scene);
     server_start(&here, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
     server_start(&there, &scene.loop, "127.0.0.2", here.port, SERVER_ANSWER, SERVER_OK);
     names_move("127.0.0.1");
@@ -337,85 +266,69 @@ TEST(test_no_proxy) {
     (void)snprintf(proxy, sizeof proxy, "http://127.0.0.1:%u", closed_port());
     (void)setenv("http_proxy", proxy, 1);
     (void)setenv("all_proxy", proxy, 1);
-    struct ending ending = {SERVER_ANSWER, SERVER_OK, NULL, {0, 0}, PROBE_OK, 200};
-    run_ending(&ending, 0, "a proxy in the environment");
+    struct ending ending = {
+        "a proxy in the environment", SERVER_ANSWER, SERVER_OK, NULL, 0, 0, PROBE_OK, 200};
+    run_ending(&ending, 0);
     (void)unsetenv("http_proxy");
     (void)unsetenv("all_proxy");
 }
 
 TEST(test_shards) {
-    struct server server;
-    scene_open(&scene);
+    scene_prepare(&scene);
     scene.options.targets_per_shard = 3;
     scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
+    struct server *server = scene_serve(&scene, SERVER_ANSWER, SERVER_OK);
     struct probe_target targets[7];
     for (size_t i = 0; i < ARRAY_LENGTH(targets); i++) {
         char name[8];
         (void)snprintf(name, sizeof name, "c%zu", i);
-        targets[i] = scene_target(PROBE_TYPE_HTTP, name, "http://127.0.0.1:%u/", server.port);
+        targets[i] = scene_target(PROBE_TYPE_HTTP, name, "http://127.0.0.1:%u/", server->port);
         targets[i].keep_alive = i % 2 == 0;
     }
-    struct probe_engine_stats stats;
     scene_configure(&scene, targets, 7);
-    probe_engine_stats(scene.engine, &stats);
-    assert_int_equal(stats.shard_count, 3);
+    assert_int_equal(scene_stats(&scene).shard_count, 3);
     for (size_t i = 0; i < ARRAY_LENGTH(targets); i++) {
         SCENE_WAIT(&scene, scene_result_count(&scene, targets[i].check) >= 2);
         assert_int_equal(scene_last(&scene, targets[i].check)->code, PROBE_OK);
     }
     scene_configure(&scene, targets, 0);
-    probe_engine_stats(scene.engine, &stats);
-    assert_int_equal(stats.shard_count, 0);
-    SCENE_WAIT(&scene, server.open_count == 0); /* kept connections went with their shards */
-    server_stop(&server);
+    assert_int_equal(scene_stats(&scene).shard_count, 0);
+    SCENE_WAIT(&scene, server->open_count == 0); /* kept connections went with their shards */
     scene_close(&scene);
-}
-
-static void write_secret(const char *path, const char *text) {
-    FILE *file = fopen(path, "w");
-    assert_non_null(file);
-    assert_true(fputs(text, file) >= 0);
-    assert_int_equal(fclose(file), 0);
 }
 
 /* They go with each request; Host and User-Agent instead of ours. A secret is read anew. */
 TEST(test_headers) {
     char directory[] = "/tmp/noctua-headers-XXXXXX";
     char path[64];
-    struct server server;
     assert_non_null(mkdtemp(directory));
     (void)snprintf(path, sizeof path, "%s/token", directory);
     assert_int_equal(setenv("TEST_PROBE_KEY", "k1", 1), 0);
-    scene_open(&scene);
+    scene_prepare(&scene);
     scene.options.secrets = directory;
     scene_open_engine(&scene);
-    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
+    struct server *server = scene_serve(&scene, SERVER_ANSWER, SERVER_OK);
     struct probe_target target =
-        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/", server.port);
+        scene_target(PROBE_TYPE_HTTP, "web", "http://127.0.0.1:%u/", server->port);
     (void)TEXT_COPY(target.headers, "Host: shop.test\nUser-Agent: other\nX-Probe: a: b\n"
                                     "Authorization: file:token\nX-Key: env:TEST_PROBE_KEY\n");
     scene_configure(&scene, &target, 1);
     SCENE_WAIT(&scene, scene_result_count(&scene, "web") >= 2);
     assert_int_equal(scene_last(&scene, "web")->code, PROBE_SECRET);
-    assert_int_equal(server.request_count, 0);
-    write_secret(path, "Bearer one\n");
+    assert_int_equal(server->request_count, 0);
+    write_text(path, "Bearer one\n");
     SCENE_WAIT(&scene, scene_last(&scene, "web")->code == PROBE_OK);
     static const char *const lines[] = {
         "\r\nHost: shop.test\r\n", "\r\nUser-Agent: other\r\n",
         "\r\nX-Probe: a: b\r\n",   "\r\nAuthorization: Bearer one\r\n",
         "\r\nX-Key: k1\r\n",       "\r\nAccept-Encoding: identity\r\n"};
     for (size_t i = 0; i < ARRAY_LENGTH(lines); i++) {
-        const char *line = strstr(server.request, lines[i]);
-        if (line == NULL) {
-            fail_msg("no %s in %s", lines[i], server.request);
-        }
+        assert_says(server->request, lines[i]);
     }
-    const char *host = strstr(server.request, "\r\nHost:");
+    const char *host = strstr(server->request, "\r\nHost:");
     assert_null(strstr(host + 1, "\r\nHost:"));
-    write_secret(path, "Bearer two\n");
-    SCENE_WAIT(&scene, strstr(server.request, "Authorization: Bearer two\r\n") != NULL);
-    server_stop(&server);
+    write_text(path, "Bearer two\n");
+    SCENE_WAIT(&scene, strstr(server->request, "Authorization: Bearer two\r\n") != NULL);
     scene_close(&scene);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(rmdir(directory), 0);

@@ -1,11 +1,9 @@
 /* Many targets on one loop: nobody is forgotten, nobody is late. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
 
 #include "test.h"
-#include "base/text.h"
 #include "scene.h"
 
 /* Sanitizers cost several times the time; the machine is shared. */
@@ -59,7 +57,6 @@ static uint32_t count_down(const struct probe_engine *engine, uint64_t index) {
 TEST(test_many_targets) {
     raise_descriptors();
     scene_open(&scene);
-    scene_open_engine(&scene);
     for (size_t i = 0; i < SERVERS; i++) {
         server_start(&servers[i], &scene.loop, "127.0.0.1", 0, SERVER_ANSWER, SERVER_OK);
     }

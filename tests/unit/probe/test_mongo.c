@@ -40,8 +40,7 @@ TEST(a_set_is_found_from_its_seed, setup, teardown) {
 
 TEST(with_steer_none_only_the_primary_counts, setup, teardown) {
     scene.spec->services[0].mongo.steer = MONGO_STEER_NONE;
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     fake.members[1].mode = FAKE_REFUSED;
     run_rounds(2);
     assert_int_equal(scene.last[WEST].code, PROBE_OK);
@@ -54,8 +53,7 @@ TEST(with_steer_none_only_the_primary_counts, setup, teardown) {
 }
 
 TEST(a_config_is_not_read_each_time, setup, teardown) {
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     uint32_t before = fake.config_count;
     run_rounds(5);
     assert_int_equal(fake.config_count, before);
@@ -71,8 +69,7 @@ TEST(a_config_is_committed_but_for_its_term, setup, teardown) {
     for (uint32_t i = 0; i < 3; i++) {
         fake.members[i].config_term = 7;
     }
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     assert_true(facts_now().config_committed);
     fake.members[1].config_term = 8;
     run_rounds(2); /* the others' are read once the new one is known */
@@ -92,8 +89,7 @@ TEST(a_config_is_committed_but_for_its_term, setup, teardown) {
 
 TEST(an_old_server_is_asked_in_its_own_words, setup, teardown) {
     fake.members[0].legacy = true;
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     uint32_t before = fake.hello_count;
     run_rounds(4);
     assert_int_equal(fake.hello_count - before, 4 * 3); /* and not twice each */
@@ -102,8 +98,7 @@ TEST(an_old_server_is_asked_in_its_own_words, setup, teardown) {
 }
 
 TEST(who_hangs_delays_nobody, setup, teardown) {
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     uint32_t rounds = scene.rounds;
     fake.members[2].mode = FAKE_HUNG;
     scene.now_ms += 50;
@@ -129,8 +124,7 @@ TEST(who_hangs_delays_nobody, setup, teardown) {
 
 /* It answers "I am the primary", and the others know a newer term. */
 TEST(a_stale_primary_counts_for_nothing, setup, teardown) {
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     fake.members[1].term = fake.members[2].term = 8;
     run_rounds(1);
     assert_true(facts_now().members[0].writable); /* it says so */
@@ -165,8 +159,7 @@ TEST(a_stale_primary_counts_for_nothing, setup, teardown) {
 
 TEST(what_was_known_ages, setup, teardown) {
     fake.heard_ms = 1500;
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     fake.members[0].mode = FAKE_REFUSED;
     scene.now_ms += 3000;
     run_rounds(1);
@@ -184,8 +177,7 @@ TEST(what_was_known_ages, setup, teardown) {
 
 TEST(the_newer_word_holds, setup, teardown) {
     fake.heard_ms = 700;
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     scene.now_ms += 2000;
     fake.members[2].mode = FAKE_CUT_OFF;
     fake.members[2].seconds = 1003;
@@ -206,8 +198,7 @@ TEST(the_newer_word_holds, setup, teardown) {
 }
 
 TEST(a_rollback_is_remembered, setup, teardown) {
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     assert_int_equal(facts_now().members[1].rollback_age_ms, MONGO_AGE_NEVER);
     fake.members[1].state = 9;
     run_rounds(1);
@@ -249,8 +240,7 @@ TEST(a_rollback_is_remembered, setup, teardown) {
 }
 
 TEST(a_member_tells_whom_it_does_not_hear, setup, teardown) {
-    configure();
-    run_rounds(2);
+    watch_for_rounds(2);
     assert_int_equal(facts_now().members[1].unheard, 0);
     fake.members[2].mode = FAKE_REFUSED;
     run_rounds(1);
@@ -261,11 +251,8 @@ TEST(a_member_tells_whom_it_does_not_hear, setup, teardown) {
 }
 
 TEST(without_privileges_hello_tells_something, setup, teardown) {
-    configure();
-    run_rounds(1);
-    for (uint32_t i = 0; i < 3; i++) {
-        fake.members[i].mode = FAKE_NO_PRIVILEGE;
-    }
+    watch_for_rounds(1);
+    set_all(FAKE_NO_PRIVILEGE);
     run_rounds(1);
     struct mongo_facts facts = facts_now();
     assert_true(facts.members[0].answers && facts.members[0].writable);
@@ -275,22 +262,15 @@ TEST(without_privileges_hello_tells_something, setup, teardown) {
 }
 
 TEST(our_own_trouble_is_no_evidence, setup, teardown) {
-    for (uint32_t i = 0; i < 3; i++) {
-        fake.members[i].mode = FAKE_AUTH;
-    }
-    configure();
-    run_rounds(1);
+    set_all(FAKE_AUTH);
+    watch_for_rounds(1);
     assert_int_equal(scene.last[EAST].code, PROBE_AUTH); /* also before a config is known */
     assert_int_equal(facts_now().member_total, 0);
     assert_string_equal(facts_now().members[0].trouble, "auth");
-    for (uint32_t i = 0; i < 3; i++) {
-        fake.members[i].mode = FAKE_UP;
-    }
+    set_all(FAKE_UP);
     run_rounds(1);
     assert_int_equal(scene.last[EAST].code, PROBE_OK);
-    for (uint32_t i = 0; i < 3; i++) {
-        fake.members[i].mode = FAKE_AUTH;
-    }
+    set_all(FAKE_AUTH);
     run_rounds(1);
     assert_int_equal(scene.last[EAST].code, PROBE_AUTH);
     assert_int_equal(probe_result_kind(scene.last[WEST].code), PROBE_KIND_VOID);
@@ -305,8 +285,7 @@ TEST(our_own_trouble_is_no_evidence, setup, teardown) {
 
 TEST(a_region_needs_one_that_could_be_elected, setup, teardown) {
     fake.members[1].hidden = true;
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     assert_int_equal(scene.last[WEST].code, PROBE_NO_MEMBER);
     fake.members[1].hidden = false;
     fake.members[1].state = 3; /* RECOVERING */
@@ -320,8 +299,7 @@ TEST(a_region_needs_one_that_could_be_elected, setup, teardown) {
 
 TEST(the_canary, setup, teardown) {
     (void)TEXT_COPY(scene.spec->services[0].mongo.write_check, "nocturnal.noctua");
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     struct mongo_facts facts = facts_now();
     assert_int_equal(fake.write_count, 1);
     assert_string_equal(fake.written_to, "db-1:27017");
@@ -362,8 +340,7 @@ static uint32_t rate_after(int64_t writes) {
 
 TEST(the_rate_of_writes, setup, teardown) {
     fake.writes = 500;
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     assert_int_equal(fake.count_count, 1);
     assert_string_equal(fake.counted_at, "db-1:27017");
     assert_int_equal(facts_now().write_rate_milli, MONGO_RATE_UNKNOWN);
@@ -397,8 +374,7 @@ TEST(the_rate_of_writes, setup, teardown) {
 }
 
 TEST(a_rate_that_is_not_told, setup, teardown) {
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     assert_int_equal(rate_after(30), 3000);
     fake.counting = FAKE_COUNT_REFUSED; /* no privilege: no trouble, and asked seldom */
     assert_int_equal(rate_after(30), MONGO_RATE_UNKNOWN);
@@ -419,8 +395,7 @@ TEST(a_rate_that_is_not_told, setup, teardown) {
 
 /* The round's results don't wait; and a rate that nobody refreshes is none after a while. */
 TEST(a_count_that_hangs, setup, teardown) {
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     assert_int_equal(rate_after(30), 3000);
     fake.counting = FAKE_COUNT_HANGS;
     assert_int_equal(rate_after(30), 3000);
@@ -457,8 +432,7 @@ TEST(a_count_that_hangs, setup, teardown) {
 }
 
 TEST(a_new_place_keeps_what_is_known, setup, teardown) {
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     uint32_t links = fake.link_count;
     scene.spec->services[1] = scene.spec->services[0];
     memset(&scene.spec->services[0], 0, sizeof scene.spec->services[0]);
@@ -481,8 +455,7 @@ TEST(a_new_place_keeps_what_is_known, setup, teardown) {
 
 /* Closed in the middle of a round: no result, no leak, nothing waits (teardown looks). */
 TEST(an_end_in_the_middle_of_a_round, setup, teardown) {
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     uint32_t rounds = scene.rounds;
     fake.members[0].mode = fake.members[1].mode = FAKE_HUNG;
     run_until_waiting(2);
@@ -492,8 +465,7 @@ TEST(an_end_in_the_middle_of_a_round, setup, teardown) {
 TEST(the_default_write_concern_is_read_with_the_config, setup, teardown) {
     struct mongo_facts facts;
     fake.default_w = 3;
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     assert_true(probe_mongo_facts(scene.watch, 0, &facts));
     assert_int_equal(facts.default_w, 3);
     fake.default_w = 2;
@@ -505,8 +477,7 @@ TEST(the_default_write_concern_is_read_with_the_config, setup, teardown) {
 
 /* Only a status about the same config tells which members were just added and don't vote yet. */
 TEST(a_config_is_taken_with_a_status_that_is_as_new, setup, teardown) {
-    configure();
-    run_rounds(2);
+    watch_for_rounds(2);
     fake.members[1].mode = fake.members[2].mode = FAKE_REFUSED;
     fake.version = 2;
     fake.changes_before_config = true;

@@ -11,17 +11,10 @@ static void add_horizons(enum mongo_result by_host, enum mongo_result by_outside
     }
 }
 
-static void set_all(enum fake_mode mode) {
-    for (uint32_t i = 0; i < fake.member_count; i++) {
-        fake.members[i].mode = mode;
-    }
-}
-
 /* The watcher forgets all that it has read, and gets the roster that it would have stored. */
 static void restart(void) {
     struct roster roster;
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     assert_true(probe_mongo_read_roster(scene.watch, 0, &roster));
     scene.spec->services[0].mongo.timeout_ms++;
     configure();
@@ -43,8 +36,7 @@ TEST(members_are_reached_by_their_outside_names, setup, teardown) {
     add_horizons(MONGO_RESULT_DNS, MONGO_RESULT_OK);
     fake.is_seeded_outside = true;
     (void)TEXT_COPY(scene.spec->services[0].mongo.write_check, "db.noctua");
-    configure();
-    run_rounds(2);
+    watch_for_rounds(2);
     assert_int_equal(count_answering(), 3);
     assert_int_equal(scene.last[EAST].code, PROBE_OK);
     assert_string_equal(fake.written_to, "out-1:31001");
@@ -63,8 +55,7 @@ TEST(members_are_reached_by_their_outside_names, setup, teardown) {
 TEST(each_member_has_its_own_side, setup, teardown) {
     add_horizons(MONGO_RESULT_OK, MONGO_RESULT_OK);
     fake.members[1].by_host = MONGO_RESULT_DNS;
-    configure();
-    run_rounds(2);
+    watch_for_rounds(2);
     const struct address_book *book = probe_mongo_addresses(scene.watch, "nocturnal");
     assert_int_equal(count_answering(), 3);
     assert_string_equal(address_book_address(book, "db-2:27017"), "out-2:31002");
@@ -90,8 +81,7 @@ TEST(a_name_that_hangs_undoes_no_answer, setup, teardown) {
 TEST(another_member_answers_for_nobody, setup, teardown) {
     add_horizons(MONGO_RESULT_OK, MONGO_RESULT_OK);
     fake.members[1].outside_leads_to = &fake.members[2];
-    configure();
-    run_rounds(2);
+    watch_for_rounds(2);
     fake.members[1].mode = FAKE_REFUSED;
     run_rounds(3);
     const struct address_book *book = probe_mongo_addresses(scene.watch, "nocturnal");
@@ -103,8 +93,7 @@ TEST(another_member_answers_for_nobody, setup, teardown) {
 TEST(the_name_that_worked_speaks_for_a_failed_member, setup, teardown) {
     add_horizons(MONGO_RESULT_OK, MONGO_RESULT_AUTH);
     fake.members[2].by_host = MONGO_RESULT_REFUSED;
-    configure();
-    run_rounds(2);
+    watch_for_rounds(2);
     fake.members[1].by_host = MONGO_RESULT_REFUSED;
     run_rounds(3);
     assert_int_equal(scene.last[WEST].code, PROBE_REFUSED);
@@ -116,8 +105,7 @@ TEST(a_new_term_of_the_config_costs_no_round, setup, teardown) {
     for (uint32_t i = 0; i < fake.member_count; i++) {
         fake.members[i].config_term = 7;
     }
-    configure();
-    run_rounds(2);
+    watch_for_rounds(2);
     uint32_t hellos = fake.hello_count;
     fake.members[0].mode = FAKE_REFUSED;
     fake.members[2].config_term = 8;
@@ -154,8 +142,7 @@ TEST(silence_counts_by_the_roster, setup, teardown) {
     assert_int_equal(scene.last[EU].code, PROBE_NOT_READ);
     assert_int_equal(scene.last[NOWHERE].code, PROBE_NOT_READ);
     scene.spec->services[0].mongo.steer = MONGO_STEER_NONE;
-    configure();
-    run_rounds(1);
+    watch_for_rounds(1);
     assert_int_equal(scene.last[EAST].code, PROBE_NO_PRIMARY);
     assert_int_equal(scene.last[WEST].code, PROBE_OK);
 }

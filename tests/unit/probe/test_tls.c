@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "test.h"
+#include "../../support/unit_helpers.h"
 #include <openssl/pem.h>
 
 #include "base/text.h"
@@ -14,13 +15,6 @@
 
 static struct scene scene;
 static char directory[] = "/tmp/noctua-probe-XXXXXX";
-
-static const char *const files[] = {
-    "ca.pem",    "other.pem",    "good.pem",     "good.key",   "old.pem",
-    "old.key",   "ip.pem",       "ip.key",       "client.pem", "client.key",
-    "alien.pem", "alien.key",    "local.pem",    "local.key",  "pkcs8.pem",
-    "pkcs8.key", "old-form.pem", "old-form.key", "pipe.pem",   "pipe.key",
-    "mixed.pem", "mixed.key",    "bare.pem",     "pasted.pem", "pasted.key"};
 
 /* Writes the key of <stem>.key again, with a passphrase. */
 static void lock_key(const char *stem, bool old_form) {
@@ -94,10 +88,7 @@ static int make_files(void **state) {
 
 static int remove_files(void **state) {
     (void)state;
-    for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
-        (void)unlink(files[i]);
-    }
-    return chdir("/") != 0 || rmdir(directory) != 0;
+    return chdir("/") != 0 || remove_tree(directory) != 0;
 }
 
 struct row {
@@ -158,7 +149,6 @@ static void run_row(const struct row *row) {
     char server_name[256];
     char request[1024];
     scene_open(&scene);
-    scene_open_engine(&scene);
     tls_server_start(&server, "127.0.0.1", 0);
     struct probe_target target =
         scene_target(PROBE_TYPE_HTTPS, "web", "https://%s:%u/", row->host, server.port);
@@ -206,7 +196,6 @@ TEST(test_rows) {
 TEST(test_key_written_anew) {
     struct tls_server server = {.stem = "good", .client_ca = "ca.pem"};
     scene_open(&scene);
-    scene_open_engine(&scene);
     tls_server_start(&server, "127.0.0.1", 0);
     struct probe_target target =
         scene_target(PROBE_TYPE_HTTPS, "web", "https://good.test:%u/", server.port);
@@ -230,7 +219,6 @@ TEST(test_no_tls) {
     struct tls_server plain = {.stem = "good", .plain = true};
     struct tls_server silent = {.stem = "good", .silent = true};
     scene_open(&scene);
-    scene_open_engine(&scene);
     tls_server_start(&plain, "127.0.0.1", 0);
     tls_server_start(&silent, "127.0.0.1", 0);
     struct probe_target targets[] = {
@@ -254,7 +242,6 @@ TEST(test_one_name_two_regions) {
     struct tls_server east = {.stem = "local", .keeps = true};
     struct tls_server west = {.stem = "local", .keeps = true};
     scene_open(&scene);
-    scene_open_engine(&scene);
     tls_server_start(&east, "127.0.0.1", 0);
     tls_server_start(&west, "127.0.0.2", east.port);
     struct probe_target targets[] = {

@@ -27,7 +27,6 @@ static X509 *make_certificate(EVP_PKEY *key, const char *name, long from_s, long
                                      -1, 0);
     ok &= X509_set_pubkey(certificate, key);
     assert(ok == 1);
-    (void)ok;
     return certificate;
 }
 
@@ -50,7 +49,6 @@ void authority_make(struct authority *authority, const char *name) {
     add_extension(authority->certificate, NID_subject_key_identifier, "hash");
     int size = X509_sign(authority->certificate, authority->key, EVP_sha256());
     assert(size > 0);
-    (void)size;
 }
 
 void authority_finish(struct authority *authority) {
@@ -80,7 +78,6 @@ void authority_issue(const struct authority *authority, const char *name, int da
     add_extension(certificate, NID_subject_alt_name, alternative);
     int size = X509_sign(certificate, authority->key, EVP_sha256());
     assert(size > 0);
-    (void)size;
     (void)snprintf(path, sizeof path, "%s.pem", stem);
     FILE *file = fopen(path, "w");
     assert(file != NULL);
@@ -108,7 +105,6 @@ static SSL_CTX *make_context(const struct tls_server *server) {
         (void)SSL_CTX_set_session_id_context(context, (const unsigned char *)"test", 4);
     }
     assert(ok == 1);
-    (void)ok;
     return context;
 }
 
@@ -204,13 +200,11 @@ void tls_server_start(struct tls_server *server, const char *address, uint16_t p
     server->port = ntohs(bound.sin_port);
     rc |= pthread_create(&server->thread, NULL, run, server);
     assert(rc == 0);
-    (void)rc;
 }
 
 void tls_server_stop(struct tls_server *server) {
     ssize_t size = write(server->wake[1], "x", 1);
     assert(size == 1);
-    (void)size;
     (void)pthread_join(server->thread, NULL);
     (void)close(server->wake[0]);
     (void)close(server->wake[1]);

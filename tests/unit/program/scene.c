@@ -1,9 +1,10 @@
 #include "scene.h"
 
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+
+#include "../../support/unit_helpers.h"
 
 struct scene scene;
 
@@ -21,25 +22,15 @@ int scene_set_up(void **state) {
     return mkdir(scene.programs, 0755) | mkdir(scene.data, 0700);
 }
 
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *place) {
-    (void)status;
-    (void)kind;
-    (void)place;
-    return remove(path);
-}
-
 int scene_tear_down(void **state) {
     (void)state;
-    return nftw(scene.root, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+    return remove_tree(scene.root);
 }
 
 void write_file(const char *path, const char *text, unsigned mode) {
     char whole[256];
     (void)snprintf(whole, sizeof whole, "%s/%s", scene.root, path);
-    int fd = open(whole, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    assert_true(fd >= 0);
-    assert_int_equal(write(fd, text, strlen(text)), strlen(text));
-    assert_int_equal(close(fd), 0);
+    write_text(whole, text);
     assert_int_equal(chmod(whole, mode), 0);
 }
 
@@ -50,15 +41,19 @@ void write_script(const char *name, const char *text) {
     write_file(path, script, 0755);
 }
 
-void read_file(const char *path, char *text, size_t text_size) {
-    char whole[256];
-    (void)snprintf(whole, sizeof whole, "%s/%s", scene.root, path);
-    int fd = open(whole, O_RDONLY | O_CLOEXEC);
+static void read_or_empty(const char *path, char *text, size_t text_size) {
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t got = fd < 0 ? 0 : read(fd, text, text_size - 1);
     text[got < 0 ? 0 : got] = '\0';
     if (fd >= 0) {
         (void)close(fd);
     }
+}
+
+void read_file(const char *path, char *text, size_t text_size) {
+    char whole[256];
+    (void)snprintf(whole, sizeof whole, "%s/%s", scene.root, path);
+    read_or_empty(whole, text, text_size);
 }
 
 void wait_for_line(const char *path, char *line, size_t line_size) {
@@ -110,13 +105,8 @@ void assert_gone(pid_t pid) {
     (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
     assert_true(pid > 0);
     for (int i = 0; i < LOOKS; i++) {
-        int fd = open(path, O_RDONLY | O_CLOEXEC);
-        ssize_t got = fd < 0 ? 0 : read(fd, text, sizeof text - 1);
-        text[got < 0 ? 0 : got] = '\0';
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        if (got <= 0 || strstr(text, ") Z ") != NULL) {
+        read_or_empty(path, text, sizeof text);
+        if (text[0] == '\0' || strstr(text, ") Z ") != NULL) {
             return;
         }
         usleep(LOOK_EVERY_US);

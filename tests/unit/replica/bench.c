@@ -73,16 +73,13 @@ static uint32_t quantile_us(const struct bench *bench, double q) {
 }
 
 static void run(const char *name, bool offload, uint32_t outstanding, uint32_t seconds) {
-    struct group group;
     const struct group_options options = {
         .count = 3, .tls = true, .heartbeat_ms = 100, .election_ms = 1000};
-    group_init(&group, &options);
-    group_bootstrap(&group);
-    group_start(&group);
+    struct group *group = group_launch(&options);
     io_destroy_offload(offload); /* replica_create has turned it on */
-    group_write(&group, 1000, outstanding);
-    struct bench bench = {&group,
-                          group.nodes[group_wait_leader(&group)].replica,
+    group_write(group, 1000, outstanding);
+    struct bench bench = {group,
+                          group->nodes[group_wait_leader(group)].replica,
                           uv_hrtime() + seconds * UINT64_C(1000000000),
                           0,
                           malloc(SAMPLE_MAX * sizeof *bench.samples_us),
@@ -92,14 +89,14 @@ static void run(const char *name, bool offload, uint32_t outstanding, uint32_t s
         writes[i].bench = &bench;
         write_next(&writes[i]);
     }
-    group_wait(&group, is_over, &bench);
+    group_wait(group, is_over, &bench);
     qsort(bench.samples_us, bench.count, sizeof *bench.samples_us, compare);
     printf("%-22s outstanding %3u: %7.0f writes/s  p50 %6u us  p99 %6u us  max %6u us\n", name,
            outstanding, (double)bench.count / seconds, quantile_us(&bench, 0.5),
            quantile_us(&bench, 0.99), quantile_us(&bench, 1.0));
     free(bench.samples_us);
     free(writes);
-    group_finish(&group);
+    group_finish(group);
 }
 
 int main(int argc, char **argv) {

@@ -1,9 +1,6 @@
 #include "group.h"
 
 #include <arpa/inet.h>
-#include <dirent.h>
-#include <fcntl.h>
-#include <ftw.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,23 +10,14 @@
 #include <unistd.h>
 
 #include "test.h"
+#include "../../support/unit_helpers.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "net/tls.h"
 #include "pki/pki.h"
 #include "replica_private.h"
 
 #define TICKER_MS 2
-
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *ftw) {
-    (void)status;
-    (void)type;
-    (void)ftw;
-    return remove(path);
-}
-
-static void remove_tree(const char *path) {
-    (void)nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
-}
 
 static void on_ticker(uv_timer_t *timer) {
     (void)timer; /* so that a wait looks at its condition */
@@ -66,8 +54,8 @@ static void make_certificates(struct group *group) {
     }
 }
 
-void group_init(struct group *group, const struct group_options *options) {
-    memset(group, 0, sizeof *group);
+struct group *group_create(const struct group_options *options) {
+    struct group *group = allocate_zeroed(sizeof *group);
     group->options = *options;
     if (group->options.heartbeat_ms == 0) {
         group->options.heartbeat_ms = 50;
@@ -92,6 +80,7 @@ void group_init(struct group *group, const struct group_options *options) {
     } else {
         group->mesh = mesh_create(&group->loop);
     }
+    return group;
 }
 
 static void fill_peers(const struct group *group, struct replica_peer peers[NODE_MAX]) {
@@ -109,13 +98,10 @@ void group_bootstrap(struct group *group) {
     struct error error = {0};
     fill_peers(group, peers);
     for (uint32_t i = 0; i < group->options.count; i++) {
-        enum error_code code =
-            replica_bootstrap(group->nodes[i].directory, GROUP_CLUSTER, group->nodes[i].name, peers,
-                              group->options.count, &error);
-        if (code != ERROR_OK) {
-            print_error("%s\n", error.message);
+        if (replica_bootstrap(group->nodes[i].directory, GROUP_CLUSTER, group->nodes[i].name, peers,
+                              group->options.count, &error) != ERROR_OK) {
+            fail_msg("%s", error.message);
         }
-        assert_int_equal(code, ERROR_OK);
     }
 }
 
@@ -192,7 +178,6 @@ void group_stop_node(struct group *group, uint32_t place) {
 
 enum error_code group_start_node(struct group *group, uint32_t place, struct error *error) {
     struct group_node *node = &group->nodes[place];
-    struct replica_callbacks extra = node->extra;
     struct replica_options options = {
         .loop = &group->loop,
         .clock = &clock_system,
@@ -217,7 +202,6 @@ enum error_code group_start_node(struct group *group, uint32_t place, struct err
     fill_peers(group, options.peers);
     node->leads = node->failed = false;
     node->last_index = 0;
-    node->extra = extra;
     if (group->mesh != NULL) {
         options.transport = mesh_endpoint(group->mesh, node->id, node->name, GROUP_CLUSTER);
     }
@@ -233,21 +217,37 @@ enum error_code group_start_node(struct group *group, uint32_t place, struct err
     return code;
 }
 
+void group_must_start(struct group *group, uint32_t place) {
+    struct error error = {0};
+    if (group_start_node(group, place, &error) != ERROR_OK) {
+        fail_msg("%s doesn't start: %s", group->nodes[place].name, error.message);
+    }
+}
+
 void group_start(struct group *group) {
     for (uint32_t i = 0; i < group->options.count; i++) {
-        struct error error = {0};
-        enum error_code code = group_start_node(group, i, &error);
-        if (code != ERROR_OK) {
-            print_error("%s\n", error.message);
+        group_must_start(group, i);
+    }
+}
+
+void group_stop(struct group *group) {
+    for (uint32_t i = 0; i < group->options.count; i++) {
+        group_stop_node(group, i);
+    }
+}
+
+void group_cut_off(struct group *group, uint32_t place, bool cut) {
+    for (uint32_t i = 0; i < group->options.count; i++) {
+        if (i != place) {
+            mesh_cut(group->mesh, group->nodes[place].id, group->nodes[i].id, cut);
         }
-        assert_int_equal(code, ERROR_OK);
     }
 }
 
 void group_wipe_node(struct group *group, uint32_t place) {
     struct error error;
     struct group_node *node = &group->nodes[place];
-    remove_tree(node->directory);
+    (void)remove_tree(node->directory);
     assert_int_equal(replica_prepare_join(node->directory, GROUP_CLUSTER, node->name, &error),
                      ERROR_OK);
 }
@@ -300,6 +300,15 @@ void group_wait(struct group *group, bool (*condition)(struct group *group, void
 
 void group_run_ms(struct group *group, uint64_t ms) {
     (void)run_until(group, never, NULL, ms);
+}
+
+static bool has_failed(struct group *group, void *context) {
+    (void)group;
+    return ((struct group_node *)context)->failed;
+}
+
+void group_wait_failed(struct group_node *node) {
+    group_wait(node->group, has_failed, node);
 }
 
 static bool has_leader(struct group *group, void *context) {
@@ -363,6 +372,25 @@ void group_on_proposed(void *context, enum error_code code, enum core_error resu
     outcome->index = index;
 }
 
+void group_on_done(void *context, enum error_code code) {
+    group_on_proposed(context, code, CORE_OK, 0);
+}
+
+static bool is_answered(struct group *group, void *context) {
+    (void)group;
+    return ((struct group_outcome *)context)->count > 0;
+}
+
+void group_wait_outcome(struct group *group, struct group_outcome *outcome) {
+    group_wait(group, is_answered, outcome);
+}
+
+void group_propose_tick(struct group *group, uint32_t place, struct group_outcome *outcome) {
+    struct command command;
+    group_fill_tick(group, &command);
+    replica_propose(group->nodes[place].replica, &command, group_on_proposed, outcome);
+}
+
 void group_fill_tick(struct group *group, struct command *command) {
     memset(command, 0, sizeof *command);
     command->kind = COMMAND_TICK;
@@ -417,10 +445,6 @@ void group_write(struct group *group, uint32_t count, uint32_t outstanding) {
     group_wait(group, is_written, &writer);
 }
 
-static void on_closed(uv_handle_t *handle) {
-    (void)handle;
-}
-
 void group_finish(struct group *group) {
     for (uint32_t i = 0; i < group->options.count; i++) {
         group_stop_node(group, i);
@@ -429,10 +453,11 @@ void group_finish(struct group *group) {
     if (group->mesh != NULL) {
         mesh_destroy(group->mesh);
     }
-    uv_close((uv_handle_t *)&group->ticker, on_closed);
+    uv_close((uv_handle_t *)&group->ticker, NULL);
     uv_run(&group->loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&group->loop), 0);
-    remove_tree(group->directory);
+    (void)remove_tree(group->directory);
+    free(group);
 }
 
 void group_give(struct group *group, uint32_t from, struct replica *to,
@@ -453,17 +478,27 @@ void group_give(struct group *group, uint32_t from, struct replica *to,
     buffer_finish(&part.head);
 }
 
-struct replica *group_open(struct group *group, const struct group_options *options,
-                           uint32_t entry_count, uint32_t *ret_leader) {
-    group_init(group, options);
+struct group *group_launch(const struct group_options *options) {
+    struct group *group = group_create(options);
     group_bootstrap(group);
     group_start(group);
+    return group;
+}
+
+struct group *group_open(const struct group_options *options, uint32_t rounds,
+                         uint32_t *ret_leader) {
+    struct group *group = group_launch(options);
     *ret_leader = group_wait_leader(group);
-    for (uint32_t i = 0; i < entry_count; i++) {
+    for (uint32_t i = 0; i < rounds; i++) {
         group_write(group, 10, 1);
     }
     group_wait_equal(group);
-    return group->nodes[(*ret_leader + 1) % 3].replica;
+    return group;
+}
+
+struct group *group_settle(const struct group_options *options) {
+    uint32_t leader = 0;
+    return group_open(options, 0, &leader);
 }
 
 bool group_read_raft(enum peers_message type, const uint8_t *bytes, size_t size_bytes,

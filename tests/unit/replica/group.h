@@ -48,8 +48,16 @@ struct group {
     uint64_t clock_ms; /* of the TICKs that group_fill_tick makes */
 };
 
-void group_init(struct group *group, const struct group_options *options);
-/* Stops whatever runs, checks that the loop is empty, removes the directories. */
+/* Creates a group whose nodes have no data directories yet. */
+struct group *group_create(const struct group_options *options);
+/* Creates a group, and bootstraps and starts its nodes. */
+struct group *group_launch(const struct group_options *options);
+/* Like group_launch, but also waits for a leader and for equal states. */
+struct group *group_settle(const struct group_options *options);
+/* Like group_launch, but also writes `rounds` times ten entries, and waits for equal states. */
+struct group *group_open(const struct group_options *options, uint32_t rounds,
+                         uint32_t *ret_leader);
+/* Stops whatever runs, checks that the loop is empty, removes the directories and the group. */
 void group_finish(struct group *group);
 
 void group_bootstrap(struct group *group); /* all nodes */
@@ -57,6 +65,11 @@ void group_bootstrap(struct group *group); /* all nodes */
 enum error_code group_start_node(struct group *group, uint32_t place, struct error *error);
 void group_start(struct group *group);                     /* all nodes; asserts that they do */
 void group_stop_node(struct group *group, uint32_t place); /* and waits until it is closed */
+/* Starts one node, and asserts that it runs. */
+void group_must_start(struct group *group, uint32_t place);
+void group_stop(struct group *group); /* all nodes */
+/* Cuts or restores the mesh's links between one node and all others. */
+void group_cut_off(struct group *group, uint32_t place, bool cut);
 /* An empty directory for it, as a node that joins. */
 void group_wipe_node(struct group *group, uint32_t place);
 
@@ -66,6 +79,7 @@ void group_wait(struct group *group, bool (*condition)(struct group *group, void
 /* Runs the loop for so long. For what must *not* happen. */
 void group_run_ms(struct group *group, uint64_t ms);
 
+void group_wait_failed(struct group_node *node);
 /* Waits for a leader that has announced itself; its place. */
 uint32_t group_wait_leader(struct group *group);
 /* Waits until all running nodes have applied as much as the leader, and asserts equal digests. */
@@ -78,15 +92,15 @@ struct group_outcome {
     uint64_t index;
 };
 void group_on_proposed(void *context, enum error_code code, enum core_error result, uint64_t index);
+/* Records the end of a barrier or a transfer in a group_outcome. */
+void group_on_done(void *context, enum error_code code);
+void group_wait_outcome(struct group *group, struct group_outcome *outcome);
+void group_propose_tick(struct group *group, uint32_t place, struct group_outcome *outcome);
 /* A TICK that moves committed time on. */
 void group_fill_tick(struct group *group, struct command *command);
 /* Proposes so many ticks on the leader, `outstanding` at a time, and waits for them; asserts that
  * all were applied. */
 void group_write(struct group *group, uint32_t count, uint32_t outstanding);
-
-/* Three nodes or more with so many entries, each of some commands; returns a follower. */
-struct replica *group_open(struct group *group, const struct group_options *options,
-                           uint32_t entry_count, uint32_t *ret_leader);
 
 struct raft_message;
 /* Gives a node a message as if another (place) had sent it. */

@@ -37,7 +37,6 @@ struct message {
 };
 
 struct mesh {
-    uv_loop_t *loop;
     uv_idle_t idle;
     uv_timer_t timer;
     uint32_t handles_open;
@@ -312,7 +311,6 @@ void mesh_set_filter(struct mesh *mesh,
 
 struct mesh *mesh_create(uv_loop_t *loop) {
     struct mesh *mesh = calloc(1, sizeof *mesh);
-    mesh->loop = loop;
     TAILQ_INIT(&mesh->queue);
     uv_idle_init(loop, &mesh->idle);
     uv_timer_init(loop, &mesh->timer);

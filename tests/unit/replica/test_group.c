@@ -1,42 +1,35 @@
 /* Three replicas over real TLS links: election, writes, failover, restart, reports, transfer. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "test.h"
 #include "base/text.h"
 #include "group.h"
 
+static const struct group_options over_tls = {.count = 3, .tls = true};
+
 TEST(test_elects_and_applies_alike) {
-    struct group group;
-    const struct group_options options = {.count = 3, .tls = true};
-    group_init(&group, &options);
-    group_bootstrap(&group);
-    group_start(&group);
-    uint32_t leader = group_wait_leader(&group);
-    group_write(&group, 500, 32);
-    group_wait_equal(&group);
-    const struct state *committed = replica_state(group.nodes[leader].replica);
+    struct group *group = group_launch(&over_tls);
+    uint32_t leader = group_wait_leader(group);
+    group_write(group, 500, 32);
+    group_wait_equal(group);
+    const struct state *committed = replica_state(group->nodes[leader].replica);
     assert_true(committed->incarnation > 0);
     assert_int_equal(committed->node_count, 3);
     assert_string_equal(committed->cluster, GROUP_CLUSTER);
     assert_int_equal(committed->time_ms, 500);
     assert_int_equal(committed->applied_index, 502); /* NODES, LEADER */
     for (uint32_t i = 0; i < 3; i++) {
-        assert_int_equal(group.nodes[i].own_count, i == leader ? 502 : 0);
-        assert_int_equal(replica_state(group.nodes[i].replica)->time_ms, 500);
+        assert_int_equal(group->nodes[i].own_count, i == leader ? 502 : 0);
+        assert_int_equal(replica_state(group->nodes[i].replica)->time_ms, 500);
     }
-    group_finish(&group);
+    group_finish(group);
 }
 
 static uint64_t make_group(void) {
-    struct group group;
-    const struct group_options options = {.count = 3, .tls = true};
-    group_init(&group, &options);
-    group_bootstrap(&group);
-    group_start(&group);
+    struct group *group = group_launch(&over_tls);
     uint64_t incarnation =
-        replica_state(group.nodes[group_wait_leader(&group)].replica)->incarnation;
-    group_finish(&group);
+        replica_state(group->nodes[group_wait_leader(group)].replica)->incarnation;
+    group_finish(group);
     return incarnation;
 }
 
@@ -50,21 +43,19 @@ TEST(test_later_group_has_a_higher_incarnation) {
 
 /* The others are peers already, and have no vote yet. */
 TEST(test_lone_voter_leads_again) {
-    struct group group;
-    const struct group_options options = {.count = 3, .tls = true};
     struct error error;
-    group_init(&group, &options);
-    struct replica_peer self = {.id = group.nodes[0].id};
-    assert_true(TEXT_COPY(self.name, group.nodes[0].name));
+    struct group *group = group_create(&over_tls);
+    struct replica_peer self = {.id = group->nodes[0].id};
+    assert_true(TEXT_COPY(self.name, group->nodes[0].name));
     assert_int_equal(
-        replica_bootstrap(group.nodes[0].directory, GROUP_CLUSTER, self.name, &self, 1, &error),
+        replica_bootstrap(group->nodes[0].directory, GROUP_CLUSTER, self.name, &self, 1, &error),
         ERROR_OK);
     for (int round = 0; round < 3; round++) {
-        assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
-        assert_int_equal(group_wait_leader(&group), 0);
-        group_stop_node(&group, 0);
+        group_must_start(group, 0);
+        assert_int_equal(group_wait_leader(group), 0);
+        group_stop_node(group, 0);
     }
-    group_finish(&group);
+    group_finish(group);
 }
 
 static bool follows(struct group *group, void *context) {
@@ -78,57 +69,47 @@ static bool follows(struct group *group, void *context) {
 }
 
 TEST(test_next_leader_and_restart) {
-    struct group group;
-    const struct group_options options = {.count = 3, .tls = true};
-    struct error error;
-    group_init(&group, &options);
-    group_bootstrap(&group);
-    group_start(&group);
+    struct group *group = group_launch(&over_tls);
     for (int round = 0; round < 3; round++) {
-        uint32_t old = group_wait_leader(&group);
-        group_write(&group, 20, 4);
-        group_stop_node(&group, old);
+        uint32_t old = group_wait_leader(group);
+        group_write(group, 20, 4);
+        group_stop_node(group, old);
         uint64_t begin_ms = clock_boottime_ms(&clock_system);
-        group_wait(&group, follows, &old);
+        group_wait(group, follows, &old);
         print_message("next leader after %lu ms\n", clock_boottime_ms(&clock_system) - begin_ms);
-        group_write(&group, 20, 4);
-        assert_int_equal(group_start_node(&group, old, &error), ERROR_OK);
-        group_wait_equal(&group);
+        group_write(group, 20, 4);
+        group_must_start(group, old);
+        group_wait_equal(group);
     }
     /* All at once, from disk. */
-    uint64_t time_ms = group.clock_ms;
-    for (uint32_t i = 0; i < 3; i++) {
-        group_stop_node(&group, i);
-    }
-    group_start(&group);
-    (void)group_wait_leader(&group);
-    group_wait_equal(&group);
-    assert_int_equal(replica_state(group.nodes[0].replica)->time_ms, time_ms);
+    uint64_t time_ms = group->clock_ms;
+    group_stop(group);
+    group_start(group);
+    (void)group_wait_leader(group);
+    group_wait_equal(group);
+    assert_int_equal(replica_state(group->nodes[0].replica)->time_ms, time_ms);
     struct replica_status status;
-    replica_read_status(group.nodes[0].replica, &status);
+    replica_read_status(group->nodes[0].replica, &status);
     assert_true(status.boot >= 2);
-    group_finish(&group);
+    group_finish(group);
 }
 
 /* The election timeout is 3 to 6 s here, so that only a hastened election can be quick. */
 TEST(test_broken_link_hastens_the_election) {
-    struct group group;
     const struct group_options options = {
         .count = 3, .tls = true, .heartbeat_ms = 100, .election_ms = 3000};
-    group_init(&group, &options);
-    group_bootstrap(&group);
-    group_start(&group);
-    uint32_t old = group_wait_leader(&group);
-    group_write(&group, 10, 1);
-    group_wait_equal(&group);
+    struct group *group = group_launch(&options);
+    uint32_t old = group_wait_leader(group);
+    group_write(group, 10, 1);
+    group_wait_equal(group);
     uint64_t begin_ms = clock_boottime_ms(&clock_system);
-    group_stop_node(&group, old);
-    group_wait(&group, follows, &old);
+    group_stop_node(group, old);
+    group_wait(group, follows, &old);
     uint64_t took_ms = clock_boottime_ms(&clock_system) - begin_ms;
     print_message("hastened: %lu ms\n", took_ms);
     assert_true(took_ms < 2500);
-    group_write(&group, 10, 1);
-    group_finish(&group);
+    group_write(group, 10, 1);
+    group_finish(group);
 }
 
 static bool has_reports(struct group *group, void *context) {
@@ -153,87 +134,66 @@ static void on_report(void *context, const struct report *report) {
 }
 
 TEST(test_reports_reach_the_leader) {
-    struct group group;
-    const struct group_options options = {.count = 3, .tls = true};
     uint32_t seen = 0;
-    group_init(&group, &options);
-    group_bootstrap(&group);
-    group_start(&group);
-    uint32_t leader = group_wait_leader(&group);
-    group.nodes[leader].extra.on_report = on_report;
-    group.nodes[leader].extra.context = &seen;
-    group_write(&group, 5, 1);
-    group_wait_equal(&group);
+    struct group *group = group_launch(&over_tls);
+    uint32_t leader = group_wait_leader(group);
+    group->nodes[leader].extra.on_report = on_report;
+    group->nodes[leader].extra.context = &seen;
+    group_write(group, 5, 1);
+    group_wait_equal(group);
     struct report *report = calloc(1, sizeof *report);
     for (uint32_t i = 0; i < 3; i++) {
-        report->node_id = group.nodes[i].id;
+        report->node_id = group->nodes[i].id;
         report->boot = 1;
         report->sequence = 7;
-        (void)TEXT_COPY(report->region, group.nodes[i].name);
+        (void)TEXT_COPY(report->region, group->nodes[i].name);
         (void)TEXT_COPY(report->version, "test");
-        replica_send_report(group.nodes[i].replica, report);
+        replica_send_report(group->nodes[i].replica, report);
     }
     free(report);
-    group_wait(&group, has_reports, NULL);
+    group_wait(group, has_reports, NULL);
     assert_int_equal(seen, 7);
-    group_finish(&group);
-}
-
-static void on_transferred(void *context, enum error_code code) {
-    struct group_outcome *outcome = context;
-    outcome->count++;
-    outcome->code = code;
-}
-
-static bool is_done(struct group *group, void *context) {
-    (void)group;
-    return ((struct group_outcome *)context)->count > 0;
+    group_finish(group);
 }
 
 TEST(test_transfer_and_barrier) {
-    struct group group;
-    const struct group_options options = {.count = 3, .tls = true};
-    group_init(&group, &options);
-    group_bootstrap(&group);
-    group_start(&group);
-    uint32_t leader = group_wait_leader(&group);
-    group_write(&group, 10, 2);
+    struct group *group = group_launch(&over_tls);
+    uint32_t leader = group_wait_leader(group);
+    group_write(group, 10, 2);
     struct group_outcome read = {0};
     struct group_outcome elsewhere = {0};
     struct group_outcome moved = {0};
     uint32_t target = (leader + 1) % 3;
-    replica_barrier(group.nodes[leader].replica, on_transferred, &read);
-    replica_barrier(group.nodes[target].replica, on_transferred, &elsewhere);
+    replica_barrier(group->nodes[leader].replica, group_on_done, &read);
+    replica_barrier(group->nodes[target].replica, group_on_done, &elsewhere);
     assert_int_equal(read.count, 0);
-    group_wait(&group, is_done, &read);
-    group_wait(&group, is_done, &elsewhere);
+    group_wait_outcome(group, &read);
+    group_wait_outcome(group, &elsewhere);
     assert_int_equal(read.code, ERROR_OK);
     assert_int_equal(elsewhere.code, ERROR_NOT_LEADER);
-    group_wait_equal(&group);
-    replica_transfer(group.nodes[leader].replica, group.nodes[target].id, on_transferred, &moved);
-    group_wait(&group, is_done, &moved);
+    group_wait_equal(group);
+    replica_transfer(group->nodes[leader].replica, group->nodes[target].id, group_on_done, &moved);
+    group_wait_outcome(group, &moved);
     assert_int_equal(moved.code, ERROR_OK);
-    group_wait(&group, follows, &leader);
-    assert_int_equal(group_wait_leader(&group), target);
-    group_write(&group, 10, 2);
-    group_wait_equal(&group);
-    group_finish(&group);
+    group_wait(group, follows, &leader);
+    assert_int_equal(group_wait_leader(group), target);
+    group_write(group, 10, 2);
+    group_wait_equal(group);
+    group_finish(group);
 }
 
 /* A start that fails half-way leaves nothing behind. */
 TEST(test_port_is_taken) {
-    struct group group;
-    const struct group_options options = {.count = 3, .tls = true};
     struct error error = {0};
-    group_init(&group, &options);
-    group_bootstrap(&group);
-    uint16_t port = group.nodes[0].port;
-    assert_int_equal(group_start_node(&group, 1, &error), ERROR_OK);
-    group.nodes[0].port = group.nodes[1].port;
-    assert_int_not_equal(group_start_node(&group, 0, &error), ERROR_OK);
+    struct group *group = group_create(&over_tls);
+    group_bootstrap(group);
+    uint16_t port = group->nodes[0].port;
+    group_must_start(group, 1);
+    group->nodes[0].port = group->nodes[1].port;
+    assert_int_not_equal(group_start_node(group, 0, &error), ERROR_OK);
     print_message("%s\n", error.message);
-    group.nodes[0].port = port;
-    assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
-    group_write(&group, 10, 1);
-    group_finish(&group);
+    group->nodes[0].port = port;
+    group_must_start(group, 0);
+    group_write(group, 10, 1);
+    group_finish(group);
 }

@@ -239,7 +239,6 @@ static bool are_alike(void) {
 }
 
 TEST(test_killed_over_and_over) {
-    struct group group;
     const struct group_options options = {.count = NODES,
                                           .tls = true,
                                           .heartbeat_ms = 30,
@@ -254,10 +253,10 @@ TEST(test_killed_over_and_over) {
     shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE,
                   MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     assert_true(shared != MAP_FAILED);
-    group_init(&group, &options);
-    group_bootstrap(&group);
+    struct group *group = group_create(&options);
+    group_bootstrap(group);
     for (uint32_t i = 0; i < NODES; i++) {
-        pids[i] = start_child(&group, i);
+        pids[i] = start_child(group, i);
     }
     unsigned seed = 4711;
     for (uint64_t round = 0; round < rounds; round++) {
@@ -279,7 +278,7 @@ TEST(test_killed_over_and_over) {
             wait_writes(pids, 2000);
         }
         for (uint32_t i = 0; i < count; i++) {
-            pids[(victim + i) % NODES] = start_child(&group, (victim + i) % NODES);
+            pids[(victim + i) % NODES] = start_child(group, (victim + i) % NODES);
         }
     }
     wait_writes(pids, 100);
@@ -296,6 +295,6 @@ TEST(test_killed_over_and_over) {
         assert_int_equal(kill(pids[i], SIGKILL), 0);
         assert_int_equal(waitpid(pids[i], NULL, 0), pids[i]);
     }
-    group_finish(&group);
+    group_finish(group);
     munmap(shared, sizeof *shared);
 }

@@ -72,11 +72,10 @@ static bool is_applied(struct group *group, void *context) {
 
 /* Its nodes are started as they were stopped; without the snapshot from the whole log. */
 static void replay(struct release *release, bool with_snapshot) {
-    struct group group;
     static const struct group_options three_nodes = {.count = 3};
-    group_init(&group, &three_nodes);
+    struct group *group = group_create(&three_nodes);
     for (uint32_t i = 0; i < three_nodes.count; i++) {
-        const struct group_node *node = &group.nodes[i];
+        const struct group_node *node = &group->nodes[i];
         run("mkdir '%s' && cp -r '%s/raft' '%s/high-water' '%s' && cp '%s/meta-%s' '%s/meta'",
             node->directory, release->directory, release->directory, node->directory,
             release->directory, node->name, node->directory);
@@ -85,14 +84,14 @@ static void replay(struct release *release, bool with_snapshot) {
         }
     }
     release->first_seen = release->last_seen = 0;
-    release->node = &group.nodes[0];
-    group.nodes[0].extra.on_applied = on_applied;
-    group.nodes[0].extra.context = release;
-    group_start(&group);
-    group_wait(&group, is_applied, release);
-    group_wait_equal(&group);
+    release->node = &group->nodes[0];
+    group->nodes[0].extra.on_applied = on_applied;
+    group->nodes[0].extra.context = release;
+    group_start(group);
+    group_wait(group, is_applied, release);
+    group_wait_equal(group);
     assert_int_equal(release->first_seen > 1, with_snapshot);
-    group_finish(&group);
+    group_finish(group);
 }
 
 static struct release *open_release(const char *directory) {

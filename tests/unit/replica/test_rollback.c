@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "../../support/unit_helpers.h"
 #include "group.h"
 #include "replica_private.h"
 
@@ -62,62 +63,47 @@ static bool all_know(struct group *group, void *context) {
     return true;
 }
 
-static void stop_all(struct group *group) {
-    for (uint32_t i = 0; i < group->options.count; i++) {
-        group_stop_node(group, i);
-    }
-}
-
-static bool has_failed(struct group *group, void *context) {
-    (void)group;
-    return ((const struct group_node *)context)->failed;
-}
-
-static void assert_sent_away(struct group *group, struct group_node *node) {
-    group_wait(group, has_failed, node);
-    if (strstr(node->failure.message, "restored from an older copy") == NULL ||
-        strstr(node->failure.message, "under a new name") == NULL) {
-        fail_msg("'%s' doesn't say what to do", node->failure.message);
-    }
+static void assert_sent_away(struct group_node *node) {
+    group_wait_failed(node);
+    assert_says(node->failure.message, "restored from an older copy");
+    assert_says(node->failure.message, "under a new name");
 }
 
 /* All stop, one is put back, all start: nobody has it in memory what that one had acknowledged. The
  * copy was made while it stood still, or while it ran. */
 static void put_one_back(bool hot) {
-    struct group group;
     uint32_t leader;
-    struct error error;
-    (void)group_open(&group, &with_notes, 3, &leader);
-    struct group_node *node = &group.nodes[(leader + 1) % 3];
+    struct group *group = group_open(&with_notes, 3, &leader);
+    struct group_node *node = &group->nodes[(leader + 1) % 3];
     uint32_t place = (leader + 1) % 3;
     if (!hot) {
-        group_stop_node(&group, place);
+        group_stop_node(group, place);
     }
     keep_copy(node);
     if (!hot) {
-        assert_int_equal(group_start_node(&group, place, &error), ERROR_OK);
+        group_must_start(group, place);
     }
     uint64_t now_ms = clock_boottime_ms(&clock_system);
-    group_wait(&group, has_quorum, &now_ms); /* all stood still meanwhile */
-    group_write(&group, 40, 1);
-    group_wait_equal(&group);
-    group_wait(&group, all_know, NULL);
-    uint64_t time_ms = group.clock_ms;
-    stop_all(&group);
+    group_wait(group, has_quorum, &now_ms); /* all stood still meanwhile */
+    group_write(group, 40, 1);
+    group_wait_equal(group);
+    group_wait(group, all_know, NULL);
+    uint64_t time_ms = group->clock_ms;
+    group_stop(group);
     put_back(node);
-    assert_int_equal(group_start_node(&group, place, &error), ERROR_OK);
-    assert_int_equal(group_start_node(&group, (place + 1) % 3, &error), ERROR_OK);
-    assert_sent_away(&group, node);
-    group_stop_node(&group, place);
+    group_must_start(group, place);
+    group_must_start(group, (place + 1) % 3);
+    assert_sent_away(node);
+    group_stop_node(group, place);
     /* Started again by whoever looks after it, it is sent away again. */
-    assert_int_equal(group_start_node(&group, place, &error), ERROR_OK);
-    assert_sent_away(&group, node);
-    group_stop_node(&group, place);
-    assert_int_equal(group_start_node(&group, (place + 2) % 3, &error), ERROR_OK);
-    leader = group_wait_leader(&group);
-    group_write(&group, 3, 1);
-    assert_true(replica_state(group.nodes[leader].replica)->time_ms > time_ms);
-    group_finish(&group);
+    group_must_start(group, place);
+    assert_sent_away(node);
+    group_stop_node(group, place);
+    group_must_start(group, (place + 2) % 3);
+    leader = group_wait_leader(group);
+    group_write(group, 3, 1);
+    assert_true(replica_state(group->nodes[leader].replica)->time_ms > time_ms);
+    group_finish(group);
 }
 
 TEST(test_copy_of_a_stopped_node) {
@@ -139,43 +125,42 @@ TEST(test_parts_of_a_copy) {
                 {"/peer-marks", ERROR_OK},
                 {"/meta", ERROR_OK}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct group group;
         uint32_t leader;
         struct error error = {0};
         char copy[32];
-        (void)group_open(&group, &with_notes, 1, &leader);
-        struct group_node *node = &group.nodes[(leader + 1) % 3];
+        struct group *group = group_open(&with_notes, 1, &leader);
+        struct group_node *node = &group->nodes[(leader + 1) % 3];
         (void)snprintf(copy, sizeof copy, ".copy%s", rows[i].part);
-        group_stop_node(&group, (leader + 1) % 3);
+        group_stop_node(group, (leader + 1) % 3);
         keep_copy(node);
-        assert_int_equal(group_start_node(&group, (leader + 1) % 3, &error), ERROR_OK);
-        group_write(&group, 20, 1);
-        group_wait_equal(&group);
-        group_wait(&group, all_know, NULL);
-        stop_all(&group);
+        group_must_start(group, (leader + 1) % 3);
+        group_write(group, 20, 1);
+        group_wait_equal(group);
+        group_wait(group, all_know, NULL);
+        group_stop(group);
         copy_tree(node, copy, rows[i].part);
-        assert_int_equal(group_start_node(&group, (leader + 1) % 3, &error), rows[i].code);
+        assert_int_equal(group_start_node(group, (leader + 1) % 3, &error), rows[i].code);
         assert_true(rows[i].code == ERROR_OK || strstr(error.message, "under a new name") != NULL);
         for (uint32_t j = 2; j <= 3; j++) {
-            assert_int_equal(group_start_node(&group, (leader + j) % 3, &error), ERROR_OK);
+            group_must_start(group, (leader + j) % 3);
         }
-        (void)group_wait_leader(&group);
-        group_write(&group, 1, 1);
-        group_wait_equal(&group);
+        (void)group_wait_leader(group);
+        group_write(group, 1, 1);
+        group_wait_equal(group);
         assert_false(node->failed);
-        group_finish(&group);
+        group_finish(group);
     }
 }
 
 /* What a HELLO may say, and what it may not. */
 TEST(test_hello) {
-    struct group group;
     uint32_t leader;
-    struct replica *follower = group_open(&group, &with_notes, 3, &leader);
+    struct group *group = group_open(&with_notes, 3, &leader);
+    struct replica *follower = group->nodes[(leader + 1) % 3].replica;
     uint32_t third = (leader + 2) % 3;
-    group_wait(&group, all_know, NULL);
-    const struct peer_mark mark = known_to(&group, (leader + 1) % 3, third)->mark;
-    assert_true(mark.held == raft_last_index(&group.nodes[third].replica->raft));
+    group_wait(group, all_know, NULL);
+    const struct peer_mark mark = known_to(group, (leader + 1) % 3, third)->mark;
+    assert_true(mark.held == raft_last_index(&group->nodes[third].replica->raft));
     const struct {
         int boot, last;
         bool other_directory;
@@ -187,8 +172,8 @@ TEST(test_hello) {
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct error reason = {0};
-        struct peer_hello hello = {.numeric_id = group.nodes[third].id, .node = "n"};
-        replica_fill_hello(&hello, group.nodes[third].replica);
+        struct peer_hello hello = {.numeric_id = group->nodes[third].id, .node = "n"};
+        replica_fill_hello(&hello, group->nodes[third].replica);
         hello.boot = mark.boot + (uint64_t)rows[i].boot;
         hello.last_log_index = mark.held + (uint64_t)rows[i].last;
         hello.storage_uuid[0] ^= rows[i].other_directory ? 1 : 0;
@@ -196,110 +181,99 @@ TEST(test_hello) {
         assert_true(rows[i].refusal == PEERS_REFUSAL_NONE ||
                     strstr(reason.message, "under a new name") != NULL);
     }
-    group_finish(&group);
+    group_finish(group);
 }
 
 /* A vote in a term is in no log: only the term shows that it was forgotten. */
 TEST(test_older_term) {
-    struct group group;
     uint32_t leader;
-    struct replica *follower = group_open(&group, &with_notes, 3, &leader);
+    struct group *group = group_open(&with_notes, 3, &leader);
+    struct replica *follower = group->nodes[(leader + 1) % 3].replica;
     uint32_t third = (leader + 2) % 3;
-    group_wait(&group, all_know, NULL);
+    group_wait(group, all_know, NULL);
     raft_term term = raft_current_term(&follower->raft);
     struct raft_message message = {.type = RAFT_REQUEST_VOTE};
     message.request_vote = (struct raft_request_vote){.version = 2,
                                                       .term = term + 1,
-                                                      .candidate_id = group.nodes[third].id,
+                                                      .candidate_id = group->nodes[third].id,
                                                       .last_log_index = 1000,
                                                       .last_log_term = term,
                                                       .disrupt_leader = true,
                                                       .pre_vote = true};
-    group_give(&group, third, follower, &message); /* about the next term: it is in this one */
-    assert_int_equal(known_to(&group, (leader + 1) % 3, third)->refused_boot, 0);
-    known_to(&group, (leader + 1) % 3, third)->mark.term = term + 2; /* it was, and has voted */
+    group_give(group, third, follower, &message); /* about the next term: it is in this one */
+    assert_int_equal(known_to(group, (leader + 1) % 3, third)->refused_boot, 0);
+    known_to(group, (leader + 1) % 3, third)->mark.term = term + 2; /* it was, and has voted */
     message.request_vote.term = term + 1;
     message.request_vote.pre_vote = false;
-    group_give(&group, third, follower, &message);
+    group_give(group, third, follower, &message);
     assert_int_equal(raft_current_term(&follower->raft), term);
-    assert_sent_away(&group, &group.nodes[third]);
-    group_stop_node(&group, third);
-    group_write(&group, 3, 1);
-    group_finish(&group);
+    assert_sent_away(&group->nodes[third]);
+    group_stop_node(group, third);
+    group_write(group, 3, 1);
+    group_finish(group);
 }
 
 /* Where a majority was put back, refusing them all would leave no group. */
 TEST(test_majority) {
-    struct group group;
     uint32_t leader;
     struct error reason;
-    struct replica *follower = group_open(&group, &with_notes, 3, &leader);
-    group_wait(&group, all_know, NULL);
+    struct group *group = group_open(&with_notes, 3, &leader);
+    struct replica *follower = group->nodes[(leader + 1) % 3].replica;
+    group_wait(group, all_know, NULL);
     for (uint32_t i = 2; i <= 3; i++) { /* the third one, then the leader */
         uint32_t place = (leader + i) % 3;
-        struct peer_hello hello = {.numeric_id = group.nodes[place].id, .node = "n"};
-        replica_fill_hello(&hello, group.nodes[place].replica);
+        struct peer_hello hello = {.numeric_id = group->nodes[place].id, .node = "n"};
+        replica_fill_hello(&hello, group->nodes[place].replica);
         hello.last_log_index = 3;
         assert_int_equal(replica_check_hello(&hello, &reason, follower),
                          i == 2 ? PEERS_REFUSAL_STORAGE : PEERS_REFUSAL_NONE);
     }
-    group_finish(&group);
+    group_finish(group);
 }
 
 /* What was written and never committed may go. */
 TEST(test_uncommitted_entries_may_go) {
-    struct group group;
     uint32_t old;
-    struct error error;
     struct group_outcome outcome = {0};
-    struct command command;
-    (void)group_open(&group, &with_notes, 3, &old);
+    struct group *group = group_open(&with_notes, 3, &old);
+    group_cut_off(group, old, true);
+    group_propose_tick(group, old, &outcome);
+    group_run_ms(group, 300);
+    raft_index last = raft_last_index(&group->nodes[old].replica->raft);
+    group_stop_node(group, old);
+    group_write(group, 1, 1);
     for (uint32_t i = 1; i < 3; i++) {
-        mesh_cut(group.mesh, group.nodes[old].id, group.nodes[(old + i) % 3].id, true);
+        mesh_cut(group->mesh, group->nodes[old].id, group->nodes[(old + i) % 3].id, false);
+        assert_true(known_to(group, (old + i) % 3, old)->mark.held < last);
     }
-    group_fill_tick(&group, &command);
-    replica_propose(group.nodes[old].replica, &command, group_on_proposed, &outcome);
-    group_run_ms(&group, 300);
-    raft_index last = raft_last_index(&group.nodes[old].replica->raft);
-    group_stop_node(&group, old);
-    group_write(&group, 1, 1);
-    for (uint32_t i = 1; i < 3; i++) {
-        mesh_cut(group.mesh, group.nodes[old].id, group.nodes[(old + i) % 3].id, false);
-        assert_true(known_to(&group, (old + i) % 3, old)->mark.held < last);
-    }
-    assert_int_equal(group_start_node(&group, old, &error), ERROR_OK);
-    group_wait_equal(&group);
-    group_wait(&group, all_know, NULL);
-    group_finish(&group);
+    group_must_start(group, old);
+    group_wait_equal(group);
+    group_wait(group, all_know, NULL);
+    group_finish(group);
 }
 
 /* Without the file nothing is known, as after the version that had none; so it is with a damaged
  * one, for which no node may end. */
 TEST(test_no_file) {
-    struct group group;
     uint32_t leader;
-    struct error error;
     char path[512];
-    (void)group_open(&group, &with_notes, 1, &leader);
-    group_wait(&group, all_know, NULL);
-    stop_all(&group);
-    (void)snprintf(path, sizeof path, "%s/peer-marks", group.nodes[0].directory);
+    struct group *group = group_open(&with_notes, 1, &leader);
+    group_wait(group, all_know, NULL);
+    group_stop(group);
+    (void)snprintf(path, sizeof path, "%s/peer-marks", group->nodes[0].directory);
     assert_int_equal(remove(path), 0);
-    (void)snprintf(path, sizeof path, "%s/peer-marks", group.nodes[1].directory);
-    FILE *file = fopen(path, "w");
-    assert_non_null(file);
-    assert_true(fputs("rubbish", file) >= 0);
-    assert_int_equal(fclose(file), 0);
+    (void)snprintf(path, sizeof path, "%s/peer-marks", group->nodes[1].directory);
+    write_text(path, "rubbish");
     for (uint32_t i = 0; i < 2; i++) {
-        assert_int_equal(group_start_node(&group, i, &error), ERROR_OK);
-        assert_int_equal(known_to(&group, i, 2)->mark.held, 0);
+        group_must_start(group, i);
+        assert_int_equal(known_to(group, i, 2)->mark.held, 0);
     }
-    assert_int_equal(group_start_node(&group, 2, &error), ERROR_OK);
-    assert_true(known_to(&group, 2, 0)->mark.held > 0);
-    group_wait_leader(&group);
-    group_write(&group, 1, 1);
-    group_wait(&group, all_know, NULL);
-    group_finish(&group);
+    group_must_start(group, 2);
+    assert_true(known_to(group, 2, 0)->mark.held > 0);
+    group_wait_leader(group);
+    group_write(group, 1, 1);
+    group_wait(group, all_know, NULL);
+    group_finish(group);
 }
 
 static bool on_note(void *context, uint64_t from, uint64_t to, enum peers_message type,
@@ -314,18 +288,17 @@ static bool on_note(void *context, uint64_t from, uint64_t to, enum peers_messag
 
 /* The first release doesn't know them. */
 TEST(test_older_versions_get_no_notes) {
-    struct group group;
     const struct group_options options = {.count = 3, .feature_level = NOTES_LEVEL - 1};
     uint32_t count = 0;
-    group_init(&group, &options);
-    mesh_set_filter(group.mesh, on_note, &count);
-    group_bootstrap(&group);
-    group_start(&group);
-    (void)group_wait_leader(&group);
-    group_write(&group, 20, 1);
-    group_run_ms(&group, 300);
+    struct group *group = group_create(&options);
+    mesh_set_filter(group->mesh, on_note, &count);
+    group_bootstrap(group);
+    group_start(group);
+    (void)group_wait_leader(group);
+    group_write(group, 20, 1);
+    group_run_ms(group, 300);
     assert_int_equal(count, 0);
-    group_finish(&group);
+    group_finish(group);
 }
 
 TEST(test_note_on_the_wire) {

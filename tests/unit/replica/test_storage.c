@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "test.h"
+#include "../../support/unit_helpers.h"
 #include "../../support/refuse_call.h"
-#include "base/text.h"
 #include "entry.h"
 #include "group.h"
 #include "mark.h"
@@ -19,13 +19,6 @@ static const struct group_options one_node = {.count = 1};
 
 static void path_of(const struct group *group, const char *name, char path[PATH_MAX]) {
     (void)snprintf(path, PATH_MAX, "%s/%s", group->nodes[0].directory, name);
-}
-
-static void write_file(const char *path, const char *text) {
-    FILE *file = fopen(path, "w");
-    assert_non_null(file);
-    assert_true(fputs(text, file) >= 0);
-    assert_int_equal(fclose(file), 0);
 }
 
 static void read_file(const char *path, char *text, size_t size) {
@@ -38,70 +31,62 @@ static void read_file(const char *path, char *text, size_t size) {
 static void assert_refused(struct group *group, enum error_code code, const char *words) {
     struct error error = {0};
     assert_int_equal(group_start_node(group, 0, &error), code);
-    if (strstr(error.message, words) == NULL) {
-        fail_msg("'%s' says nothing of '%s'", error.message, words);
-    }
+    assert_says(error.message, words);
     assert_null(group->nodes[0].replica);
 }
 
 TEST(test_not_bootstrapped) {
-    struct group group;
-    group_init(&group, &one_node);
-    assert_refused(&group, ERROR_NOT_FOUND, "run 'noctuad bootstrap' once");
-    assert_int_equal(mkdir(group.nodes[0].directory, 0700), 0);
-    assert_refused(&group, ERROR_NOT_FOUND, "run 'noctuad bootstrap' once");
+    struct group *group = group_create(&one_node);
+    assert_refused(group, ERROR_NOT_FOUND, "run 'noctuad bootstrap' once");
+    assert_int_equal(mkdir(group->nodes[0].directory, 0700), 0);
+    assert_refused(group, ERROR_NOT_FOUND, "run 'noctuad bootstrap' once");
     char path[PATH_MAX];
-    path_of(&group, "photo.jpg", path);
-    write_file(path, "x");
-    assert_refused(&group, ERROR_CORRUPT, "not a data directory");
+    path_of(group, "photo.jpg", path);
+    write_text(path, "x");
+    assert_refused(group, ERROR_CORRUPT, "not a data directory");
     struct error error;
-    struct replica_peer peer = {group.nodes[0].id, "n1", "127.0.0.1", 1};
+    struct replica_peer peer = {group->nodes[0].id, "n1", "127.0.0.1", 1};
     assert_int_equal(
-        replica_bootstrap(group.nodes[0].directory, GROUP_CLUSTER, "n1", &peer, 1, &error),
+        replica_bootstrap(group->nodes[0].directory, GROUP_CLUSTER, "n1", &peer, 1, &error),
         ERROR_EXISTS);
     assert_non_null(strstr(error.message, "not empty"));
-    assert_int_equal(replica_prepare_join(group.nodes[0].directory, GROUP_CLUSTER, "n1", &error),
+    assert_int_equal(replica_prepare_join(group->nodes[0].directory, GROUP_CLUSTER, "n1", &error),
                      ERROR_EXISTS);
-    group_finish(&group);
+    group_finish(group);
 }
 
 TEST(test_bootstrap_is_once) {
-    struct group group;
     struct error error;
-    struct replica_peer peer;
-    group_init(&group, &one_node);
-    group_bootstrap(&group);
-    memset(&peer, 0, sizeof peer);
-    peer.id = group.nodes[0].id;
-    (void)TEXT_COPY(peer.name, "n1");
+    struct group *group = group_create(&one_node);
+    group_bootstrap(group);
+    struct replica_peer peer = {.id = group->nodes[0].id, .name = "n1"};
     assert_int_equal(
-        replica_bootstrap(group.nodes[0].directory, GROUP_CLUSTER, "n1", &peer, 1, &error),
+        replica_bootstrap(group->nodes[0].directory, GROUP_CLUSTER, "n1", &peer, 1, &error),
         ERROR_EXISTS);
     assert_int_equal(
-        replica_bootstrap(group.nodes[0].directory, GROUP_CLUSTER, "n2", &peer, 1, &error),
+        replica_bootstrap(group->nodes[0].directory, GROUP_CLUSTER, "n2", &peer, 1, &error),
         ERROR_INVALID);
-    group_finish(&group);
+    group_finish(group);
 }
 
 TEST(test_locked) {
-    struct group group;
     struct storage storage;
     struct error error;
-    group_init(&group, &one_node);
-    group_bootstrap(&group);
-    assert_int_equal(storage_open(&storage, group.nodes[0].directory, GROUP_CLUSTER, "n1",
-                                  group.nodes[0].id, 0, &error),
+    struct group *group = group_create(&one_node);
+    group_bootstrap(group);
+    assert_int_equal(storage_open(&storage, group->nodes[0].directory, GROUP_CLUSTER, "n1",
+                                  group->nodes[0].id, 0, &error),
                      ERROR_OK);
     char words[64];
     (void)snprintf(words, sizeof words, "in use by process %d", (int)getpid());
-    assert_refused(&group, ERROR_CONFLICT, words);
+    assert_refused(group, ERROR_CONFLICT, words);
     storage_close(&storage);
     /* A lock file that a dead process left is no obstacle. */
     char path[PATH_MAX];
-    path_of(&group, "lock", path);
-    write_file(path, "1\n");
-    assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
-    group_finish(&group);
+    path_of(group, "lock", path);
+    write_text(path, "1\n");
+    group_must_start(group, 0);
+    group_finish(group);
 }
 
 /* `from` in meta becomes `to`. */
@@ -115,7 +100,7 @@ static void edit_meta(struct group *group, const char *from, const char *to) {
     assert_non_null(at);
     (void)snprintf(edited, sizeof edited, "%.*s%s%s", (int)(at - text), text, to,
                    at + strlen(from));
-    write_file(path, edited);
+    write_text(path, edited);
 }
 
 TEST(test_foreign_newer_damaged) {
@@ -136,36 +121,33 @@ TEST(test_foreign_newer_damaged) {
         {"end\n", "end\nmore\n", ERROR_CORRUPT, "damaged"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct group group;
-        group_init(&group, &one_node);
-        group_bootstrap(&group);
-        edit_meta(&group, cases[i].from, cases[i].to);
-        assert_refused(&group, cases[i].code, cases[i].words);
-        group_finish(&group);
+        struct group *group = group_create(&one_node);
+        group_bootstrap(group);
+        edit_meta(group, cases[i].from, cases[i].to);
+        assert_refused(group, cases[i].code, cases[i].words);
+        group_finish(group);
     }
 }
 
 TEST(test_boot_counts) {
-    struct group group;
-    struct error error;
     struct replica_status status;
     uint8_t storage[16];
-    group_init(&group, &one_node);
-    group_bootstrap(&group);
+    struct group *group = group_create(&one_node);
+    group_bootstrap(group);
     uint64_t boot = 0;
     for (int i = 0; i < 3; i++) {
         uint64_t now_ms = clock_wall_ms(&clock_system);
-        assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
-        replica_read_status(group.nodes[0].replica, &status);
+        group_must_start(group, 0);
+        replica_read_status(group->nodes[0].replica, &status);
         assert_true(status.boot > boot && status.boot >= now_ms);
         boot = status.boot;
         if (i > 0) {
             assert_memory_equal(status.storage, storage, sizeof storage);
         }
         memcpy(storage, status.storage, sizeof storage);
-        group_stop_node(&group, 0);
+        group_stop_node(group, 0);
     }
-    group_finish(&group);
+    group_finish(group);
 }
 
 /* The time, so that a directory from a copy doesn't use a number again; where the clock is wrong,
@@ -179,52 +161,44 @@ TEST(test_next_boot) {
 }
 
 TEST(test_log_behind_the_mark) {
-    struct group group;
     struct error error;
     struct mark mark;
-    group_init(&group, &one_node);
-    group_bootstrap(&group);
-    assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
-    group_write(&group, 50, 1);
+    struct group *group = group_launch(&one_node);
+    group_write(group, 50, 1);
     struct replica_status status;
-    replica_read_status(group.nodes[0].replica, &status);
-    group_stop_node(&group, 0);
-    assert_int_equal(mark_open(&mark, group.nodes[0].directory, &error), ERROR_OK);
+    replica_read_status(group->nodes[0].replica, &status);
+    group_stop_node(group, 0);
+    assert_int_equal(mark_open(&mark, group->nodes[0].directory, &error), ERROR_OK);
     assert_int_equal(mark.index, status.last_log_index);
     assert_true(mark_raise(&mark, status.last_log_index + 1));
     mark_close(&mark);
-    assert_refused(&group, ERROR_CORRUPT, "under a new name");
-    assert_int_equal(mark_open(&mark, group.nodes[0].directory, &error), ERROR_OK);
+    assert_refused(group, ERROR_CORRUPT, "under a new name");
+    assert_int_equal(mark_open(&mark, group->nodes[0].directory, &error), ERROR_OK);
     assert_true(mark_lower(&mark, status.last_log_index));
     mark_close(&mark);
-    assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
-    group_write(&group, 5, 1);
-    group_finish(&group);
+    group_must_start(group, 0);
+    group_write(group, 5, 1);
+    group_finish(group);
 }
 
 TEST(test_log_is_gone) {
-    struct group group;
-    struct error error;
     char command[PATH_MAX + 64];
-    group_init(&group, &one_node);
-    group_bootstrap(&group);
-    assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
-    group_write(&group, 5, 1);
-    group_stop_node(&group, 0);
-    (void)snprintf(command, sizeof command, "rm -f '%s'/raft/*", group.nodes[0].directory);
+    struct group *group = group_launch(&one_node);
+    group_write(group, 5, 1);
+    group_stop_node(group, 0);
+    (void)snprintf(command, sizeof command, "rm -f '%s'/raft/*", group->nodes[0].directory);
     assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): a test's own directory */
-    assert_refused(&group, ERROR_CORRUPT, "is gone");
-    group_finish(&group);
+    assert_refused(group, ERROR_CORRUPT, "is gone");
+    group_finish(group);
 }
 
 TEST(test_mark) {
-    struct group group;
     struct error error;
     struct mark mark;
     char path[PATH_MAX];
-    group_init(&group, &one_node);
-    assert_int_equal(mkdir(group.nodes[0].directory, 0700), 0);
-    const char *directory = group.nodes[0].directory;
+    struct group *group = group_create(&one_node);
+    assert_int_equal(mkdir(group->nodes[0].directory, 0700), 0);
+    const char *directory = group->nodes[0].directory;
     for (uint64_t i = 1; i <= 20; i++) {
         assert_int_equal(mark_open(&mark, directory, &error), ERROR_OK);
         assert_int_equal(mark.index, (i - 1) * 10);
@@ -233,7 +207,7 @@ TEST(test_mark) {
         mark_close(&mark);
     }
     /* One slot torn: the other, older one counts. */
-    path_of(&group, "high-water", path);
+    path_of(group, "high-water", path);
     FILE *file = fopen(path, "r+");
     assert_non_null(file);
     long newest = 40 % 2 * 512; /* slot of an even sequence: 20 writes */
@@ -247,9 +221,9 @@ TEST(test_mark) {
     assert_int_equal(mark_open(&mark, directory, &error), ERROR_OK);
     assert_int_equal(mark.index, 7);
     mark_close(&mark);
-    write_file(path, "rubbish");
+    write_text(path, "rubbish");
     assert_int_equal(mark_open(&mark, directory, &error), ERROR_CORRUPT);
-    group_finish(&group);
+    group_finish(group);
 }
 
 TEST(test_entry) {
@@ -303,32 +277,30 @@ TEST(test_bad_options) {
         uint32_t heartbeat_ms, election_ms;
     } cases[] = {{9, 1000}, {100, 499}, {1000, 60001}, {100, 100}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct group group;
         struct group_options options = one_node;
         options.heartbeat_ms = cases[i].heartbeat_ms;
         options.election_ms = cases[i].election_ms;
-        group_init(&group, &options);
-        group_bootstrap(&group);
-        assert_refused(&group, ERROR_INVALID, "election");
-        group_finish(&group);
+        struct group *group = group_create(&options);
+        group_bootstrap(group);
+        assert_refused(group, ERROR_INVALID, "election");
+        group_finish(group);
     }
 }
 
 /* The kernel's answer when fs.aio-max-nr is used up. The filter stays: this test is the last. */
 TEST(test_no_asynchronous_io_is_left) {
-    struct group group;
     struct error error = {0};
     char path[PATH_MAX];
-    group_init(&group, &one_node);
-    group_bootstrap(&group);
+    struct group *group = group_create(&one_node);
+    group_bootstrap(group);
     assert_true(refuse_system_call(SYS_io_setup, EAGAIN));
-    path_of(&group, "another", path);
+    path_of(group, "another", path);
     if (replica_prepare_join(path, "cluster", "n9", &error) == ERROR_OK) {
-        group_finish(&group);
+        group_finish(group);
         skip(); /* libraft tries no asynchronous I/O at start on this file system */
     }
     assert_non_null(strstr(error.message, "raise sysctl fs.aio-max-nr"));
     assert_null(strstr(error.message, "ext4"));
-    assert_refused(&group, ERROR_IO, "raise sysctl fs.aio-max-nr");
-    group_finish(&group);
+    assert_refused(group, ERROR_IO, "raise sysctl fs.aio-max-nr");
+    group_finish(group);
 }

@@ -12,9 +12,9 @@ static const struct group_options small_log = {.count = 3, .snapshot_threshold =
  * The library looks for its candidacy where a follower has the second byte of its leader's address
  * (a place in memory): where that is 0, it takes the term over without the guard. */
 TEST(test_a_vote_that_comes_late) {
-    struct group group;
     uint32_t leader;
-    struct raft *follower = &group_open(&group, &small_log, 1, &leader)->raft;
+    struct group *group = group_open(&small_log, 1, &leader);
+    struct raft *follower = &group->nodes[(leader + 1) % 3].replica->raft;
     char **address = &follower->follower_state.current_leader.address;
     char *aligned = aligned_alloc(1 << 16, 1 << 16);
     assert_non_null(aligned);
@@ -25,12 +25,12 @@ TEST(test_a_vote_that_comes_late) {
     struct raft_message message = {.type = RAFT_REQUEST_VOTE_RESULT};
     message.request_vote_result = (struct raft_request_vote_result){
         .version = 2, .term = term + 1, .vote_granted = true, .pre_vote = true};
-    group_give(&group, leader, group.nodes[(leader + 1) % 3].replica, &message);
+    group_give(group, leader, group->nodes[(leader + 1) % 3].replica, &message);
     assert_int_equal(raft_current_term(follower), term);
-    group_give(&group, (leader + 1) % 3, group.nodes[leader].replica, &message);
-    assert_int_equal(raft_state(&group.nodes[leader].replica->raft), RAFT_LEADER);
-    assert_int_equal(raft_current_term(&group.nodes[leader].replica->raft), term);
-    group_finish(&group);
+    group_give(group, (leader + 1) % 3, group->nodes[leader].replica, &message);
+    assert_int_equal(raft_state(&group->nodes[leader].replica->raft), RAFT_LEADER);
+    assert_int_equal(raft_current_term(&group->nodes[leader].replica->raft), term);
+    group_finish(group);
 }
 
 /* An answer to a pre-vote, which comes no further than here. */
@@ -95,19 +95,16 @@ static raft_term term_of_answer(struct group *group, struct replica *replica, ui
 
 /* Whoever asks in an older term hears of the newer one. */
 TEST(test_pre_vote_tells_the_term) {
-    struct group group;
-    group_init(&group, &small_log);
-    group_bootstrap(&group);
-    group_start(&group);
-    uint32_t leader = group_wait_leader(&group);
-    struct replica *replica = group.nodes[leader].replica;
-    uint64_t to = group.nodes[(leader + 1) % 3].id;
+    struct group *group = group_launch(&small_log);
+    uint32_t leader = group_wait_leader(group);
+    struct replica *replica = group->nodes[leader].replica;
+    uint64_t to = group->nodes[(leader + 1) % 3].id;
     raft_term term = raft_current_term(&replica->raft);
     assert_true(term > 1);
-    assert_int_equal(term_of_answer(&group, replica, to, term - 1, false), term);
-    assert_int_equal(term_of_answer(&group, replica, to, term + 1, false), term + 1);
-    assert_int_equal(term_of_answer(&group, replica, to, term + 1, true), term + 1);
-    group_finish(&group);
+    assert_int_equal(term_of_answer(group, replica, to, term - 1, false), term);
+    assert_int_equal(term_of_answer(group, replica, to, term + 1, false), term + 1);
+    assert_int_equal(term_of_answer(group, replica, to, term + 1, true), term + 1);
+    group_finish(group);
 }
 
 static uint32_t place_of(const struct group *group, uint64_t id) {
@@ -123,9 +120,7 @@ static bool on_vote_wire(void *context, uint64_t from, uint64_t to, enum peers_m
                          const uint8_t *bytes, size_t size_bytes) {
     struct group *group = context;
     struct raft_message message;
-    struct error error;
-    if (type != PEERS_MESSAGE_RAFT ||
-        wire_decode(bytes, size_bytes, &message, &error) != ERROR_OK) {
+    if (!group_read_raft(type, bytes, size_bytes, &message)) {
         return true;
     }
     bool votes = message.type == RAFT_REQUEST_VOTE_RESULT;
@@ -140,16 +135,13 @@ static bool on_vote_wire(void *context, uint64_t from, uint64_t to, enum peers_m
 
 /* libraft refuses its own first entry where a majority has no room, and then ends the process. */
 TEST(test_elected_by_a_full_disk) {
-    struct group group;
-    group_init(&group, &small_log);
-    group_bootstrap(&group);
-    group_start(&group);
-    group_stop_node(&group, group_wait_leader(&group));
-    mesh_set_filter(group.mesh, on_vote_wire, &group);
-    (void)group_wait_leader(&group);
-    mesh_set_filter(group.mesh, NULL, NULL);
-    group_write(&group, 5, 1);
-    group_finish(&group);
+    struct group *group = group_launch(&small_log);
+    group_stop_node(group, group_wait_leader(group));
+    mesh_set_filter(group->mesh, on_vote_wire, group);
+    (void)group_wait_leader(group);
+    mesh_set_filter(group->mesh, NULL, NULL);
+    group_write(group, 5, 1);
+    group_finish(group);
 }
 
 /* Of `place`, for whoever has a log of that length; nobody's term or vote is changed by it. */
@@ -174,29 +166,26 @@ static bool votes_for(struct group *group, uint32_t place, uint32_t candidate, r
 
 /* One that was made a voter, and hasn't heard of it: those who have may need its vote. */
 TEST(test_vote_of_one_that_is_not_told_yet) {
-    struct group group;
-    group_init(&group, &small_log);
-    group_bootstrap(&group);
-    group_start(&group);
-    uint32_t leader = group_wait_leader(&group);
-    group_write(&group, 3, 1);
+    struct group *group = group_launch(&small_log);
+    uint32_t leader = group_wait_leader(group);
+    group_write(group, 3, 1);
     uint32_t place = (leader + 1) % 3;
-    struct raft *raft = &group.nodes[place].replica->raft;
+    struct raft *raft = &group->nodes[place].replica->raft;
     raft_index last = raft_last_index(raft);
     struct raft_server *own = raft->configuration.servers;
-    while (own->id != group.nodes[place].id) {
+    while (own->id != group->nodes[place].id) {
         own++;
     }
-    assert_true(votes_for(&group, place, (leader + 2) % 3, last + 1));
+    assert_true(votes_for(group, place, (leader + 2) % 3, last + 1));
     own->role = RAFT_SPARE;
-    assert_true(votes_for(&group, place, (leader + 2) % 3, last + 1));
-    assert_false(votes_for(&group, place, (leader + 2) % 3, 1)); /* an older log */
+    assert_true(votes_for(group, place, (leader + 2) % 3, last + 1));
+    assert_false(votes_for(group, place, (leader + 2) % 3, 1)); /* an older log */
     assert_int_equal(own->role, RAFT_SPARE);
-    group_stop_node(&group, leader); /* it hears nothing of that one any more */
-    assert_int_equal(group_wait_leader(&group), (leader + 2) % 3);
-    group_write(&group, 3, 1);
+    group_stop_node(group, leader); /* it hears nothing of that one any more */
+    assert_int_equal(group_wait_leader(group), (leader + 2) % 3);
+    group_write(group, 3, 1);
     own->role = RAFT_VOTER;
-    group_finish(&group);
+    group_finish(group);
 }
 
 static bool has_stepped_down(struct group *group, void *context) {
@@ -206,19 +195,18 @@ static bool has_stepped_down(struct group *group, void *context) {
 
 /* The time without a quorum counts from the last answer of a majority, not from the election. */
 TEST(test_a_leader_that_steps_down_keeps_its_last_contact) {
-    struct group group;
     struct replica_status status;
     uint32_t place;
-    (void)group_open(&group, &small_log, 1, &place);
-    group_run_ms(&group, 10);
-    uint64_t written_ms = clock_boottime_ms(group.nodes[place].replica->clock);
-    group_write(&group, 1, 1);
-    place = group_wait_leader(&group);
-    struct replica *leader = group.nodes[place].replica;
-    group_stop_node(&group, (place + 1) % 3);
-    group_stop_node(&group, (place + 2) % 3);
-    group_wait(&group, has_stepped_down, leader);
+    struct group *group = group_open(&small_log, 1, &place);
+    group_run_ms(group, 10);
+    uint64_t written_ms = clock_boottime_ms(group->nodes[place].replica->clock);
+    group_write(group, 1, 1);
+    place = group_wait_leader(group);
+    struct replica *leader = group->nodes[place].replica;
+    group_stop_node(group, (place + 1) % 3);
+    group_stop_node(group, (place + 2) % 3);
+    group_wait(group, has_stepped_down, leader);
     replica_read_status(leader, &status);
     assert_true(status.quorum_contact_ms >= written_ms);
-    group_finish(&group);
+    group_finish(group);
 }

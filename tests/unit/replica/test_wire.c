@@ -325,9 +325,8 @@ TEST(test_configurations) {
         assert_int_equal(wire_configuration_is_valid(encoded.base, encoded.len), id <= NODE_MAX);
         /* Cut anywhere, it is never read beyond its end (the sanitizer watches). */
         for (size_t size = 0; size < encoded.len; size++) {
-            uint8_t *cut = malloc(size + 1);
-            memcpy(cut, encoded.base, size);
-            uint8_t *exact = realloc(cut, size == 0 ? 1 : size);
+            uint8_t *exact = malloc(size == 0 ? 1 : size);
+            memcpy(exact, encoded.base, size);
             assert_false(wire_configuration_is_valid(exact, size));
             free(exact);
         }
