@@ -222,8 +222,10 @@ static void read_answer_oplog_end(struct mongo_call *call) {
 void mongo_command_find(struct mongo_call *call) {
     struct read_request request = {0};
     bool linearizable = read_has_concern(call, "linearizable");
-    if (mongo_document_child(call->command, "sort", &request.sort) &&
-        read_parse(call, "filter", &request) && read_is_of_oplog_end(&request)) {
+    if (!read_parse(call, "filter", &request)) {
+        return;
+    }
+    if (read_is_of_oplog_end(&request)) {
         read_answer_oplog_end(call);
         return;
     }
@@ -240,9 +242,7 @@ void mongo_command_find(struct mongo_call *call) {
         mongo_wait(call, read_check_linearizable, mongo_call_limit_ms(call))->optime = optime;
         return;
     }
-    if (read_parse(call, "filter", &request)) {
-        read_answer_find(call, &request);
-    }
+    read_answer_find(call, &request);
 }
 
 /* Every find is answered whole, so there are no cursors. */
