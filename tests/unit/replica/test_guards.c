@@ -168,8 +168,13 @@ TEST(test_entries_right_before_the_log) {
     uint32_t leader;
     struct group *group = group_open(&small_log, 20, &leader);
     struct replica *follower = group->nodes[(leader + 1) % 3].replica;
-    group_cut_off(group, (leader + 1) % 3, true); /* from here on its log is its own */
     const struct raft_trail *trail = &follower->raft.trail;
+    /* The whole log must fit into one message. A slow disk delays the snapshot that shortens it. */
+    for (int i = 0; i < 1000 && raft_last_index(&follower->raft) - trail->offset >= 40; i++) {
+        group_write(group, 1, 1);
+        group_wait_equal(group);
+    }
+    group_cut_off(group, (leader + 1) % 3, true); /* from here on its log is its own */
     raft_index last_index = raft_last_index(&follower->raft);
     assert_true(trail->offset > 3 && trail->offset < trail->snapshot.index);
     char nothing[8] = {0};
