@@ -1,7 +1,9 @@
-/* Answers questions about a service's runbook `before_switch`, which each move runs to prepare its
- * destination, for example to make a data store writable there. The questions are: in which regions
- * the runbook may have left a store writable, whether a pause holds its run, and whether a program
- * of an earlier run may still be running. The state remembers these facts from feature level 4 on.
+/* Answers questions about a service's runbook `before_switch`. Each move runs that runbook to
+ * prepare its destination, for example to make a data store writable there. The questions are:
+ *   - In which regions may the runbook have left a store writable?
+ *   - Must its run wait because of a pause?
+ *   - May a program of an earlier run still be running?
+ * The state remembers these facts from feature level 4 on.
  *
  * See "before_switch" in docs/internals/protocol.md. */
 #ifndef CORE_BEFORE_SWITCH_H
@@ -17,8 +19,8 @@ uint32_t before_switch_stray_region(const struct service *service);
  * applies to that move. During the pause the run starts no step. Nor does it try again to start a
  * program that never began. */
 bool before_switch_is_under_pause(const struct state *state, const struct run *run);
-/* Whether a pause holds a move's run of `before_switch` between two of its steps. This time doesn't
- * count towards the run's timeout. */
+/* Whether a move's run of `before_switch` is waiting between two of its steps because of an
+ * operator's pause. The run's timeout is suspended during that wait. */
 bool before_switch_is_paused(const struct state *state, const struct run *run);
 
 /* Returns the last program that the runbook `before_switch` started, if that program may still be

@@ -35,9 +35,9 @@ uint32_t capacity_probed_regions(const struct state *state, uint32_t service);
  * service's checks don't pass there yet. */
 bool capacity_awaits_checks(const struct state *state, uint32_t service);
 
-/* Returns the reason why the step `capacity`, which waits for the destination's replicas, can't end
- * as done, or NULL if it can. For example, the active region may have become suspected while a
- * switchover waited for its replicas. */
+/* Returns why the step `capacity` must not end as done, or NULL if it may. That step waits for the
+ * replicas in the destination, and conditions can change meanwhile. For example, the active region
+ * may have become suspected while a switchover waited. */
 const char *capacity_objection(const struct state *state, uint32_t service);
 
 /* Returns the index in the current spec of the capacity that a step scales up. The capacity is
@@ -63,9 +63,9 @@ bool capacity_only_continues(const struct execution *execution);
  * service->raise, the result includes what the service's open or last execution asked for. */
 struct raise capacity_last_raise(const struct state *state, uint32_t service);
 
-/* Called when the group reaches feature level 3. Forgets how many replicas the moves that have
- * already ended asked for, because below level 3 people were free to scale down again after a move.
- * If a move's replicas never became ready, they still count as missing. */
+/* Called when the group reaches feature level 3. Forgets how many replicas each ended move asked
+ * for (`asked` in struct raise). Below level 3, people were free to scale down after a move, so
+ * fewer replicas are no fault. The record of replicas that never became ready (`unmet`) is kept. */
 void capacity_forget_old_raises(struct state *state);
 
 #endif

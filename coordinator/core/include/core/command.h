@@ -39,7 +39,8 @@ struct command_opinion {
     uint64_t spec_index; /* the revision of the spec to which `service` and `region` refer */
     enum opinion_errors errors;
     bool is_better;
-    /* For DOWN, how long the probes have failed; dates the start of an outage (core/ledger.h). */
+    /* For the opinion DOWN, how long the probes have been failing. The start of the outage is
+     * computed from it (core/ledger.h). */
     uint32_t failing_ms;
 };
 
@@ -48,7 +49,8 @@ struct command_expire {
 };
 
 struct command_tick {
-    uint64_t clock_ms[NODE_MAX]; /* indexed like state->nodes; 0 if not heard lately */
+    /* Each node's wall clock, indexed like state->nodes; 0 if the node hasn't reported lately. */
+    uint64_t clock_ms[NODE_MAX];
     uint32_t count;
 };
 
@@ -115,8 +117,10 @@ struct command_repair {
     uint32_t zones; /* bitmask of the service's zones whose records point to `region` */
 };
 
-struct command_step {      /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH, LAPSE */
-    enum step_cause cause; /* OUTCOME REFUSED, from feature level 4 on */
+/* The body of the entries INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH and LAPSE. A field's
+ * comment names the entries that use the field. */
+struct command_step {
+    enum step_cause cause; /* OUTCOME: why the step was refused; from feature level 4 on */
     uint32_t service;
     uint64_t epoch;
     uint32_t step;
@@ -124,7 +128,7 @@ struct command_step {      /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITC
     /* For INTENT and SWITCH: the age of the move's evidence. That is the time since the TICK entry
      * that the move's DECIDE entry cites, as the leader has measured it. */
     uint64_t begin_age_ms;
-    enum step_phase outcome;        /* OUTCOME: DONE, REFUSED, UNKNOWN */
+    enum step_phase outcome;        /* OUTCOME: one of DONE, REFUSED and UNKNOWN */
     char fence[FENCE_SIZE];         /* INTENT, OUTCOME: the fence as read; "" if none */
     char change_id[CHANGE_ID_SIZE]; /* ACCEPTED */
     char detail[REASON_SIZE];
@@ -159,7 +163,8 @@ struct command_override {
     uint64_t until_ms; /* 0 for no time limit; unused in OVERRIDE_END */
 };
 
-struct command_choice { /* APPROVE, REJECT, CANCEL, RELEASE */
+/* The body of the commands APPROVE, REJECT, CANCEL and RELEASE. */
+struct command_choice {
     char service[NAME_SIZE];
     /* For APPROVE, the epoch that the approved move will get. For CANCEL and RELEASE, the epoch of
      * the open execution. */
@@ -201,7 +206,8 @@ struct command_slot {
     /* True if the runbook is due because of a move (its key `after`), and not because of its
      * schedule. slot_ms is then the time of the move's switch. From feature level 3 on. */
     bool after_move;
-    uint64_t hold_until_ms; /* as in struct command_run */
+    /* until when the run keeps moves from beginning; see struct command_run */
+    uint64_t hold_until_ms;
 };
 
 struct command_run_choice {
@@ -223,10 +229,10 @@ struct command_run_step {
     uint64_t node_id, boot;
     char detail[REASON_SIZE];
     struct command_move move; /* STARTED: the move, if the step moves the service */
-    /* From feature level 3 on, a step that runs a program may get a further entry with the phase
-     * STARTED. If has_begun is true, that entry records that the node has reported the program as
-     * begun. If it is false, the node has shown that the program never began, and the entry starts
-     * the program anew. */
+    /* From feature level 3 on, a step that runs a program may get another STARTED entry after its
+     * first one. This field says what that entry means:
+     *   - true: the node has reported that the program began.
+     *   - false: the node has shown that the program never began, so the entry starts it again. */
     bool has_begun;
 };
 
@@ -243,8 +249,8 @@ struct command_spec {
 struct command_origin {
     uint8_t client_id[16];
     uint64_t sequence; /* starts above 0, and rises with each command of the client */
-    /* A log index that the client knew when it first sent this command; shows how old the command
-     * is. */
+    /* A log index that the client knew when it first sent this command. state_apply uses it to
+     * refuse a command that is too old to be checked for duplicates (see state->client_floor). */
     uint64_t known_index;
     char actor[ACTOR_SIZE];
     enum role role;
@@ -279,7 +285,8 @@ struct command {
         struct command_decide decide;
         struct command_step step;
         struct {
-            uint64_t index; /* log index after which two nodes' states have different digests */
+            /* Two nodes' states differed after they had applied the entry with this log index. */
+            uint64_t index;
             uint64_t node_id;
         } halt;
         struct command_spec spec;

@@ -19,8 +19,8 @@ enum target_remedy {
     TARGET_REMEDY_SPEC,        /* change the spec as the finding describes */
 };
 
-/* The result of looking up a service's DNS records at name servers. If the records have different
- * results, the service gets the one that comes last in this enum. */
+/* The result of looking up a service's DNS records at name servers. The values are ordered from
+ * best to worst. If the records have different results, the service gets the worst one. */
 enum answers_result {
     ANSWERS_OFF, /* the node asks no name server, or there is no record to look up */
     ANSWERS_RIGHT,
@@ -34,13 +34,14 @@ enum answers_result {
 struct dns_answers {
     uint64_t asked_ms; /* CLOCK_BOOTTIME */
     enum answers_result result;
-    /* The name server was named in the node's configuration, so it may be a caching resolver. */
+    /* True if the node asked a name server from its own configuration. That server may be a caching
+     * resolver, so the answer may be out of date. */
     bool may_be_cached;
     char words[REASON_SIZE];
 };
 
-/* The status of the Route 53 health check of a DNS record set. If a region's record sets have
- * different results, the region gets the one that comes last in this enum. */
+/* The status of the Route 53 health check of a DNS record set. The values are ordered from best to
+ * worst. If a region's record sets have different results, the region gets the worst one. */
 enum set_check_result {
     SET_CHECK_NONE, /* the record set has no health check */
     SET_CHECK_PASSES,

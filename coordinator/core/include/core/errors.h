@@ -16,32 +16,35 @@
  * this region. The region's own vote counts. */
 bool errors_are_seen(const struct state *state, uint32_t service, uint32_t region);
 
-/* A cold standby (a region scaled to zero replicas) that has failed to start isn't tried again for
- * a while by moves that are caused by errors. Returns the committed time at which that wait ends,
- * or 0 if the region has never failed to start. */
+/* Returns the committed time until which a move that is caused by errors (too many failed probes)
+ * avoids this cold standby, because the standby has failed to start. That is `cooldown` after the
+ * failure. Returns 0 if the region has never failed to start. */
 uint64_t errors_retry_ms(const struct state *state, uint32_t service, uint32_t region);
 
-/* Whether a majority sees the region as clearly better than the active region, which means that far
- * fewer of its probes fail. A cold standby (a region scaled to zero replicas) can be judged only
- * once it runs, so it counts as better unless it has lately failed to start, or a majority already
- * sees errors there. */
+/* Whether a majority sees far fewer probes fail in this region than in the active region.
+ *
+ * A cold standby runs no replicas, so its probes can't be compared yet. It is assumed to be better,
+ * with two exceptions: it has lately failed to start, or a majority already sees many failed probes
+ * there. */
 bool errors_region_is_better(const struct state *state, uint32_t service, uint32_t region);
 
-/* Counts the regions, other than the active region, whose nodes have seen too many errors in the
- * active region since before the entry `before_index`. */
+/* Counts the regions whose nodes see too many failed probes in the active region, and have done so
+ * without a break since before the log entry `before_index`. The active region itself isn't
+ * counted. */
 uint32_t errors_votes(const struct state *state, uint32_t service, uint64_t before_index);
 
-/* Counts the regions, other than the active region, that have voted the active region down ever
- * since before the current confirm window opened. Only these votes count when state_apply checks a
- * decision to fail over (DECIDE). */
+/* Counts the regions that already voted the active region down before the current confirm window
+ * opened, and haven't seen it alive since. The active region itself isn't counted. state_apply
+ * accepts only these votes when it checks a decision to fail over (DECIDE). */
 uint32_t votes_down_since_suspect(const struct state *state, uint32_t service);
 
 /* Whether a confirm window may open because of errors: enough regions see too many errors, and the
  * service has a better region to move to. */
 bool errors_call_for_move(const struct state *state, uint32_t service);
 
-/* Whether the open confirm window depends on errors (too many failed probes). That is so if the
- * votes for "down" alone aren't enough for a move. */
+/* Whether a move at the end of the open confirm window would be caused by errors (too many failed
+ * probes). That is so if enough regions see too many errors and a better region exists, while too
+ * few regions vote "down". */
 bool errors_are_the_reason(const struct state *state, uint32_t service);
 
 /* Whether a decision to fail over, in the open confirm window, may cite this node's report as

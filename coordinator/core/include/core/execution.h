@@ -25,7 +25,8 @@ enum execution_kind {
 /* Which regions are allowed as the region `to` of an execution. It depends on the execution's
  * kind. */
 enum execution_region {
-    TO_OTHER,  /* a region to move to; the active region only if the service is half-moved */
+    /* a region other than the active one; if the service is half-moved, also the active one */
+    TO_OTHER,
     TO_ANY,    /* any region: the admin says that the service already runs there */
     TO_ACTIVE, /* the active region, where the service stays */
     TO_STANDBY /* a region in which the service isn't active */
@@ -54,9 +55,10 @@ enum execution_phase {
 enum execution_result {
     RESULT_NONE,
     RESULT_DONE,
-    RESULT_LAPSED,     /* ended before anything was sent */
-    RESULT_CANCELLED,  /* an operator or Noctua gave it up, and nothing of it remains in effect */
-    RESULT_STOPPED,    /* a step was refused or unknown; the active region didn't change */
+    RESULT_LAPSED,    /* ended before anything was sent */
+    RESULT_CANCELLED, /* an operator or Noctua gave it up, and nothing of it remains in effect */
+    /* A step was refused, or its outcome is unknown. The active region didn't change. */
+    RESULT_STOPPED,
     RESULT_HALF_MOVED, /* a part took effect; another move must complete or reverse it */
     RESULT_RELEASED,   /* all steps are done, except those that were released */
     EXECUTION_RESULT_COUNT
@@ -73,10 +75,12 @@ enum step_kind {
  * how the step may be retried and ended. The values are bits, so that step_is can test for several
  * classes at once. */
 enum step_class {
-    CLASS_ENTRY = 1, /* nothing is sent: the log entry is the change */
-    CLASS_WAIT = 2,  /* nothing is sent: the step only waits */
-    /* The target's fence refuses late requests. A read of the target shows whether the step took
-     * effect, and burning the fence ends the step for certain. */
+    /* The step sends no request. Committing its log entry makes the change. */
+    CLASS_ENTRY = 1,
+    CLASS_WAIT = 2, /* nothing is sent: the step only waits */
+    /* The target refuses a late request, because the request expects a fence that has been
+     * replaced. Reading the target shows whether the step took effect. Once the fence is burnt,
+     * none of the step's requests can take effect any more. */
     CLASS_FENCED = 4,
     CLASS_REPEATABLE = 8, /* no protection, but a late or repeated request does no harm */
     /* Nothing protects the target from a late request, so the request is sent only once. If a read
@@ -136,7 +140,7 @@ enum step_phase {
 /* Why a step was refused, as a code beside the sentence in `detail`. The advice for people is
  * chosen by this code. */
 enum step_cause {
-    STEP_CAUSE_UNRECORDED, /* always so below feature level 4 */
+    STEP_CAUSE_UNRECORDED, /* no cause was recorded, as always below feature level 4 */
     STEP_CAUSE_OTHER,
     STEP_CAUSE_NO_FENCE,
     STEP_CAUSE_WRONG_FENCE, /* the fence belongs to another service or group, or to a later epoch */
@@ -152,7 +156,8 @@ struct step {
      * TARGET_NUMBER_OF_SET, TARGET_NUMBER_OF_CAPACITY plus the index of a capacity, or
      * TARGET_NUMBER_OF_LATCH. NONE_INDEX if the step has no such target. */
     uint32_t zone;
-    uint32_t debt; /* for a step `settle`, the debt's index when the plan was made */
+    /* For a step `settle`: the index that its debt had when the plan was made. */
+    uint32_t debt;
     /* For a step `settle`, the eid (effect id) of the step that left the debt. */
     char debt_eid[EID_SIZE];
     bool continue_on_failure;
@@ -163,8 +168,8 @@ struct step {
     enum step_phase phase;
     uint32_t attempts;
     uint64_t attempt_term; /* Raft term of the last ATTEMPT entry */
-    /* The target's fence as it was read for the INTENT entry; "" if there was none, as steps
-     * `adopt` and `unmark` may find. */
+    /* The target's fence as it was read for the INTENT entry. It is "" if the target had no fence,
+     * which can happen for the steps `adopt` and `unmark`. */
     char fence_before[FENCE_SIZE];
     uint32_t state_before, state_after; /* indexes into state->blobs, or NONE_INDEX */
     /* The target's id for the change, from the last ACCEPTED entry. */
@@ -179,7 +184,9 @@ struct step {
 struct cited_report {
     uint32_t node;
     uint64_t boot, sequence;
-    bool down; /* cites the opinion "down"; otherwise only suspect_age_ms counts */
+    /* True if the report is cited as a vote for "down". If false, the report is cited only to show
+     * how long the confirm window has been open (suspect_age_ms). */
+    bool down;
     uint64_t first_index, last_index; /* as in struct report_opinion */
     bool knows_suspect;
     /* Time since the node applied the entry SUSPECT, as the node itself measured it. */
@@ -190,19 +197,22 @@ struct cited_report {
  * redirects a move, and DECIDE is the entry that decides a failover. */
 enum execution_turn {
     TURN_NONE,
-    TURN_UNDO,     /* by TURN, back to the active region */
-    TURN_REDIRECT, /* by TURN, to a third region */
-    TURN_TAKEOVER, /* by DECIDE: the active region failed before the other move had ended */
+    TURN_UNDO,     /* a TURN entry sends the service back to the active region */
+    TURN_REDIRECT, /* a TURN entry sends the service to a third region */
+    /* A DECIDE entry starts a new failover, because the active region failed while the earlier move
+     * was still open. */
+    TURN_TAKEOVER,
     EXECUTION_TURN_COUNT
 };
 
-/* How a move ended if it was cut short by Noctua or by another operation. ENDING_NONE means that it
- * ended through its own steps or by a person's command. enum execution_result doesn't tell these
- * cases apart: it only says what remains in effect. */
+/* Says whether a move was cut short by Noctua or by another operation, and how. The value is
+ * ENDING_NONE if the move ended through its own steps or by a person's command. This enum is needed
+ * besides enum execution_result, which says only which of the move's changes remain in effect. */
 enum move_ending {
     ENDING_NONE,
     ENDING_GAVE_WAY, /* another operation replaced the move */
-    /* With the following values, Noctua gave up the move's destination. */
+    /* The following values mean that Noctua gave up the move's destination. It then either ended
+     * the move, undid it, or redirected it to a third region. */
     ENDING_ENDED,
     ENDING_UNDONE,
     ENDING_REDIRECTED,
@@ -220,8 +230,10 @@ struct execution {
     uint64_t begun_index;               /* 0 if the execution has not begun */
     uint64_t start_ms, start_wall_ms, end_wall_ms;
     bool automatic;
-    bool cancelled; /* an operator's cancel ended or is ending it */
-    bool withdrawn; /* Noctua gave it up before its switch, and nothing remains in effect */
+    /* The execution was cancelled, by an operator or by Noctua. It may still be ending. */
+    bool cancelled;
+    /* Noctua itself gave up the execution before its switch, and nothing remains in effect. */
+    bool withdrawn;
     uint32_t skipped_gates;
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];
@@ -233,9 +245,12 @@ struct execution {
     struct step steps[STEP_MAX];
     uint32_t step_count;
     /* From feature level 4 on: */
-    bool has_stages; /* a move that follows the rules of core/move.h */
-    bool of_errors;  /* decided because too many probes failed, while the origin was still alive */
-    bool gave_way;   /* another move replaced it while it was moving */
+    /* True for a move that was opened at feature level 4 or later. The rules of core/move.h apply
+     * to it, and not those of old_moves.c. */
+    bool has_stages;
+    bool of_errors; /* decided because too many probes failed, while the origin was still alive */
+    /* Another move replaced this move before it had finished. */
+    bool gave_way;
     /* Whether the move has already been counted towards the limit `max_moves`. A move that undoes
      * or redirects another move may have been counted as part of that other move. */
     bool is_counted;
@@ -366,7 +381,7 @@ const struct step *execution_find_step(const struct execution *execution, enum s
 /* Whether the later steps that wait for this step may start. That is so if this step is accepted,
  * done or released, or if it failed and has continue_on_failure. */
 bool step_satisfies(const struct step *step);
-/* Whether step_satisfies holds for every step that `step` needs. */
+/* Whether all steps that `step` waits for allow it to start (see step_satisfies). */
 bool step_can_start(const struct execution *execution, uint32_t step);
 
 /* Whether the execution is a switchover that still waits for the replicas in its destination to
@@ -380,10 +395,12 @@ static inline bool execution_is_own_repair(const struct execution *execution) {
 /* Whether the execution is an automatic repair that is still changing records. Any other operation
  * may replace such a repair. */
 bool execution_is_repairing(const struct execution *execution);
-/* Whether the execution is open and makes other operations wait. Three kinds of open executions
- * make nothing wait, and the next move replaces them: an automatic repair, a switchover that still
- * waits for its replicas, and a move that has nothing left to do but to scale up or to write the
- * latch. The latch must not hold up a move, because the latch's region may be dead. */
+/* Whether the execution is open and makes other operations wait. In three cases an open execution
+ * makes nothing wait, and the next move simply replaces it:
+ *   - it is an automatic repair;
+ *   - it is a switchover that still waits for its replicas;
+ *   - it is a move whose only remaining steps scale up or write the latch.
+ * A write to the latch must not delay the next move, because the latch's region may be dead. */
 bool execution_is_moving(const struct execution *execution);
 
 /* Writes the eid (effect id) that identifies a step: "service/incarnation.epoch/index". The

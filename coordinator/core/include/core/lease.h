@@ -17,7 +17,7 @@
 struct lease_grant {
     char service[NAME_SIZE], region[NAME_SIZE];
     uint64_t epoch;
-    uint64_t length_ms; /* counted from the moment at which the node asked */
+    uint64_t length_ms; /* measured from the moment at which the node asked for the lease */
 };
 
 /* The leader's answer to a node that asked for leases. Services whose lease isn't granted are left
@@ -33,10 +33,10 @@ struct lease_answer {
 /* Returns the region that may hold the service's lease, or NONE_INDEX if no region may. */
 uint32_t lease_region(const struct state *state, uint32_t service);
 
-/* Returns the epoch that grants of the service's lease carry. That is normally the service's
- * current epoch. If the origin of an open move still gets the lease, because the cut-over hasn't
- * begun, its grants carry the previous epoch. The move's own epoch is reserved for the
- * destination. */
+/* Returns the epoch that the leader writes into grants of the service's lease. That is normally the
+ * service's current epoch. The exception is an open move whose origin still gets the lease, because
+ * the cut-over hasn't begun. The origin's grants then have the previous epoch, so that only the
+ * destination ever gets a grant with the move's epoch. */
 uint64_t lease_epoch(const struct service *service);
 
 /* Whether a move to `to` takes the service away from a region that may still hold the lease. Such a

@@ -20,9 +20,11 @@ struct outage_record {
     uint64_t ttl_ms;           /* how long DNS caches may keep the old address after the outage */
     char service[NAME_SIZE];
     char region[NAME_SIZE]; /* the region that failed */
-    char active[NAME_SIZE]; /* the region that should serve; `region` until a move switches */
-    bool of_errors;         /* the region answered, but failed too many requests */
-    bool awaits_traffic;    /* DNS doesn't send users to `active` yet */
+    /* The region that should serve the users. It is the failed region until a move switches to
+     * another. */
+    char active[NAME_SIZE];
+    bool of_errors;      /* the region answered, but failed too many requests */
+    bool awaits_traffic; /* DNS doesn't send users to `active` yet */
     /* The service was released during the outage, so the outage's real end is unknown. */
     bool was_released;
 };

@@ -8,10 +8,11 @@
 #define SERVICE_MAX 64
 #define EVENT_MAX 4096
 #define MOVE_MAX 256     /* rows of history that are kept */
-#define OVERRIDE_MAX 128 /* in force at once */
+#define OVERRIDE_MAX 128 /* vetoes, pauses and maintenances in force at once */
 #define CLIENT_MAX 256   /* clients whose last command is remembered, to detect duplicates */
 #define RUN_MAX 128      /* runs of runbooks: the open ones, and the last that have ended */
-/* How many of the RUN_MAX runs may be ended runs; below feature level 3, the limit for all runs. */
+/* The most ended runs that are kept, out of RUN_MAX. Schedules also start no run while this many
+ * open runs are at work. Below feature level 3, this is the limit for all runs together. */
 #define RUN_KEPT_MAX 32
 #define OUTAGE_MAX 512 /* outages of all services, kept for `noctuactl report` */
 /* Rows for `noctuactl report`: one for each service and day with a backup or drill. */
@@ -34,10 +35,12 @@
 
 #define NODE_MAX 9
 #define REGION_MAX 16
-/* The verdict "down" needs nodes in this many regions: two regions can't outvote each other. */
+/* A region can be voted down only if at least this many regions have nodes. With two regions, the
+ * other region alone would never be a majority. */
 #define VERDICT_REGIONS_MIN 3
 #define CHECK_MAX 32 /* per service */
-/* DNS zones per service. A service's targets are numbered, and its zones come first, from 0. */
+/* DNS zones per service. Each target of a service has a number. The zones are numbered from 0, and
+ * the other targets follow, as defined below. */
 #define ZONE_MAX 4
 #define TARGET_NUMBER_OF_SET ZONE_MAX /* the target number of a service's replica set */
 #define TARGET_NUMBER_OF_CAPACITY                                                                  \
@@ -54,15 +57,17 @@
 /* DNS record sets per service and zone; they must fit in one Route 53 change batch. */
 #define ZONE_SET_MAX 32
 #define STATUS_RANGE_MAX 4
-#define STEP_MAX 64         /* per plan */
-#define DEBT_MAX 8          /* per service */
-#define REPAIR_MAX 3        /* automatic repairs of a service in an hour */
-#define RECENT_MOVE_MAX 16  /* moves that a service remembers for max_moves */
-#define BLOB_LEVEL_1_MAX 64 /* at feature level 1, only this many blobs are used */
+#define STEP_MAX 64        /* per plan */
+#define DEBT_MAX 8         /* per service */
+#define REPAIR_MAX 3       /* automatic repairs of a service in an hour */
+#define RECENT_MOVE_MAX 16 /* moves that a service remembers for max_moves */
+/* Below feature level 2, only this many of the BLOB_MAX stored states of targets may be used. */
+#define BLOB_LEVEL_1_MAX 64
 #define BLOB_SIZE 16384
-#define COPIES_MAX 100000   /* replicas, tasks or machines of one capacity */
-#define CHECK_RUN_MAX 20    /* the highest value of a check's `fall` and `rise` */
-#define MONGO_MEMBER_MAX 16 /* members of a set in reports and evidence; voters come first */
+#define COPIES_MAX 100000 /* replicas, tasks or machines of one capacity */
+#define CHECK_RUN_MAX 20  /* the highest value of a check's `fall` and `rise` */
+/* The most members of a replica set that a report or a decision lists. Voters are listed first. */
+#define MONGO_MEMBER_MAX 16
 
 #define NAME_SIZE 64 /* name of a node, region, service, check or step, including the NUL */
 #define ACTOR_SIZE 128
@@ -91,30 +96,34 @@
 #define SPEC_TEXT_MAX (256 * 1024)
 #define SPEC_REVISION_MAX 8 /* revisions that are kept, including the current one */
 
-/* How far one adoption may raise a service's epoch to get above the fences that it finds. */
+/* An adoption chooses an epoch above those of the fences that it finds at the targets. It may raise
+ * the service's epoch by at most this much. */
 #define ADOPT_EPOCHS_MAX UINT64_C(1000000)
 #define LEASE_MAX_MS 600000
-#define TIME_MAX_MS (UINT64_C(1) << 53) /* exact in JSON; the year 287396 */
+/* The highest time value. JSON numbers are exact up to 2^53, which as a date is the year 287396. */
+#define TIME_MAX_MS (UINT64_C(1) << 53)
 /* An automatic move must begin (commit its first INTENT) within this time after the TICK entry that
  * its decision cites. */
 #define BEGIN_WITHIN_MS 10000
-/* Below feature level 4, the TICK entry that a decision to fail over cites may be at most this
- * old. */
+/* Below feature level 4, the leader decides a failover only if the last TICK entry, which the
+ * decision cites, is at most this old. */
 #define TICK_IN_WINDOW_MS 7000
 
 /* The longest `interval` of a critical check, unless the service's mode is `observe`. There is a
  * limit because the interval determines how old the evidence for a move can be. */
 #define CRITICAL_INTERVAL_MAX_MS 30000 /* from feature level 4 on */
 /* The longest `interval` of a critical check below feature level 4. For the check of a replica set,
- * this limit applies at every level, and the timeout must be shorter than the interval. The reason
- * is that a move may have to wait out one such timeout for a hanging member before it begins. */
+ * this limit applies at every level, and the check's timeout must be shorter than its interval.
+ * That keeps the timeout short: if a member hangs, a move may have to wait for one such timeout
+ * before it begins. */
 #define QUICK_INTERVAL_MAX_MS 5000
 
 /* Limits for a check's `errors`. */
 #define ERRORS_WINDOW_MAX_MS 600000
 #define ERRORS_PROBES_MIN 10 /* the time window of `errors` must span at least this many probes */
-/* At least this many probes must fail before a check's `errors` limit is reached. One unbroken
- * outage is counted as fewer failures than this, so it can't reach the limit by itself. */
+/* A check's `errors` limit is never reached with fewer failed probes than this. The longest series
+ * of consecutive failures is counted as at most ERRORS_FAILURES_MIN - 1 failures. So a single
+ * outage, however long, can't reach the limit by itself. */
 #define ERRORS_FAILURES_MIN 4
 
 #define NONE_INDEX 0xffffffffu /* an index that refers to no region, service, node or blob */

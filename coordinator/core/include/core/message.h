@@ -36,8 +36,8 @@ bool message_has_move(const struct state *state, uint32_t service);
  * MESSAGE_NONE. */
 uint32_t message_told(const struct state *state, uint32_t service, const char *receiver);
 
-/* Messages are timed by the leader's wall clock, because committed time stands still while nothing
- * needs it. */
+/* The times that decide when a message is due. They use the leader's wall clock and not committed
+ * time, because the leader advances committed time only when some rule is waiting for it. */
 struct message_times {
     uint64_t wall_ms;  /* now */
     uint64_t every_ms; /* time between two `progress` messages; with 0, none is sent */

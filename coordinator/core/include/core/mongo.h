@@ -16,7 +16,8 @@
 /* How often a node that isn't the leader makes the test write (`write_check` in the spec). */
 #define MONGO_CANARY_MS 10000
 #define MONGO_RATE_UNKNOWN UINT32_MAX
-#define MONGO_W_BY_TAGS UINT32_MAX /* a write concern that names a mode of getLastErrorModes */
+/* In `default_w`: the write concern is a custom mode from getLastErrorModes, and not a number. */
+#define MONGO_W_BY_TAGS UINT32_MAX
 
 /* A member's state as the server itself reports it (`myState` in replSetGetStatus). */
 enum mongo_state {
@@ -66,18 +67,23 @@ struct mongo_member {
     uint32_t delay_s;
     bool kept_out; /* lost its vote in a forced reconfiguration, and waits to be readmitted */
     /* The following fields come from querying the members. */
-    bool answers;  /* answered the last query in time */
-    bool writable; /* says itself that it is the writable primary, which `state` doesn't prove */
+    bool answers; /* answered the last query in time */
+    /* The member itself says that it is the writable primary. The state PRIMARY isn't enough,
+     * because a new primary may not accept writes at first. */
+    bool writable;
     enum mongo_state state; /* as it reports itself; UNKNOWN while it doesn't answer */
     uint32_t age_ms;        /* since the last answered query was sent, or MONGO_AGE_NEVER */
     uint64_t term;          /* MongoDB's election term, as this member knows it */
     /* The last oplog entry that the member has applied, as told by the member itself or else by
      * another member. */
     struct mongo_optime optime;
-    /* The age of `optime`: the time since the member was asked for it, or since the other member
-     * that told it heard it. MONGO_AGE_NEVER if it is unknown. */
+    /* The age of `optime`, or MONGO_AGE_NEVER if it is unknown. If this member reported `optime`
+     * itself, the age is measured from the query. If another member reported it, the age is
+     * measured from when that other member learned it. */
     uint32_t optime_age_ms;
-    uint64_t config_version, config_term; /* of the member's config; 0 if unknown or forced */
+    /* The version and election term of the member's config. 0 means unknown, and a forced config
+     * also has the term 0. */
+    uint64_t config_version, config_term;
     uint32_t sync_source;             /* `_id` of its sync source; NONE_INDEX if none or unknown */
     uint32_t version;                 /* major * 100 + minor; 0 if unknown */
     char trouble[MONGO_TROUBLE_SIZE]; /* why the last query failed, such as "timeout"; else "" */
@@ -113,7 +119,9 @@ struct mongo_facts {
     uint32_t member_count; /* entries in `members`, which has the voters first, sorted by `_id` */
     uint32_t member_total; /* members in the config; 0 if no config was read yet */
     char set_name[NAME_SIZE];
-    uint64_t config_version, config_term; /* of the newest config; term 0 if forced, or on 3.6 */
+    /* The version and election term of the newest config. The term is 0 for a forced config, and on
+     * MongoDB 3.6. */
+    uint64_t config_version, config_term;
     /* A majority of the voters was seen with this config, in any MongoDB election term. */
     bool config_committed;
     uint32_t election_timeout_ms, heartbeat_ms;
@@ -142,15 +150,17 @@ struct mongo_facts {
 /* A view of a replica set: the facts that all nodes have reported about the set, merged at one
  * moment. Decisions about the set are based on a view. */
 struct mongo_view {
-    struct mongo_facts facts; /* for each member, the facts of the node that asked it last */
+    /* Each member's facts come from the node that queried that member most recently. */
+    struct mongo_facts facts;
     /* Index of the writable primary according to recent answers, or NONE_INDEX. */
     uint32_t primary;
     /* The newest position in the oplog that a primary is known to have reached. */
     struct mongo_optime head;
     /* Time since a primary was queried and showed `head`, or MONGO_AGE_NEVER. */
     uint32_t head_age_ms;
-    /* The group's feature level when this view was made, or 0 if that was below 3. The view is
-     * always judged by the rules of this level, even after the group's level has risen. */
+    /* The group's feature level when this view was made, or 0 if that was below 3. Decisions based
+     * on this view always follow the rules of this level, even if the group's level has risen
+     * since. */
     uint32_t feature_level;
     /* The following two fields hold what a person has declared about the set. They are empty in
      * automatic operations. */
@@ -162,17 +172,18 @@ struct mongo_view {
  * version (as seen on 3.6 and 4.4). This constant is above the largest such jump. */
 #define MONGO_FORCE_JUMP UINT64_C(110000)
 
-/* From MongoDB 4.4 on, configs are ordered by the election term of the primary that wrote them, and
- * then by their version. */
+/* The first MongoDB version (4.4, as major * 100 + minor) whose configs have an election term. To
+ * find the newer of two configs, these servers compare the terms first, and then the configs'
+ * versions. */
 #define MONGO_TERM_FIRST_VERSION 404
 
 /* A member that a forced config left out, with what is needed to put it back. */
 struct left_out {
-    /* The first MongoDB election term that the set can have had without this member. It is 0 in the
-     * log entry INTENT. */
+    /* The lowest MongoDB election term in which the surviving members can have elected a primary
+     * without this member. state_apply computes it, so it is 0 in the log entry INTENT. */
     uint64_t term;
     /* The newest MongoDB election term that had been seen on any member when this member was left
-     * out. It is 0 in the log entry INTENT. */
+     * out. state_apply computes it, so it is 0 in the log entry INTENT. */
     uint64_t known_term;
     char host[MONGO_HOST_SIZE];
     uint32_t size_bytes;
@@ -183,7 +194,7 @@ struct left_out {
 enum mongo_case {
     MONGO_CASE_NONE,     /* the service has no replica set */
     MONGO_CASE_THERE,    /* its writable primary is in that region already */
-    MONGO_CASE_HANDOVER, /* a healthy primary in another region hands over */
+    MONGO_CASE_HANDOVER, /* a healthy primary in another region must step down first */
     MONGO_CASE_ELECTION, /* there is no primary, but a majority of the voters can elect one */
     MONGO_CASE_FORCED,   /* the majority is lost: only a forced reconfiguration makes a primary */
     MONGO_CASE_NOBODY,   /* no member of that region could be promoted */
@@ -238,11 +249,12 @@ int mongo_optime_compare(const struct mongo_optime *a, const struct mongo_optime
  * tell only whole seconds, and for them the result is the largest lag that is possible. */
 uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime *optime);
 
-/* While the primary hands over to another member, Noctua freezes members so that they don't stand
- * for election. Returns for how many seconds it does so. This is also the largest lag that the new
- * primary can make up. The freeze ends before the set would call an election by itself. The reason
- * is that Noctua's leader may die before it unfreezes the members, and that its requests may arrive
- * late. */
+/* Returns for how many seconds Noctua freezes the other members while the primary hands over to a
+ * chosen member. A frozen member doesn't stand for election. The chosen member must catch up within
+ * this time, so the result is also the largest lag that a handover allows.
+ *
+ * The freeze ends before the set would call an election by itself. Noctua can't rely on ending the
+ * freeze with a request, because its leader may die first, and a request may arrive late. */
 uint32_t mongo_hold_s(const struct mongo_facts *facts);
 
 /* The writes that are lost if a given member becomes primary, and never gets the oplog entries
@@ -250,9 +262,13 @@ uint32_t mongo_hold_s(const struct mongo_facts *facts);
  * elects the member, none of these writes was acknowledged by a majority. UINT64_MAX means
  * unknown. */
 struct mongo_loss {
-    uint64_t lag_ms; /* the member's lag behind the head; writes after the head are unknown */
-    uint64_t age_ms; /* how old the knowledge of the head is */
-    uint64_t writes; /* an estimate, from the rate at which the last primary took writes */
+    /* How far the member is behind the newest known position of the oplog. The old primary may have
+     * made later writes that no node has seen. */
+    uint64_t lag_ms;
+    /* The age of that measurement: of the two positions compared, the one read longer ago. */
+    uint64_t age_ms;
+    /* The number of lost writes, estimated from the last primary's write rate. */
+    uint64_t writes;
 };
 
 /* Estimates the writes that are lost if `member` becomes primary. `member` is an index into

@@ -11,10 +11,12 @@
 /* The assumptions under which votes are counted. If all fields are zero, nothing is assumed, and
  * the replica set is counted as it was seen. Bitmasks are by index in the facts' `members`. */
 struct mongo_premise {
-    bool all_are_well;   /* ignore what was seen, and count by the config alone */
-    uint32_t lost;       /* assume that these members stay in the config but don't answer */
-    uint32_t left_out;   /* a forced config drops these members */
-    bool ignores_delays; /* assume that delayed members acknowledge in time (below level 3) */
+    bool all_are_well; /* ignore what was seen, and count by the config alone */
+    uint32_t lost;     /* assume that these members stay in the config but don't answer */
+    uint32_t left_out; /* a forced config drops these members */
+    /* Assume that delayed members acknowledge writes in time, as the rules below feature level 3
+     * did. */
+    bool ignores_delays;
 };
 
 struct mongo_count {
@@ -22,7 +24,9 @@ struct mongo_count {
     uint32_t voters_alive;           /* voters that answer, and are in a state in which they vote */
     uint32_t data_voters, data_need; /* voters with data, and how many a majority write needs */
     uint32_t data_alive;             /* data voters that acknowledge a write in time */
-    uint32_t copies; /* members that acknowledge in time, voters or not: what `w: NUMBER` counts */
+    /* The members, with or without a vote, that acknowledge a write in time. A numeric write
+     * concern such as `w: 2` is met by any of these members. */
+    uint32_t copies;
 };
 
 struct mongo_count mongo_count(const struct mongo_facts *facts, struct mongo_premise premise);
@@ -39,8 +43,9 @@ uint32_t mongo_write_majority(uint32_t voters, uint32_t data_voters);
  * that name no write concern, when no cluster-wide concern is set. */
 bool mongo_implies_majority(const struct mongo_count *count);
 
-/* Whether a surviving member has a vote in a forced config. A voter that can't acknowledge writes
- * in time loses its vote, because among few survivors every majority write would wait for it. */
+/* Whether a surviving member keeps its vote in a forced config. A delayed member, or one in its
+ * initial sync, loses its vote. Such a member acknowledges writes late, and with only a few voters
+ * left, every majority write would have to wait for it. */
 bool mongo_survivor_votes(const struct mongo_member *member, struct mongo_premise premise);
 
 /* Whether the config lets the member become primary. */

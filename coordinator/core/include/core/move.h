@@ -20,21 +20,23 @@ enum move_stage move_stage_of(enum step_kind kind);
 enum move_hold {
     HOLD_NONE,
     HOLD_PREPARING, /* the origin is alive, and the destination's replicas aren't ready */
-    /* Many probes fail in the destination, and it isn't clearly better than the origin. */
+    /* Many probes fail in the destination, and the origin's probes don't fail much more often. */
     HOLD_SICK,
     HOLD_RETURNED, /* the destination was down, and has been back for less than `confirm` */
     HOLD_DOWN      /* the destination is failing or dead */
 };
 
-/* Returns why a step of this kind must wait, given the standings (recent health) of the move's
- * origin and destination, or HOLD_NONE if the step may go ahead. The protocol calls this "the
- * question". */
+/* Returns why a step of this kind must wait, or HOLD_NONE if the step may go ahead. The answer
+ * depends on the standings of the move's origin and destination. docs/internals/protocol.md calls
+ * this test "the question". */
 enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind);
 
-/* Whether DNS records that point to `region` must be left unchanged for now. That is so if the
- * move's destination is down and `region` isn't known to be dead. move_hold_of considers only the
- * region to which Noctua itself has sent the users. The records may point elsewhere, so the leader
- * also calls this function for the region that it finds in them. */
+/* Whether the open move must not yet change DNS records that point to `region`. That is so if the
+ * move's destination is down, unless `region` is known to be dead too.
+ *
+ * move_hold_of makes a similar test, but only for the region to which Noctua last sent the users.
+ * The records may really point to another region. So after reading the records, the leader calls
+ * this function with the region that they point to. */
 bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region);
 
 /* How Noctua gets out of an open move whose destination can't take the service, instead of waiting.
@@ -61,20 +63,21 @@ uint32_t move_list_turns(const struct state *state, uint32_t service, uint32_t r
  * missing. If there is no such region, it is the first region of the list. Returns NONE_INDEX if
  * the list is empty. */
 uint32_t move_turn_destination(const struct state *state, uint32_t service);
-/* Returns the first gate that forbids a turn (an undo or redirection of the open move) to the
- * region, or GATE_COUNT if all gates pass. GATE_MODE is tested last, so that result means that only
- * a person's approval is missing. The gates of a replica set aren't tested here, because they need
- * the nodes' reports about the set. */
+/* Returns the first gate that forbids undoing or redirecting the open move to this region, or
+ * GATE_COUNT if all gates pass. GATE_MODE is tested last. So if GATE_MODE is returned, all other
+ * gates pass, and only a person's approval is missing. The gates of a replica set aren't tested
+ * here, because they need the nodes' reports about the set. */
 enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t region);
 
 /* Whether the open operation keeps a new failover from starting. `automatic` says whether Noctua
  * would decide that failover, or a person would order it. */
 bool move_holds_failover(const struct service *service, bool automatic);
-/* Whether the service is half-moved in a way that only a person may put right. */
+/* Whether the service is half-moved, and no automatic failover may resolve that, so that a person
+ * must order the next move. */
 bool move_needs_person(const struct service *service);
 
-/* The region to which Noctua has last sent the users. It differs from the active region while the
- * records of a move wait. */
+/* Returns the region to which Noctua has last sent the users. That is the active region, except
+ * when a move has switched the active region but hasn't changed the DNS records yet. */
 uint32_t move_users_region(const struct service *service);
 
 /* Returns the origin of a new move to the region `to`, which is normally the active region. If `to`

@@ -6,8 +6,8 @@
 
 #include "core/state.h"
 
-/* A probe starts one interval after the previous probe started, plus or minus the interval divided
- * by this number. */
+/* The time between the starts of two probes varies at random by up to interval /
+ * PACE_JITTER_DIVISOR in either direction. */
 #define PACE_JITTER_DIVISOR 10
 
 /* Returns the longest time from the start of a probe until the next `count` probes have ended. */

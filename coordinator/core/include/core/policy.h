@@ -36,9 +36,12 @@ enum source_silence {
 /* Problems with the checks of one region, about which `noctuactl ready` warns. From feature level 3
  * on. Checks are identified by their index in the service. */
 struct report_checks {
-    uint8_t silences[CHECK_MAX]; /* enum source_silence; a later version may have more */
-    /* The next three fields describe the TLS certificate of these checks that expires first. They
-     * are set only if it expires within CHECK_CERTIFICATE_WARNING_MS. */
+    /* For each check, why the node ignores it (enum source_silence). A node of a later version may
+     * send values that this version doesn't know. */
+    uint8_t silences[CHECK_MAX];
+    /* The next three fields describe one TLS certificate: of all certificates that these checks
+     * use, the one that expires first. They are set only if it expires within
+     * CHECK_CERTIFICATE_WARNING_MS. */
     uint64_t certificate_end_wall_ms; /* 0 if there is no such certificate */
     uint32_t certificate_check;
     /* True if the expiring certificate is the check's client certificate (`cert`), and not a
@@ -50,18 +53,20 @@ struct report_checks {
 
 struct report_opinion {
     enum opinion_value value;
-    /* These date the evidence for the opinion "down", which rests on `fall` failed probes in a row.
-     * first_index is the log index that the node had applied when the first of these probes
-     * started, and last_index is the same for the last probe. From feature level 4 on, last_index
-     * follows the node's current applied index for as long as the last failure still counts as
-     * evidence (probe/opinions.c). */
+    /* These two log indexes show how recent the evidence for the opinion "down" is. The evidence is
+     * a series of failed probes, as many as the check's `fall`. first_index is the index that the
+     * node had applied when the first of these probes started. last_index is the same for the last
+     * probe.
+     *
+     * From feature level 4 on, the last failure stays valid evidence until the next result is
+     * overdue. Until then, last_index is the node's current applied index (probe/opinions.c). */
     uint64_t first_index, last_index;
-    uint32_t failing_ms; /* how long the worst check has failed */
+    uint32_t failing_ms; /* how long the check `worst_check` has been failing */
     char worst_check[NAME_SIZE];
-    char worst_code[24]; /* a code from the table of results in probe/ */
+    char worst_code[24]; /* why that check failed, as a short word from probe_result_text */
     /* From feature level 3 on: */
     enum opinion_errors errors;
-    bool is_better; /* clearly better than the active region (core/errors.h) */
+    bool is_better; /* far fewer probes fail here than in the active region (core/errors.h) */
     /* The index of the check at which errors_percent was measured, or CHECK_MAX for the replica
      * set's check. */
     uint32_t errors_check;
@@ -75,7 +80,7 @@ struct report_window {      /* A service's open confirm window, as this node kno
     uint64_t age_ms;        /* time since the node applied that entry, by CLOCK_BOOTTIME */
 };
 
-/* A program of a runbook that this node was to start. */
+/* The status of a runbook's program that this node was chosen to start. */
 struct report_program {
     uint64_t run;
     uint32_t step, retry;
@@ -92,9 +97,13 @@ struct report_program {
  * is open. A report itself is never committed. */
 struct report {
     uint64_t node_id, boot, sequence;
-    uint64_t applied_index, spec_index; /* indexes of services and regions refer to this spec */
+    /* The node's last applied log index, and the revision of its spec. The report's indexes of
+     * services and regions refer to that revision. */
+    uint64_t applied_index, spec_index;
     uint64_t wall_ms;
-    uint64_t digest_index; /* `digest` is of the state right after this entry; 0 if none yet */
+    /* `digest` is a hash of the node's state just after it applied the entry with this log index.
+     * The index is 0 if there is no digest yet. */
+    uint64_t digest_index;
     uint8_t digest[32];
     uint32_t feature_level; /* the highest level that the node supports */
     char region[NAME_SIZE];
@@ -102,9 +111,11 @@ struct report {
     char version[24];
     uint32_t control_reachable, control_total;
     uint32_t certificate_days;
-    char unread_secret[32];  /* the configuration key whose secret the node can't read, or "" */
-    uint64_t lease_ask;      /* number of the request for leases, rising within a boot; 0 if none */
-    uint64_t lease_services; /* bitmask of the services whose leases the node asks for */
+    char unread_secret[32]; /* the configuration key whose secret the node can't read, or "" */
+    /* The number of the node's request for leases, or 0 if it asks for none. The numbers rise for
+     * as long as the daemon runs. */
+    uint64_t lease_ask;
+    uint64_t lease_services;     /* bitmask of the services whose leases the node asks for */
     uint64_t unwritable_latches; /* bitmask of the services whose latch the node couldn't write */
     struct report_program programs[REPORT_PROGRAM_MAX];
     uint32_t program_count;
@@ -120,10 +131,9 @@ struct report {
     uint32_t lost_link_count;
     struct reach_entry routes[REPORT_REACH_MAX];
     uint32_t route_count;
-    /* A node tests its own network by connecting to the hosts in its setting `control`. If it
-     * reaches too few of them, it abstains (votes "unknown"). This is a bitmask of the regions that
-     * hold so many of those hosts that the region's death would make the node abstain. From feature
-     * level 3 on. */
+    /* A bitmask of the regions whose death would make this node abstain (vote "unknown"). A node
+     * abstains when it reaches too few of its control hosts. So a region's bit is set if too many
+     * of those hosts are in that region. From feature level 3 on. */
     uint32_t abstains_without;
     uint32_t service_count, region_count; /* how much of the following arrays is used */
     struct report_window windows[SERVICE_MAX];
@@ -149,16 +159,18 @@ struct policy_input {
      * this Raft term. */
     const struct report *reports[NODE_MAX];
     uint64_t received_ms[NODE_MAX]; /* now_ms when the report came in */
-    /* now_ms when this leader applied the barrier entry that begins its Raft term. */
+    /* The value of now_ms when this leader applied the first entry of its Raft term (the
+     * barrier). */
     uint64_t term_start_ms;
     uint64_t tick_proposed_ms; /* now_ms when the last applied TICK was proposed, or 0 */
     uint64_t tick_index;       /* the log index of that TICK */
     /* For each service, the newest epoch that this leader has read in a fence at the service's
      * targets, or 0 if it has read no fence. */
     uint64_t fence_epochs[SERVICE_MAX];
-    /* For each service and region, a bitmask of the DNS zones that have wrong records, all of which
-     * point to that region instead of the active region. Only what this leader has read since the
-     * service's last operation counts. */
+    /* For each service and region, a bitmask of the DNS zones whose records wrongly point to that
+     * region instead of the active region. A zone's bit is set only if all its wrong records point
+     * to that one region. The masks use only what this leader has read since the service's last
+     * operation. */
     uint8_t stray_zones[SERVICE_MAX][REGION_MAX];
     /* A bitmask of the nodes that the gates treat as silent, as if their committed opinions had
      * expired. It is 0, except when the module `explain` works out in advance what would happen
@@ -180,7 +192,8 @@ struct policy_output {
 void policy_next(const struct state *state, const struct policy_input *input,
                  struct policy_output *out);
 
-/* Counts the regions that agree on one statement about a region. */
+/* How many regions agree with a statement about one region (the "judged" region), such as "it is
+ * down". */
 struct vote_tally {
     uint32_t regions; /* regions that have configured nodes */
     uint32_t others;  /* regions that agree, not counting the judged region */
@@ -234,9 +247,9 @@ enum gate policy_choose_turn(const struct state *state, const struct policy_inpu
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]);
 
-/* Whether the service's targets hold fences of epochs that the group doesn't know, which means that
- * its nodes run on older copies of their disks. The targets refuse every request until the service
- * is adopted again. */
+/* Whether a target of the service has a fence with a newer epoch than the committed state has. That
+ * means that the nodes were restored from old copies of their disks, and have forgotten later
+ * operations. The targets then refuse every request until the service is adopted again. */
 bool policy_lacks_history(const struct state *state, const struct policy_input *input,
                           uint32_t service);
 
@@ -250,8 +263,8 @@ uint64_t policy_flapping_end_ms(const struct state *state, uint32_t service);
 void policy_merge_set_view(const struct state *state, const struct policy_input *input,
                            uint32_t service, struct mongo_view *ret);
 
-/* Makes a view of a replica set, normally merged from all nodes' reports, from the facts of a
- * single node. A member whose last answer is older than fresh_ms counts as not answering. */
+/* Makes a view of a replica set from the facts of a single node, without merging other nodes'
+ * reports. A member whose last answer is older than fresh_ms is treated as not answering. */
 void mongo_view_of(const struct mongo_facts *facts, uint64_t fresh_ms, struct mongo_view *ret);
 
 /* Works out from a view (the merged facts about a replica set) what it takes to get a primary in
@@ -271,8 +284,8 @@ bool mongo_writes_alone(const struct spec_mongo *mongo, const struct mongo_view 
 bool mongo_is_old_side(const struct service *service, const struct mongo_view *view);
 
 /* Returns a sentence that says why the member view->readmit can't be readmitted now, or NULL if it
- * can. A readmission gives the vote back to a member that is in the config. A member that a forced
- * config left out is first added to the config without a vote. */
+ * can. A member that a forced config left out needs two readmissions. The first adds the member to
+ * the config without a vote, and the second gives it its vote back. */
 const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
                                   const struct mongo_view *view);
 

@@ -32,8 +32,8 @@ static inline bool reach_kind_is_of_target(enum reach_kind kind) {
 
 #define REACH_OF_KIND_MAX 8 /* the most entries of one reach_kind in a report */
 #define REPORT_REACH_MAX (REACH_KIND_COUNT * REACH_OF_KIND_MAX)
-/* If more than REACH_OF_KIND_MAX systems of one kind fail, an entry with this id stands for all the
- * rest. */
+/* A report lists only a limited number of failing systems of one kind (REACH_OF_KIND_MAX). If more
+ * fail, a single entry with this id represents all the rest. */
 #define REACH_ID_OTHERS 0
 #define REACH_NAME_SIZE 128
 

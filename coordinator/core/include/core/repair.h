@@ -14,8 +14,8 @@
 enum core_error repair_refusal(const struct state *state, uint32_t service, uint32_t region,
                                const char **ret_why);
 
-/* Returns the committed time from which the limit of REPAIR_MAX repairs in an hour allows the next
- * repair. */
+/* Returns the earliest committed time at which the next repair may begin without exceeding
+ * REPAIR_MAX repairs in an hour. */
 uint64_t repair_limit_end_ms(const struct service *service);
 
 #endif

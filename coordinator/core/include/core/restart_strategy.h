@@ -9,7 +9,8 @@
 /* How a platform replaces replicas in a restart. All zero means that nothing forbids a restart. */
 struct restart_strategy {
     const char *obstacle; /* static text that says why some replicas wouldn't restart, or NULL */
-    /* If there are at most this many replicas, a restart stops all of them at the same time. */
+    /* The platform restarts up to this many replicas at the same time. If there are no more
+     * replicas than that, a restart stops all of them at once. */
     uint32_t at_once;
 };
 

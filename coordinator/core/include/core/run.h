@@ -18,7 +18,7 @@ enum run_step_phase {
     RUN_STEP_DONE,
     RUN_STEP_FAILED,
     RUN_STEP_SKIPPED,
-    RUN_STEP_LAPSED,  /* nobody answered in time */
+    RUN_STEP_LAPSED,  /* no person answered the step's question in time */
     RUN_STEP_UNKNOWN, /* nobody knows how the program ended; only a person may start it again */
     RUN_STEP_PHASE_COUNT
 };
@@ -26,7 +26,9 @@ enum run_step_phase {
 enum run_phase {
     RUN_NONE, /* not started */
     RUN_OPEN,
-    RUN_ASKS, /* a step has failed, or the service has moved: a person decides how it goes on */
+    /* A person must decide how the run goes on, because a step has failed or the service has
+     * moved. */
+    RUN_ASKS,
     RUN_DONE,
     RUN_STOPPED,
     RUN_ABORTED,
@@ -36,9 +38,9 @@ enum run_phase {
 enum run_choice { CHOICE_APPROVE, CHOICE_RETRY, CHOICE_SKIP, CHOICE_ABORT, RUN_CHOICE_COUNT };
 
 #define RUN_ANSWER_WITHIN_MS (UINT64_C(24) * 3600 * 1000)
-/* If a run's step could have started this long ago and still hasn't, it is too late to start it,
- * because people no longer expect it. That happens when the group was down, or was restored from
- * old copies of its disks. */
+/* If a run's step has been ready for this long and hasn't started, it is too late to start the
+ * step, because people no longer expect it. Such a delay happens when the group was down, or was
+ * restored from old copies of its disks. */
 #define RUN_START_WITHIN_MS (UINT64_C(3600) * 1000)
 /* After a program's timeout, its node has this long to report that the program has ended. */
 #define RUN_SILENT_MS 60000
@@ -50,8 +52,9 @@ struct run_step {
     /* For a step that runs a program: the node, and the boot number of its daemon. Only that daemon
      * process may start the program. */
     uint64_t node_id, boot;
-    uint32_t retries; /* each retry counts as a separate program */
-    uint64_t epoch;   /* FAILOVER, SWITCHOVER: the epoch of the step's move */
+    /* How often the step was retried. The program of each retry is tracked separately. */
+    uint32_t retries;
+    uint64_t epoch; /* FAILOVER, SWITCHOVER: the epoch of the step's move */
     uint64_t started_wall_ms, ended_wall_ms;
     char detail[REASON_SIZE]; /* who approved it, or why it failed */
     /* The next two fields are for a step that runs a program, from feature level 3 on. */
@@ -66,11 +69,13 @@ struct run_input {
     char value[RUN_INPUT_SIZE];
 };
 
-/* The last message that a receiver has got about a move, or about a run's incident
- * (core/message.h). Both services and runs hold such records. */
+/* The last message that one receiver has got about a move, or about an incident of a run
+ * (core/message.h). A service has these records for its move, and a run has them for its
+ * incident. */
 struct told {
     char receiver[NAME_SIZE];
-    uint64_t epoch; /* of the move; in a run, the id of the incident */
+    /* The move's epoch. In a run's record, the id of the incident (struct run_incident) instead. */
+    uint64_t epoch;
     uint32_t number;
 };
 
@@ -82,7 +87,8 @@ struct run {
     uint32_t step;          /* the current step, while the run is open */
     uint64_t asked_wall_ms; /* since when the run waits for a person; 0 if it doesn't */
     uint64_t begun_wall_ms, ended_wall_ms;
-    uint64_t ready_wall_ms; /* since when its current step may start */
+    /* The time at which the current step became ready to start. */
+    uint64_t ready_wall_ms;
     char actor[ACTOR_SIZE]; /* a person, "schedule", "before_switch" or "after" */
     char owner[NAME_SIZE];  /* the run may move only this owner's services; "" for any */
     char reason[REASON_SIZE];
@@ -101,28 +107,33 @@ struct run {
     /* The next three fields are 0 unless this run carries out a move's step `before_switch`. */
     /* the epoch of that move */
     uint64_t epoch;
-    uint64_t timeout_ms, timed_wall_ms; /* the run's time limit, and when it began to count */
+    /* The run's time limit, and the time from which the limit is measured. */
+    uint64_t timeout_ms, timed_wall_ms;
     /* From feature level 4 on: */
-    uint64_t paused_wall_ms; /* since when a pause holds the run between two steps, or 0 */
-    /* The move that started this run undoes another move, so the run asks a person if a step
-     * fails. */
+    /* The time since which the run has waited between two steps because of a pause, or 0. */
+    uint64_t paused_wall_ms;
+    /* True if the move that started this run undoes another move. If a step of such a run fails, a
+     * person is asked what to do. */
     bool of_undo;
 };
 
 /* The history of one runbook of the spec, which outlasts its runs. */
 struct runbook_record {
     uint64_t slot_ms; /* the last slot (scheduled time) that was handled, or 0 */
-    /* The slot (scheduled time) since which the schedule has been followed. */
+    /* The slot (scheduled time) at which the schedule took effect. It is set again after the clocks
+     * have jumped. */
     uint64_t since_ms;
     uint64_t good_wall_ms; /* when a run last succeeded; 0 if none has */
     uint32_t good, bad;    /* how many runs succeeded, and how many ended otherwise */
     /* From feature level 3 on: */
-    uint64_t begun_ms; /* the last slot that began a run, or 0 */
-    /* Time of a move's switch if this runbook (with the key `after`) is still to run for that move;
-     * else 0. */
+    /* The last slot (scheduled time) at which a run began, or 0. */
+    uint64_t begun_ms;
+    /* For a runbook with the key `after`, which runs after a move: the time at which a move
+     * switched the active region, while the run for that move has yet to start. Otherwise 0. */
     uint64_t moved_wall_ms;
-    uint64_t missed_ms; /* the last missed slot; 0 if a run has begun since */
-    uint32_t missed;    /* how many slots were missed in total */
+    /* The last slot (scheduled time) whose run was missed; 0 if a run has begun since. */
+    uint64_t missed_ms;
+    uint32_t missed; /* how many slots were missed in total */
 };
 
 /* A runbook with `moves: hold` keeps moves from beginning while it runs. Returns the latest time
@@ -151,10 +162,12 @@ const char *run_phase_text(enum run_phase phase);
 /* Whether a stopped run was ended by a move, a release or a new spec, and not by a failure. */
 bool run_gave_way(const struct run *run);
 
-/* The `detail` of a step that runs a program holds two fields in one text: Noctua's own words about
- * the program, and the last line of the program's output, which may hold a secret. Only these two
- * functions know the stored format. Whatever the own words are, the length that
- * run_detail_own_length returns covers none of the output. */
+/* The `detail` of a step that runs a program has two parts: Noctua's own words about the program,
+ * and then the last line of the program's output. The output may contain a secret, so some callers
+ * show only the first part. Only these two functions know how the parts are joined.
+ *
+ * run_detail_write joins the parts. run_detail_own_length returns how many bytes at the start of
+ * `detail` are safe to show. Those bytes never include output, whatever `own_words` contained. */
 void run_detail_write(char detail[REASON_SIZE], const char *own_words, const char *output);
 int run_detail_own_length(const char *detail);
 

@@ -28,10 +28,12 @@ uint64_t schedule_next_ms(const struct spec_schedule *schedule, uint64_t time_ms
 bool schedule_is_valid(const struct spec_schedule *schedule);
 bool time_zone_is_valid(const struct spec_time_zone *zone);
 
-/* Whether the schedule is already being followed, so that its slots (scheduled times) may begin
- * runs. slot_ms is the most recent slot according to the nodes' clocks. The result is false if the
- * schedule is new, or if later slots were already handled while the clocks were wrongly ahead. In
- * those cases the slot is only recorded as the starting point, and begins no run. */
+/* Whether a slot (scheduled time) may begin a run. slot_ms is the schedule's most recent slot
+ * according to the nodes' clocks.
+ *
+ * The result is false if the schedule is new. It is also false if the clocks have gone back, so
+ * that later slots were already handled. In both cases the slot begins no run, and is only recorded
+ * as the schedule's starting point. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms);
 
@@ -40,9 +42,9 @@ bool schedule_counts(const struct state *state, const struct runbook_record *rec
 uint64_t schedule_next_run_ms(const struct state *state, uint32_t service, uint32_t runbook,
                               uint64_t time_ms);
 
-/* Whether the runbook counts as a backup and is overdue. It is overdue when two periods of its
- * schedule have passed since its last successful run, or since the schedule took effect if that is
- * later. */
+/* Whether the runbook has `counts_as: backup` and is overdue. It is overdue when two periods of its
+ * schedule have passed without a successful run. The periods are measured from the last successful
+ * run, or from when the schedule took effect if that is later. */
 bool schedule_lacks_backup(const struct spec_runbook *runbook, const struct runbook_record *record,
                            uint64_t time_ms);
 

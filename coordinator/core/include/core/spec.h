@@ -86,7 +86,8 @@ enum schedule_kind {
     SCHEDULE_KIND_COUNT
 };
 
-/* As the `week` of a schedule or clock change: the last such weekday of the month. */
+/* The value of `week`, in a schedule or clock change, that means "last", as in "the last Sunday of
+ * the month". */
 #define LAST_WEEK 5
 #define ALL_MONTHS 0xfffu
 /* A time zone's offset from UTC, and the minute at which its clocks change, may be negative. They
@@ -182,8 +183,8 @@ uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name);
  * list `targets`. The answer for NONE_INDEX is false. */
 bool spec_may_serve(const struct spec *spec, uint32_t service, uint32_t region);
 
-/* The name that stands for the latch in a list of zone ids. Real zone ids are upper case, so none
- * can equal it. */
+/* In a list of zone ids, this name means the latch. It can't be confused with a real zone id,
+ * because those are upper case. */
 #define LATCH_NAME "latch"
 
 static inline bool spec_has_latch(const struct spec_service *service) {
@@ -204,10 +205,12 @@ uint64_t spec_longest_ttl_ms(const struct spec_service *service);
  * record has one set for each region. */
 uint32_t spec_record_set_count(const struct spec *spec, uint32_t service, uint32_t zone);
 
-/* Names something in the spec that nodes of this feature level can't read, or returns NULL. Such
- * nodes would stop when they reached the log entry with this spec. state_apply calls this function
- * directly; everything else calls spec_check_level (yaml/spec_levels.h), which also looks at the
- * spec's text. */
+/* Returns the name of something in the spec that nodes of this feature level can't read, or NULL if
+ * they can read all of it. Such a spec must not be committed, because those nodes would stop at its
+ * log entry.
+ *
+ * Only state_apply calls this function directly. Other code calls spec_check_level
+ * (yaml/spec_levels.h), which also checks the spec's text. */
 const char *spec_beyond_level(const struct spec *spec, uint32_t level);
 
 /* Checks the rules that every committed spec keeps, whichever node parsed it: counts, enums and

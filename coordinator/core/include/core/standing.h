@@ -23,8 +23,8 @@ static inline bool standing_is_alive(enum standing standing) {
     return standing < STANDING_FAILING;
 }
 
-/* Whether the region is well or sick, and so has been alive for long enough to keep its users or to
- * get them back. */
+/* Whether the standing is "well" or "sick". Such a region has been alive for long enough that users
+ * may stay there, or be sent back there. */
 static inline bool standing_is_settled(enum standing standing) {
     return standing < STANDING_RETURNED;
 }
@@ -33,11 +33,12 @@ static inline bool standing_is_settled(enum standing standing) {
  * still waiting for it to start. */
 bool standing_is_starting(const struct state *state, uint32_t service, uint32_t region);
 
-/* Returns when the region's standing (recent health) will change by the passing of time alone: from
- * "returned" to "well", or from "failing" to "dead". The time is by the clocks of a majority, and
- * the change takes effect only with a TICK entry, which advances committed time. Returns 0 if the
- * last change of votes has no time yet, because no TICK has followed it. Returns UINT64_MAX if time
- * alone won't change the standing. */
+/* Returns the time at which the region's standing will change if no vote changes: from "returned"
+ * to "well", or from "failing" to "dead". The change takes effect with the first TICK entry that
+ * advances committed time that far.
+ *
+ * Returns 0 if the time isn't known yet, because no TICK entry has followed the last change of
+ * votes. Returns UINT64_MAX if the standing won't change unless the votes do. */
 uint64_t standing_changes_ms(const struct state *state, uint32_t service, uint32_t region);
 
 #endif

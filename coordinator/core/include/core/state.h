@@ -86,7 +86,8 @@ struct node {
     char name[NAME_SIZE];
     char region[NAME_SIZE]; /* "" until the node has sent a report */
     uint8_t storage[16];    /* UUID of its data directory; all zero if not known yet */
-    /* The boot number and sequence number in the last OPINION or EXPIRE entry for this node. */
+    /* The boot number and the report's sequence number from the last OPINION or EXPIRE entry for
+     * this node. A boot number identifies one start of the node's daemon. */
     uint64_t boot, sequence;
     bool expired;
 };
@@ -98,7 +99,8 @@ struct opinion {
     /* The last log index at which the opinion was still up or degraded. */
     uint64_t last_alive_index;
     uint64_t too_many_index; /* the log index since which `errors` has been TOO_MANY, or 0 */
-    /* The active region has errors, and far fewer probes fail in this region. */
+    /* True if the node sees many failed probes in the active region, and far fewer in this
+     * region. */
     bool is_better;
 };
 
@@ -108,14 +110,17 @@ struct suspect {
     uint32_t region;
     uint64_t index; /* log index of the SUSPECT entry, which identifies the window */
     uint64_t since_ms, since_wall_ms;
-    bool of_errors; /* opened because of errors, so its end doesn't count as a false alarm */
-    bool rejected;  /* an operator has rejected a move for this window */
+    /* True if the window opened because too many probes failed, and not because the region was
+     * down. If such a window ends without a move, that isn't recorded as a false alarm. */
+    bool of_errors;
+    bool rejected; /* an operator has rejected a move for this window */
     /* In mode `advise`, a person has approved a move. The approval holds only for this confirm
      * window and for the destination approved_to. */
     bool approved;
     uint32_t approved_to;
     char approved_by[ACTOR_SIZE];
-    uint32_t note;        /* the last NOTE about this window (enum suspect_note) */
+    /* What the last NOTE entry gave as the reason why no move has followed (enum suspect_note). */
+    uint32_t note;
     uint32_t noted_gates; /* bitmask of the failing gates in that note */
 };
 
@@ -139,7 +144,7 @@ struct debt {
 
 #define DOWN_FOR_LONG TIME_MAX_MS /* in a service's down_ms: down for `confirm` or longer */
 
-/* A program of a runbook, and the node that was to start it. */
+/* Identifies a program that a runbook's step runs, and the node that was chosen to start it. */
 struct started_program {
     uint64_t run, start_index; /* 0 if there is no program */
     uint32_t step, retry;
@@ -150,11 +155,12 @@ struct started_program {
  * region. The arrays are indexed like the spec's capacities, and hold 0 where nothing was asked
  * for. */
 struct raise {
-    uint64_t epoch;   /* of the last execution that worked on the raise; 0 if no raise */
+    /* The epoch of the last execution that asked for these replicas; 0 if none has. */
+    uint64_t epoch;
     uint64_t wall_ms; /* when that execution began */
     uint32_t asked[CAPACITY_MAX];
-    /* Equal to `asked` if the capacity's step `scale` never saw that many replicas ready; else
-     * 0. */
+    /* For each capacity, the number in `asked` if the step `scale` never saw that many replicas
+     * ready. Otherwise 0. */
     uint32_t unmet[CAPACITY_MAX];
 };
 
@@ -172,18 +178,22 @@ struct service {
     bool adopted;
     bool released;   /* Noctua leaves the service alone until it is adopted again */
     bool half_moved; /* the last execution ended with parts of the service in two regions */
-    /* Whether the service's primary may be outside the active region, now or later. That is so if
-     * Noctua has sent a promotion (or a config that causes one), the promotion wasn't proved to
-     * have failed, and no switch to its region followed. */
+    /* Whether the primary of the replica set may be outside the active region, or may still move
+     * there. That is so if an execution has ended after it sent a promotion, or a config that
+     * causes one, without switching to that region. A promotion that was proved to have failed is
+     * ignored. The next switch clears the field. */
     bool promoted_away;
-    /* Whether the latch is armed, which means that it can move traffic. For that, each DNS record
-     * is a Route 53 failover pair whose second record points to the latch's region. The value comes
-     * from the last step that was proved done. */
+    /* Whether the latch is armed, which means that writing the latch can move traffic. That
+     * requires each DNS record to be a Route 53 failover pair whose second record points to the
+     * latch's region. The value reflects only steps that were proved done. */
     bool armed;
-    bool set_is_new;         /* no adoption has put a fence into the spec's replica set yet */
-    bool set_fence_restored; /* the set's fence has vanished once, and was put back */
-    uint32_t active;         /* region; NONE_INDEX before it is adopted */
-    uint64_t epoch;          /* of the last accepted execution; epoch_floor for a new service */
+    bool set_is_new; /* no adoption has put a fence into the spec's replica set yet */
+    /* The replica set's fence disappeared, and an adoption wrote it again. If it disappears a
+     * second time, people are advised to change the spec. */
+    bool set_fence_restored;
+    uint32_t active; /* index of the active region; NONE_INDEX until the service is adopted */
+    /* The epoch of the service's newest execution. A new service starts with state->epoch_floor. */
+    uint64_t epoch;
     /* The longest `lease` that any revision of the spec has given this service since its last move.
      * A region may still hold a lease of that length, even if the current spec has a shorter
      * one. */
@@ -197,15 +207,17 @@ struct service {
      * of them back by hand. */
     struct left_out left_out[MONGO_MEMBER_MAX];
     uint32_t left_out_count;
-    /* The epoch in which the replica set's config was last forced, or 0. If members show a fence of
-     * an older epoch, they are those that the forced config left out (the "old side"). */
+    /* The epoch in which the replica set's config was last forced, or 0. A member that shows a
+     * fence of an older epoch was left out of that forced config. Such members are called the "old
+     * side". */
     uint64_t forced_epoch;
-    /* The version that the last forced config was requested with, whether or not it took effect, or
-     * 0. The server may have raised that version by up to MONGO_FORCE_JUMP. */
+    /* The config version that Noctua sent in its last request to force a config, even if that
+     * request had no effect; 0 if there was none. MongoDB may have stored a version that is higher
+     * by up to MONGO_FORCE_JUMP. */
     uint64_t forced_version;
-    /* The time of the last automatic move, from which `cooldown` counts. At feature level 1, a
-     * person's move counts too. It is 0 if there was no such move. It is TIME_MAX_MS if the move
-     * has no time yet, because no TICK entry has followed it. */
+    /* The committed time of the last automatic move, at which `cooldown` starts. At feature level
+     * 1, a person's move also sets this time. It is 0 if there was no such move. Between the move
+     * and the next TICK entry, which supplies the time, it is TIME_MAX_MS. */
     uint64_t last_move_end_ms;
     uint64_t recent_move_ms[RECENT_MOVE_MAX]; /* ring of the times of automatic moves */
     uint32_t recent_move_next;
@@ -226,13 +238,15 @@ struct service {
     /* For each region, the time at which it came back after it was voted down, or 0 if the region
      * is steady (it hasn't been down lately). */
     uint64_t back_ms[REGION_MAX];
-    /* The replicas that were asked for in the active region. This doesn't include what `execution`
-     * has asked for; capacity_last_raise does. */
+    /* How many replicas earlier executions asked for in the active region. What the current
+     * `execution` has asked for is not included; use capacity_last_raise to include it. */
     struct raise raise;
-    char left[NAME_SIZE]; /* the region that the last move left; "" if none since level 3 */
+    /* The origin of the last move; "" if there has been no move since the group reached feature
+     * level 3. */
+    char left[NAME_SIZE];
     /* From feature level 4 on. The arrays are by region. */
-    /* Since when the region has been down; 0 if it is up, or if no TICK entry has dated its failure
-     * yet. */
+    /* The committed time since which the region has been down. It is 0 if the region is up. It is
+     * also 0 between the region's failure and the next TICK entry, which supplies the time. */
     uint64_t down_ms[REGION_MAX];
     /* When a move gave up waiting for this cold standby (a region scaled to zero replicas) to
      * start, or 0. */
@@ -340,7 +354,7 @@ struct move {
     uint64_t index, wall_ms, took_ms;
     char service[NAME_SIZE];
     char from[NAME_SIZE], to[NAME_SIZE];
-    uint64_t epoch; /* 0 if nothing was moved (would_have) */
+    uint64_t epoch; /* 0 if the move was only reported and not made (`would_have`) */
     /* The decision's estimate of the majority-acknowledged writes that the move might lose.
      * UINT64_MAX means unknown. */
     uint64_t lost_ms, lost_writes;
@@ -349,8 +363,8 @@ struct move {
     enum execution_result result;
     enum move_ending ending;
     bool would_have;
-    /* The new primary was to be tested with a w:1 write, and not a majority write
-     * (mongo_writes_alone). */
+    /* True if the move's plan tested the new primary with a w:1 write instead of a majority write
+     * (see mongo_writes_alone). */
     bool wrote_alone;
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];
@@ -389,21 +403,26 @@ struct state {
     uint64_t nodes_index;
 
     struct spec spec;
-    uint64_t spec_index; /* log index of the SPEC entry, which is the revision; 0 if no spec */
+    /* The log index of the current SPEC entry, which also serves as the spec's revision number; 0
+     * if there is no spec. */
+    uint64_t spec_index;
     uint64_t revision_count;
     struct spec_revision revisions[SPEC_REVISION_MAX]; /* a ring; the newest is the current spec */
 
     struct service services[SERVICE_MAX]; /* indexed like spec.services */
-    uint64_t epoch_floor; /* highest epoch of any removed service; new services begin above it */
+    /* The highest epoch of any service that was removed from the spec. A new service's executions
+     * get higher epochs, so that no step's id is ever used twice. */
+    uint64_t epoch_floor;
 
     struct override overrides[OVERRIDE_MAX];
     uint32_t override_count;
     bool halted;
 
     struct client clients[CLIENT_MAX];
-    /* The log index of the newest command that has been dropped from `clients`. If a client that
-     * isn't in `clients` sends a command whose known_index is below this, the command is refused as
-     * too old, because it may have been applied already. */
+    /* When `clients` is full, a client's record is dropped. This is the log index of the newest
+     * command whose record was dropped. A command from an unknown client is refused if its
+     * known_index is lower. Such a command may already have been applied, and the record that would
+     * show this may be gone. */
     uint64_t client_floor;
 
     struct event events[EVENT_MAX]; /* ring */
@@ -466,8 +485,8 @@ bool override_is_of_run(const struct state *state, const struct override *held);
  * index. */
 bool state_has_persons_veto_after(const struct state *state, const char *service, uint64_t index);
 
-/* Checks the invariants that one node's state can show (docs/internals/protocol.md). Returns a
- * sentence about the first broken invariant, or NULL. */
+/* Checks those invariants of docs/internals/protocol.md that can be checked in a single node's
+ * state. Returns a sentence about the first broken invariant, or NULL. */
 const char *state_broken_invariant(const struct state *state);
 
 #endif

@@ -18,9 +18,9 @@
  * `confirm`, or longer after false alarms. */
 uint64_t steady_confirm_ms(const struct state *state, uint32_t service);
 
-/* Whether a majority of the regions votes this region down. The region's own vote counts here.
- * Otherwise a group of three could never vote a standby down after the active region has died with
- * its node. */
+/* Whether a majority of the regions votes this region down, including the region's own vote. The
+ * own vote is needed in a group of three regions. When the active region has died with its node,
+ * only two votes remain, and one of them is the standby's own. */
 bool steady_is_voted_down(const struct state *state, uint32_t service, uint32_t region);
 
 /* Whether the region is steady, which means that it hasn't been down lately. A cold standby (a
