@@ -53,10 +53,12 @@ static uint32_t before_switch_service_of(const struct state *state, const struct
     return is_before_switch ? service : NONE_INDEX;
 }
 
-/* Updates the set of regions in which a data store may be writable, when a run of `before_switch`
- * begins or is done. A run that is done has made its new region writable and its old region
- * read-only. In two cases both regions count as writable: if the run has only begun, and if a
- * person started the run and the service has moved during it. */
+/* Updates the set of regions in which a database may be writable. Called when a run of
+ * `before_switch` begins, and when it is done.
+ *
+ * A run that is done has made the region run->to writable and the region run->from read-only. While
+ * the run is under way, either region may be writable, so both are added to the set. Both are also
+ * added if a person started the run and the service has moved during it. */
 static void update_writable_regions(struct state *state, uint32_t service, const struct run *run) {
     struct service *s = &state->services[service];
     uint32_t from = region_bit(spec_find_region(&state->spec, run->from));
@@ -209,7 +211,9 @@ void before_switch_begin(struct apply *a, uint32_t service, struct step *step) {
     run->of_undo = execution->turn == TURN_UNDO;
     run->timeout_ms = spec->runbooks[runbook].timeout_ms;
     run->timed_wall_ms = a->command->wall_ms;
-    step->attempts = 1; /* from now on the step can't end as "nothing was sent" */
+    /* The run may change a database, so record it as a request that was sent. From now on, the step
+     * can't end as if it had had no effect. */
+    step->attempts = 1;
     if (state->feature_level >= 4) {
         update_writable_regions(state, service, run);
     }

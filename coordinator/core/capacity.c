@@ -151,7 +151,9 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
         return raise; /* the execution hasn't switched, or it scales down a standby */
     }
     if (raise.epoch == execution->epoch) {
-        return raise; /* capacity_forget_old_raises has already included this execution */
+        /* s->raise already includes this execution's steps, because capacity_forget_old_raises has
+         * stored them there. */
+        return raise;
     }
     if (execution->from != execution->to || s->released) {
         raise = (struct raise){.epoch = 0};
@@ -162,7 +164,8 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
         if (capacity != NONE_INDEX) {
             raise.epoch = execution->epoch;
             raise.wall_ms = execution->start_wall_ms;
-            /* A person who releases the step has chosen to go without its replicas. */
+            /* If a person has released (given up) the step, its copies are no longer expected, so
+             * record that none were asked for. */
             raise.asked[capacity] = step->phase == STEP_RELEASED ? 0 : step->number;
             raise.unmet[capacity] = step->phase == STEP_DONE ? 0 : raise.asked[capacity];
         }
@@ -199,8 +202,9 @@ enum core_error apply_peak(struct apply *a) {
     return CORE_OK;
 }
 
-/* A restart that stops all replicas at once is an outage, and may cause a failover. It is allowed
- * for a single replica, because the operator of such a service has already accepted that outage. */
+/* A restart that stops all copies at once is an outage, and may cause a failover. So it is refused
+ * unless the step has `outage: accept`. A service with a single copy is exempt: its operator has
+ * already accepted that every restart is an outage. */
 const char *restart_refusal(const struct restart_strategy *strategy, uint32_t copies,
                             enum run_outage outage) {
     if (strategy->obstacle != NULL) {

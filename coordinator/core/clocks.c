@@ -27,9 +27,11 @@ static void estimate_clocks(const struct state *state, const struct policy_input
 
 /* How well the other clocks agree with one clock. */
 struct clock_agreement {
-    /* clocks within CLOCK_SPREAD_MAX_MS, including this clock */
+    /* The number of clocks that differ from this clock by at most CLOCK_SPREAD_MAX_MS. This clock
+     * itself is included. */
     uint32_t near;
-    /* the distance within which a majority of all clocks lie */
+    /* The smallest difference such that a majority of all clocks differ from this clock by no more
+     * than that. */
     uint64_t spread_ms;
 };
 

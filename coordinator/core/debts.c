@@ -9,9 +9,9 @@ bool step_leaves_debt(const struct execution *execution, const struct step *step
            step->attempts > 0;
 }
 
-/* Some steps of the open execution will become debts if another operation replaces it. Returns the
- * step with this index among those steps, or NULL if there aren't that many. The step at the latch
- * isn't counted. */
+/* If another operation replaces the open execution, the steps whose requests may still take effect
+ * become debts. Returns the first such step for `index` 0, the second for 1, and so on, or NULL if
+ * there aren't that many. The step at the latch is skipped. */
 static const struct step *find_future_debt(const struct execution *execution, uint32_t index) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];

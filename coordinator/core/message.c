@@ -134,9 +134,10 @@ uint32_t message_told_of_run(const struct run *run, const char *receiver) {
     return last_told_number(run->told, run->told_count, receiver, message_incident_of(run).id);
 }
 
-/* Whether the run can record one more receiver for this incident. run->told can be full after
- * receivers were renamed in the spec. A new receiver would then overwrite another's record, and the
- * two would get the first message again and again. */
+/* Whether run->told, the list of receivers that got a message about this incident, has room for
+ * another receiver. The list can be full after receivers were renamed in the spec. Without this
+ * check, two receivers would keep overwriting each other's record, and both would get the first
+ * message again and again. */
 static bool run_has_room_for_receiver(const struct run *run, uint64_t incident) {
     uint32_t taken = 0;
     for (uint32_t i = 0; i < run->told_count; i++) {
@@ -165,8 +166,9 @@ uint32_t message_due_of_run(const struct run *run, const char *receiver,
 
 /* --- TOLD --- */
 
-/* Returns the record to write for a receiver: its existing record, or else an unused record, or
- * else the record with the oldest epoch. */
+/* Each element of `told` records the last message that one receiver got. Returns the element to use
+ * for `receiver`: its existing one, or else an unused one, or else the one with the oldest
+ * epoch. */
 static struct told *find_told_record(struct told told[RECEIVER_MAX], uint32_t *count,
                                      const char *receiver) {
     assert(*count <= RECEIVER_MAX);

@@ -71,8 +71,10 @@ uint32_t move_origin(const struct service *service, uint32_t to) {
     if (to != service->active) {
         return service->active;
     }
-    /* The origin is the other region of the last operation. A repair has no other region, and then
-     * the origin is the region in which `before_switch` may have left a store writable. */
+    /* `to` is already the active region. The origin (the region that the move leaves) is then
+     * whichever region of the last operation isn't `to`. If the last operation involved only `to`,
+     * as a repair does, use the region in which the runbook `before_switch` may have left a
+     * database writable. */
     uint32_t from = last->from != to ? last->from : last->to;
     uint32_t stray = before_switch_stray_region(service);
     return from == to && stray != NONE_INDEX ? stray : from;
@@ -85,9 +87,9 @@ static bool would_be_half_moved(const struct service *service) {
 }
 
 /* Whether the execution is a failover that was caused by errors (too many failed probes), and is
- * still waiting for the replicas in its destination. Such a failover waits for the step `capacity`
- * before its cut-over, as a switchover does, but only while its origin isn't dead. A plan can't
- * express that condition, so move_hold_of enforces the wait. */
+ * still waiting for the copies in its destination. As long as the old region isn't dead, such a
+ * failover delays its cut-over until the step `capacity` has ended. A plan's dependencies between
+ * steps can't depend on a region's health, so move_hold_of enforces this wait. */
 static bool errors_failover_prepares(const struct execution *execution) {
     const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
     return execution->of_errors && capacity != NULL && !step_is_ended(capacity->phase) &&
@@ -109,9 +111,10 @@ static bool follows_standings(const struct execution *execution) {
 
 /* --- whether a step may go ahead --- */
 
-/* Whether the move could be redirected to a third region, now or as soon as a person approves it or
- * ends a veto or pause. It is better to wait for that person than to switch to the dead
- * destination, because after the switch `cooldown` would keep the users in the dead region. */
+/* Whether the move could be redirected to a third region, now or as soon as a person approves that
+ * or ends a veto or pause. If so, the move should wait for that person instead of switching to its
+ * dead destination. A switch would lead to a `cooldown`, during which no automatic failover could
+ * take the users out of the dead region. */
 static bool may_be_redirected(const struct state *state, uint32_t service) {
     const uint32_t gates_of_people =
         GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
@@ -123,17 +126,22 @@ static bool may_be_redirected(const struct state *state, uint32_t service) {
     return gate == GATE_COUNT || (GATE_BIT(gate) & gates_of_people) != 0;
 }
 
-/* Whether a step may go ahead although the destination is down. A step `dns` sends users there only
- * if their present region is dead. The steps before `switch` go ahead if the origin is dead,
- * because they may be what brings the destination up: its check may be failing only because it has
- * no primary yet, or because `before_switch` has yet to start the application. */
+/* Whether a step may go ahead although the destination is down. `origin` is the standing of the
+ * region that the move leaves.
+ *
+ * A step `dns` may go ahead only if the region to which users are sent now is dead.
+ *
+ * The steps before `switch` may go ahead if the origin is dead, because they may bring the
+ * destination up. For example, the destination's check may be failing only because it has no
+ * primary yet, or because `before_switch` has yet to start the application. */
 static bool may_go_to_down_region(const struct state *state, uint32_t service, enum step_kind kind,
                                   enum standing origin) {
     const struct execution *execution = &state->services[service].execution;
     if (kind == STEP_DNS) {
         uint32_t users = move_users_region(&state->services[service]);
-        /* If the users already count as being in the destination, one DNS zone has been changed.
-         * The remaining zones still point to the origin, so it is the origin that must be dead. */
+        /* `users` is the region to which DNS sends the users. It becomes the destination as soon as
+         * the first zone has been changed. The zones that remain to be changed still point to the
+         * origin, so in that case test whether the origin is dead. */
         return (users == execution->to ? origin : standing_of(state, service, users)) ==
                STANDING_DEAD;
     }
@@ -168,7 +176,9 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
     switch (standing_of(state, service, execution->to)) {
     case STANDING_WELL:
         return HOLD_NONE;
-    /* After a promotion the move doesn't wait, because the origin can't serve any more. */
+    /* The destination is sick: it answers, but many of its probes fail. The move doesn't wait for
+     * it to recover if a database there may already have been promoted (would_be_half_moved),
+     * because the origin then can't serve any more. */
     case STANDING_SICK:
         return execution->automatic && standing_is_alive(origin) && !would_be_half_moved(s) &&
                        !errors_region_is_better(state, service, execution->to)
@@ -185,8 +195,9 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
 
 bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region) {
     const struct execution *execution = &state->services[service].execution;
-    /* No node probes a cold standby (a region scaled to zero replicas) unless a move involves it.
-     * Its standing (recent health) may then be out of date, and doesn't prove that it is dead. */
+    /* No node probes a cold standby unless a move involves it. The standing of a region that isn't
+     * probed may be out of date. So trust the standing "dead" only if the region is being
+     * probed. */
     bool is_probed = !capacity_is_cold(state, service, region) ||
                      (capacity_probed_regions(state, service) >> region & 1) != 0;
     bool is_known_dead = is_probed && standing_of(state, service, region) == STANDING_DEAD;
@@ -196,10 +207,13 @@ bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t r
 
 /* --- when the destination is dead --- */
 
-/* Noctua never gives up a person's failover, or a person's move of a half-moved service, because
- * the person may know of a danger that no check sees. Nor can Noctua give up a move that forces the
- * replica set's config, because that config leaves out the origin's members. And it can't give up a
- * move whose destination is the active region, because there is no region to return to. */
+/* Whether Noctua may give up the open move by itself. In these cases it may not:
+ *
+ * - The move is a person's failover, or a person's move of a half-moved service. The person may
+ *   know of a danger that no check sees.
+ * - The move forces a new config on the replica set. That config leaves out the members in the
+ *   region that the service is leaving.
+ * - The move's destination is the active region, so there is no region to return to. */
 bool move_may_be_given_up(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool is_up_to_noctua = execution->automatic
@@ -217,9 +231,10 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
     }
     enum standing origin = standing_of(state, service, execution->from);
     if (standing_of(state, service, execution->to) != STANDING_DEAD) {
-        /* The destination isn't dead. An automatic move is still given up if its switch has to
-         * wait, nothing was promoted, and the origin could serve. Otherwise the origin would stay
-         * without its lease for as long as the move waits. */
+        /* The destination isn't dead. Even so, Noctua gives up an automatic move whose switch is
+         * waiting for the destination to recover, provided that no database was promoted and the
+         * origin is healthy enough to serve. The origin gets no lease while the move waits, so
+         * waiting would keep a working region from writing. */
         enum move_hold hold = move_hold_of(state, service, STEP_SWITCH);
         if (!execution->automatic || hold == HOLD_NONE || hold == HOLD_PREPARING ||
             !standing_is_settled(origin) || move_has_promoted(execution)) {
@@ -229,8 +244,9 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
     if (standing_is_settled(origin)) {
         return would_be_half_moved(s) ? WAY_UNDO : WAY_END;
     }
-    /* A person's switchover is ended, so that a failover can follow, unless ending it would leave
-     * the service half-moved. */
+    /* The destination is dead, and the origin is down or has only just come back. If the move is a
+     * person's switchover, end it, so that a failover can follow. But keep it open if ending it
+     * would leave the service half-moved. */
     if (!execution->automatic) {
         return would_be_half_moved(s) ? WAY_NONE : WAY_END;
     }
@@ -321,11 +337,14 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
 
 /* --- the next failover --- */
 
-/* Whether a new failover out of the active region may replace the open move. That requires that the
- * move's destination is the active region, either because the move has switched or because it mends
- * a half-moved service. If that region is down, finishing the move helps nobody. For an automatic
- * failover, the suspicion already proves that the region is down. For a person's failover, this
- * function checks that the region has been voted down. */
+/* Whether a new failover out of the active region may replace the open move.
+ *
+ * Only a move whose destination is the active region can be replaced. Such a move has already
+ * switched, or it mends a half-moved service. If the active region is down, finishing that move
+ * helps nobody.
+ *
+ * For a person's failover, this function checks that the active region has been voted down. An
+ * automatic failover needs no such check, because it always follows a suspicion of that region. */
 static bool gives_way_to_failover(const struct service *service, bool automatic) {
     const struct execution *execution = &service->execution;
     const struct step *force = execution_find_step(execution, STEP_FORCE);
@@ -346,8 +365,9 @@ bool move_holds_failover(const struct service *service, bool automatic) {
 }
 
 bool move_needs_person(const struct service *service) {
-    /* A failover that replaced another move may lapse (end before it has sent anything). No person
-     * is needed then, because Noctua decides that failover again by itself. */
+    /* A half-moved service normally needs a person. One exception is a failover that replaced
+     * another move (TURN_TAKEOVER) and then lapsed, that is, was dropped before it sent any
+     * request. Noctua decides that failover again by itself. */
     bool has_lapsed =
         service->execution.turn == TURN_TAKEOVER && service->execution.result == RESULT_LAPSED;
     return service->half_moved && !gives_way_to_failover(service, true) && !has_lapsed;

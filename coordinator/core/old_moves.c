@@ -26,8 +26,8 @@ enum move_hold old_move_hold_of(const struct state *state, uint32_t service, enu
         return HOLD_NONE;
     }
     if (is_down && capacity != NULL && capacity->phase == STEP_DONE) {
-        /* The destination was scaled up from zero replicas, the wait is over, and it is still
-         * down. */
+        /* The step `capacity` has finished waiting for the destination's copies to start, but the
+         * destination is still voted down. */
         return HOLD_DOWN;
     }
     bool is_no_better = errors_are_seen(state, service, execution->to) &&
@@ -50,9 +50,10 @@ bool old_move_keeps_users(const struct state *state, uint32_t service) {
     return !s->execution.has_stages && votes_say_alive(state, service, s->active);
 }
 
-/* Whether all debts at zones were left by the last automatic repair. A repair's requests point the
- * records to the active region, which a failover is about to leave. So they do no harm if they take
- * effect before the failover changes the records. */
+/* Whether all of the service's debts at DNS zones were left by its last automatic repair. A
+ * failover needn't settle such debts before it starts. A late request of the repair only points the
+ * records to the active region, which does no harm as long as the failover hasn't changed the
+ * records yet. */
 static bool has_only_debts_of_repair(const struct service *service) {
     bool has = service->repairs.epoch != 0;
     for (uint32_t i = 0; i < service->debt_count; i++) {

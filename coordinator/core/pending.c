@@ -37,7 +37,9 @@ static enum effect_kind effect_of(const struct state *state, const struct servic
         return step_is(step->kind, CLASS_ENTRY) ? EFFECT_SWITCH : EFFECT_INTEND;
     case STEP_INTENDED:
         if (step->kind == STEP_BEFORE_SWITCH) {
-            return EFFECT_KIND_COUNT; /* the step's run is carried out like any other run */
+            /* The step has no request of its own to send. Its work is a run of a runbook, which the
+             * leader carries out like any other run. */
+            return EFFECT_KIND_COUNT;
         }
         if (attempt_is_held(state, service_index, step)) {
             return EFFECT_KIND_COUNT;
@@ -176,9 +178,10 @@ const struct run *state_find_before_switch(const struct state *state, uint32_t s
     return NULL;
 }
 
-/* Called when a read has shown the wanted fence at the target. Returns the action `proved` only if
- * the target also reports the change as in sync, because until then an accepted change can still be
- * lost. Otherwise the leader must wait, or write the fence again. */
+/* Called when a read has shown the wanted fence at the target. That isn't enough to end the step,
+ * because the target can still lose a change until it reports the change as in sync. If it is in
+ * sync, returns the action that the caller passed as `proved`. Otherwise the returned action makes
+ * the leader wait, or write the fence again. */
 static enum step_action action_by_sync(enum target_sync sync, enum step_action proved,
                                        const char **why) {
     switch (sync) {
@@ -318,9 +321,10 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     bool obscured =
         reading->fence_present && step_fence_is_overwritten(state, service, step, fence);
     if (burns && (!reading->fence_present || obscured) && of_marks) {
-        /* The fence that this step should burn is gone, or somebody else has overwritten it. An
-         * adoption or a release counts the debt as settled anyway. Otherwise the debt could never
-         * be settled, and it would block every plan of the service. */
+        /* This step settles a debt by burning a fence, but that fence is gone, or somebody else has
+         * overwritten it. In an adoption or a release (`of_marks`), treat the debt as settled
+         * anyway. Otherwise the debt could never be settled, and it would block every later
+         * operation of the service. */
         *why =
             "no fence is there that a late request could match, and what follows is about fences "
             "alone";
@@ -353,8 +357,9 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     bool as_before =
         text_equal(fence, at->fence_before) && (reading->state_as_before || fence_alone);
     if (!closing && !cancelled && reading->late && reading->obstacle != NULL) {
-        /* Only a person can remove the obstacle. Give the step up (ACTION_CLOSE), so that a
-         * failover doesn't have to wait for that person. */
+        /* An obstacle has blocked a step `readmit` for too long, and only a person can remove it.
+         * Give the step up (ACTION_CLOSE), so that a failover doesn't have to wait for that
+         * person. */
         *why = reading->obstacle;
         return ACTION_CLOSE;
     }

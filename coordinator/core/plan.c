@@ -132,9 +132,9 @@ static void add_traffic(const struct spec_service *spec, enum execution_kind kin
     }
 }
 
-/* Whether the execution goes on without waiting for debts at zones. A failover does, since Route
- * 53's API may have died with the region. In a failover, only the steps that change DNS records
- * wait until those debts are settled. */
+/* Whether the execution may start its steps before its debts at DNS zones are settled. A failover
+ * may, because settling needs Route 53's API, which may have died with the region. In such a
+ * failover, only the steps that change DNS records wait for those debts. */
 static bool passes_zone_debts(const struct state *state, uint32_t service, enum execution_kind kind,
                               uint32_t to) {
     return kind == EXECUTION_FAILOVER &&
@@ -165,9 +165,11 @@ static struct settle_steps add_debts(const struct service *service, bool prepare
     return settle_steps;
 }
 
-/* Makes the steps at the latch, and the steps at zones, wait for the debts that only they must wait
- * for. No other step waits for the debts at the latch, because the latch's region may be the one
- * that has died, and because the next write to the latch makes the old request void. */
+/* Makes each step at the latch wait for the steps in debts->latch, and each step at a DNS zone wait
+ * for those in debts->zones.
+ *
+ * No other step waits for a debt at the latch, for two reasons. The latch's region may be the one
+ * that has died. And the next write to the latch makes the debt's request fail anyway. */
 static void wait_for_own_debts(struct plan *plan, const struct settle_steps *debts) {
     for (uint32_t i = 0; i < plan->count; i++) {
         plan->steps[i].needs |= plan->steps[i].zone == TARGET_NUMBER_OF_LATCH ? debts->latch : 0;
@@ -179,7 +181,12 @@ static uint64_t add_on_set(struct plan *plan, enum step_kind kind, uint64_t need
     return add_step(plan, kind, "", TARGET_NUMBER_OF_SET, needs);
 }
 
-/* Which steps a move takes at the replica set, and in which order. */
+/* Which steps a move takes at the replica set, and in which order. The comments below list them:
+ *
+ * - `prefer` gives the destination's members the highest priority in the set's config.
+ * - `force` forces a config without the members that were declared dead.
+ * - `promote` makes a member in the destination the primary.
+ * - `write` makes a test write to the new primary. */
 enum promotion {
     PROMOTION_NONE,   /* no replica set, or nothing is moved */
     PROMOTION_THERE,  /* the primary is in the region already: prefer, write */
@@ -278,8 +285,8 @@ static uint64_t add_promotion(enum promotion promotion, uint64_t before, struct 
 }
 
 /* Whether the plan needs the step `before_switch`. A move to the region that is already active
- * needs the step only if another region may have been made writable, so that the runbook can undo
- * that. */
+ * normally doesn't. It needs the step only if a database in another region may have been made
+ * writable, because the runbook must then make that database read-only again. */
 static bool has_before_switch(const struct state *state, uint32_t service, enum execution_kind kind,
                               uint32_t to) {
     const struct service *s = &state->services[service];
@@ -419,9 +426,9 @@ static bool needs_all(uint64_t needs, uint64_t steps) {
     return (needs & steps) == steps;
 }
 
-/* Whether a step's `needs` include the step `capacity` (the wait for ready replicas) wherever that
- * is required. In a switchover, it is required of all steps except those that scale. In a failover,
- * it is required only of the switch. */
+/* Returns false if a step must wait for the step `capacity`, which waits until the destination's
+ * copies are ready, but the step's `needs` lack it. In a switchover, all steps except those that
+ * scale must wait for `capacity`. In a failover, only the switch must. */
 static bool waits_for_capacity(const struct plan_facts *facts, enum execution_kind kind,
                                enum step_stage stage, uint64_t needs) {
     bool must = stage == STAGE_SWITCH || (kind == EXECUTION_SWITCHOVER && stage != STAGE_CAPACITY);
@@ -447,7 +454,9 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
         if (stage == STAGE_CAPACITY) {
             if (needs != 0 ||
                 plan->steps[i].continue_on_failure != (plan->steps[i].kind == STEP_SCALE)) {
-                return false; /* scaling waits for nothing, and only `scale` may fail */
+                /* A step that scales or waits for copies must not depend on another step. Of these
+                 * steps, `scale` must have continue_on_failure, and the others must not. */
+                return false;
             }
             continue;
         }
@@ -482,7 +491,9 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
             return false; /* steps for leases, debts, fences and the switch must succeed */
         }
         if (stage == STAGE_TRAFFIC && !needs_all(needs, steps[STEP_SWITCH] | marks)) {
-            return false; /* records change only after the switch and the latch's fence */
+            /* DNS records may change only after the switch. In `noctuactl dns prepare`, they may
+             * change only after the latch's fence is written. */
+            return false;
         }
     }
     return true;

@@ -10,9 +10,9 @@ bool run_may_use_node(const struct state *state, const struct run *run, uint32_t
                       uint32_t node) {
     assert(step < RUN_STEP_MAX);
     const char *on = run->steps[step].what.on;
-    /* The programs of a move's `before_switch` don't run in the region that the move is leaving.
-     * The exception is a step whose key `on` asks for that region during a switchover, when the
-     * region is healthy. */
+    /* A program of a move's `before_switch` may not run on a node in the region that the move is
+     * leaving. There is one exception: in a switchover that region is healthy, so a step may ask
+     * for it with the key `on`. */
     if (run_is_before_switch(run) && (run->of_failover || on[0] == '\0') &&
         text_equal(state->nodes[node].region, run->from)) {
         return false;
@@ -24,9 +24,9 @@ bool run_may_use_node(const struct state *state, const struct run *run, uint32_t
     return named != NONE_INDEX ? named == node : text_equal(state->nodes[node].region, on);
 }
 
-/* A node's report lists the programs of the current spec that the node can't start, but the run may
- * have the steps of an older spec. So the report counts only if the step has the same command line
- * in the run and in the current spec. */
+/* A node's report marks the steps of the current spec whose programs the node can't start. But the
+ * run may have begun under an older spec, with other steps. So use the report only if this step has
+ * the same command line in the run and in the current spec. */
 bool run_program_is_lacking(const struct state *state, const struct report *report,
                             const struct run *run, uint32_t step) {
     if (report == NULL || report->spec_index != state->spec_index) {
@@ -40,9 +40,10 @@ bool run_program_is_lacking(const struct state *state, const struct report *repo
            (report->lacking_programs[service * RUNBOOK_MAX + runbook] >> step & 1) != 0;
 }
 
-/* Returns the id of the node on which the current step's program should preferably run. That is the
- * leader if run_step_chooses_node is false for the step. Otherwise it is the node of the run's
- * previous program, or 0 if there was no such program. */
+/* Returns the id of the node on which the current step's program should preferably run. For an
+ * ordinary step, that is the leader. A step that has the key `on`, or belongs to a move's
+ * `before_switch`, prefers the node that ran the run's previous program. Returns 0 for such a step
+ * if there was no previous program. */
 static uint64_t preferred_node_id(const struct state *state, const struct run *run) {
     if (!run_step_chooses_node(run, run->step)) {
         return state->leader_id;

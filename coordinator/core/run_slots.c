@@ -66,10 +66,12 @@ static void record_schedule_slot(struct apply *a, uint32_t service, uint32_t run
     struct runbook_record *record = &a->state->services[service].records[runbook];
     if (c->choice == SLOT_NOTED) {
         record->since_ms = c->slot_ms;
-        /* If the time of the runbook's last success lies in the future, a wrong clock has dated it,
-         * so it is reset to the time of this slot. From feature level 3 on, "now" is the leader's
-         * time and not the slot's time. The reason is that a yearly runbook's last slot can be long
-         * ago, so a correctly dated success could seem to lie in the future. */
+        /* good_wall_ms is the time of the runbook's last success. If it is more than a day in the
+         * future, it came from a wrong clock, so reset it to the time of this slot.
+         *
+         * Below feature level 3, "the future" is judged by the slot's time. From level 3 on, the
+         * leader's clock is used. The last slot of a yearly runbook can be months ago, and a
+         * correctly dated success would then seem to lie in the future. */
         uint64_t now_ms = a->state->feature_level >= 3 ? a->command->wall_ms : c->slot_ms;
         if (record->good_wall_ms > now_ms + DAY_MS) {
             record->good_wall_ms = c->slot_ms;

@@ -75,9 +75,10 @@ uint32_t run_find_place(const struct state *state, const struct spec_runbook *ru
     return find_run_to_replace(state, ended == 0 && may_displace ? rank_waiting : rank_ended);
 }
 
-/* Ranks the runs that are still working, for replacement. This is the last resort when a move finds
- * no room in state->runs for its run of `before_switch`. A run that no person started is replaced
- * first, and another move's `before_switch` is never replaced. */
+/* Ranks the runs that are still working, to choose one that a new run replaces. A working run is
+ * replaced only as a last resort, when a move finds no other room in state->runs for its run of
+ * `before_switch`. A run that began by itself is replaced before a person's run. Another move's
+ * `before_switch` is never replaced. */
 static uint32_t rank_working(const struct state *state, const struct run *run) {
     (void)state;
     return run_is_before_switch(run) ? 0 : 1 + (uint32_t)run->scheduled;

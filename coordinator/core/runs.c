@@ -99,17 +99,20 @@ void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_p
     }
 }
 
-/* Whether this is a run of `before_switch` whose move waits for a person when the run fails. A
- * switchover waits, and so does a move that undoes another move. Any other failover never waits. */
+/* Whether this is the `before_switch` run of a move that waits for a person's decision if the run
+ * fails. A switchover waits, and so does a failover that undoes another move. Other failovers don't
+ * wait. */
 static bool move_waits_for_person(const struct run *run) {
     return run_is_before_switch(run) && (!run->of_failover || run->of_undo);
 }
 
-/* Returns what the run does after its step has ended as FAILED or UNKNOWN. After UNKNOWN, the run
- * asks a person, whatever the step's `on_failure` says. A run that no person started follows
- * `on_failure` instead, because nobody is watching it and the next run must be able to begin. But
- * if the run's move waits for a person (move_waits_for_person), the run asks both after UNKNOWN and
- * in place of stopping. */
+/* Returns what the run does after its step has ended as FAILED or UNKNOWN. Normally the step's key
+ * `on_failure` decides. There are two exceptions:
+ *
+ * - A run that a person started always asks a person after UNKNOWN. Other runs follow `on_failure`,
+ * because nobody is watching them, and the next run must be able to begin.
+ * - A run whose move waits for a person (move_waits_for_person) asks after UNKNOWN. It also asks if
+ *   `on_failure` says to stop. */
 static enum run_failure after_failure(const struct run *run, enum run_step_phase phase) {
     enum run_failure wanted = run->steps[run->step].what.on_failure;
     if (move_waits_for_person(run)) {
@@ -149,8 +152,8 @@ struct run *run_find_open(const struct state *state, const char *service, const 
     return NULL;
 }
 
-/* Returns why a run may not begin by itself now, or CORE_OK. Pauses and maintenance hold such runs
- * back, except for backups. */
+/* Returns why a run may not begin by itself now (by its schedule, or after a move), or CORE_OK. A
+ * pause or maintenance keeps such a run from beginning, unless the run is a backup. */
 static enum core_error schedule_refusal(const struct state *state, uint32_t service,
                                         const struct spec_runbook *runbook) {
     const struct service *s = &state->services[service];
@@ -392,9 +395,10 @@ static bool is_about_program(const struct apply *a, const struct run_step *step)
            a->command->run_step.node_id == step->node_id;
 }
 
-/* Whether a program that never began may get a new start on its node. See invariant 26
- * (docs/internals/protocol.md). It may not if the group's nodes have changed since the first start,
- * because the node may now have another data directory, which has no record of the program. */
+/* Whether the step's program may be started again on the same node, because the first start never
+ * made it run. That is refused if the group's list of nodes has changed since the first start. The
+ * node may then have a new data directory, which can't show whether the program has already run.
+ * See invariant 26 (docs/internals/protocol.md). */
 static bool may_start_again(const struct apply *a, const struct run_step *step) {
     return is_about_program(a, step) && !step->has_begun &&
            a->command->run_step.boot >= step->boot && a->state->nodes_index < step->start_index;
@@ -461,13 +465,14 @@ static enum core_error start_step(struct apply *a, struct run *run, struct run_s
 
 /* Whether the leader may end the run's current step in the phase `as`.
  *
- * Once a step has started a move, state_apply ends the step together with the move. So the leader
- * may end such a step only before it has started, if no move is needed or none may begin.
+ * A step `failover` or `switchover` ends together with its move, without an entry from the leader.
+ * So the leader may end such a step only before it has started, because no move is needed or none
+ * may begin.
  *
- * The leader may end other steps that haven't started in two cases. It ends a step as UNKNOWN if
- * the step is so late that nobody knows whether it is still wanted. It ends a step as FAILED if the
- * step's program must run on a chosen node (run_step_chooses_node), and no such node is
- * available. */
+ * The leader may end any other step before its start in two cases:
+ * - as UNKNOWN, if the step is so late that nobody knows whether it is still wanted;
+ * - as FAILED, if the step's program may run only on certain nodes (run_step_chooses_node), and
+ *   none of them is available. */
 static bool leader_may_end(const struct run *run, const struct run_step *step,
                            enum run_step_phase as) {
     bool from_waiting = run_step_moves(step->what.kind) || as == RUN_STEP_UNKNOWN ||
@@ -604,7 +609,9 @@ void runs_note_spec(struct apply *a, const struct spec *spec) {
     }
 }
 
-/* Stored states have this between the two fields of a program's detail, so it must never change. */
+/* A step's `detail` text has two parts: Noctua's words about how the program ended, and the
+ * program's output. This separator stands between them. It must never change, because states that
+ * are already stored contain it. */
 #define DETAIL_SEPARATOR ": "
 
 void run_detail_write(char detail[REASON_SIZE], const char *own_words, const char *output) {

@@ -9,9 +9,10 @@
 #include "base/text.h"
 #include "core/clocks.h"
 
-/* If the clocks go back, they may reach a slot (scheduled time) a second time. The slot that began
- * the last run then never begins a second run. Any other slot is handled again, because otherwise
- * the schedule would start no run until the clocks had caught up. */
+/* After the clocks were set back, they may reach the same slot (scheduled time) again. If that slot
+ * began the last run (record->begun_ms), the result is false, so that it doesn't begin a second
+ * run. Any other repeated slot may begin a run. Otherwise the schedule would start no run until the
+ * clocks had caught up. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms) {
     if (state->feature_level < 3) {
@@ -59,9 +60,9 @@ static enum slot_choice choose_slot_action(const struct state *state, uint32_t s
     return late_ms > SLOT_LATE_MS && !is_backup ? SLOT_SKIPPED : SLOT_CHOICE_COUNT;
 }
 
-/* This function and the next tell whether a runbook is due: this one by its schedule, and the next
- * because it follows a move. If it is due, they fill in slot->slot_ms and slot->choice, and return
- * true. */
+/* Returns true if the runbook's schedule calls for a SLOT entry now, and then fills in
+ * slot->slot_ms and slot->choice. after_is_due, below, does the same for a runbook that runs after
+ * a move. */
 static bool slot_is_due(const struct state *state, uint32_t service, uint32_t runbook,
                         uint64_t wall_ms, struct command_slot *slot) {
     const struct runbook_record *record = &state->services[service].records[runbook];
@@ -81,8 +82,8 @@ static bool after_is_due(const struct state *state, uint32_t service, uint32_t r
                          uint64_t wall_ms, struct command_slot *slot) {
     const struct service *s = &state->services[service];
     uint64_t moved_ms = s->records[runbook].moved_wall_ms;
-    /* moved_ms, the time of the move's switch, lies in the future if it came from a clock that was
-     * ahead. In that case no time counts as having passed, so the run isn't late. */
+    /* moved_ms is the time of the move's switch. It may be later than wall_ms, if it came from a
+     * clock that was ahead. passed_ms is then 0, so the run isn't treated as late. */
     uint64_t passed_ms = wall_ms > moved_ms ? wall_ms - moved_ms : 0;
     bool has_waited = passed_ms >= AFTER_WAITS_MS || moved_ms >= wall_ms + AFTER_WAITS_MS;
     if (moved_ms == 0 || (execution_is_moving(&s->execution) && !has_waited)) {
@@ -112,8 +113,9 @@ bool schedule_due(const struct state *state, const struct policy_input *input,
             (void)TEXT_COPY(slot.runbook, spec->runbooks[i].name);
             slot.spec_index = state->spec_index;
             /* A runbook with `moves: hold` keeps moves from beginning until hold_until_ms.
-             * state_apply requires that time to be later than the committed time, which may be
-             * ahead of every node's clock. So count from the later of the two. */
+             * state_apply refuses the entry unless hold_until_ms is later than committed time
+             * (state->time_ms). Committed time may be ahead of every node's clock, so compute
+             * hold_until_ms from whichever is later: committed time or the latest clock. */
             slot.hold_until_ms = run_hold_end_ms(
                 &spec->runbooks[i],
                 clocks.latest_ms > state->time_ms ? clocks.latest_ms : state->time_ms);

@@ -10,7 +10,8 @@
 
 #include "core/state.h"
 
-/* How a refusal names the features that consist of several fields of the spec. */
+/* Names of the features that consist of several fields of the spec. They appear in the message that
+ * refuses a spec because the group's feature level is too low for the feature. */
 #define RUNBOOK_DETAILS "`inputs`, `on` or `by` of a runbook"
 #define RUNBOOK_OF_MOVES "`before_switch`, or `after` of a runbook"
 #define RUNBOOK_CALENDAR "`time_zone` of a runbook, or `last`, `day` or months in its `at`"

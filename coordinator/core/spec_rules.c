@@ -190,8 +190,9 @@ static const char *capacity_rule(const struct spec_service *service) {
     return NULL;
 }
 
-/* Checks a runbook that moves start. `before_switch` must not ask a person or hold moves, because a
- * move waits for it. Neither it nor a runbook with the key `after` may start another move. */
+/* Checks a runbook that is started by a move: `before_switch`, or a runbook with the key `after`.
+ * Such a runbook must not start another move. `before_switch` also must not ask a person or have
+ * `moves: hold`, because a move is waiting for it. */
 static const char *runbook_of_moves_rule(const struct spec_service *service,
                                          const struct spec_runbook *runbook) {
     bool is_before = text_equal(runbook->name, service->before_switch);
@@ -305,9 +306,9 @@ static const char *backups_rule(const struct spec_service *service) {
     return NULL;
 }
 
-/* Whether a capacity of service `a` and a different capacity of service `b` are the same target.
- * `a` and `b` may be the same service. That is forbidden, because scaling one capacity would undo
- * the scaling of the other. */
+/* Whether two different capacities, one of service `a` and one of service `b`, name the same
+ * target. The spec forbids that, because scaling one capacity would undo the scaling of the other.
+ * Pass the same service twice to compare its own capacities. */
 static bool capacity_is_shared(const struct spec_service *a, const struct spec_service *b) {
     for (uint32_t i = 0; i < a->capacity_count; i++) {
         for (uint32_t j = 0; j < b->capacity_count; j++) {

@@ -50,7 +50,8 @@ static void wait_for_children(void) {
     pid_t pid;
     while ((pid = waitpid(-1, NULL, WNOHANG)) >= 0 && clock_boottime_ms(&clock_system) < end_ms) {
         if (pid == 0) {
-            /* Interrupt them in every iteration, because a process may have only just started. */
+            /* Some children are still running. Interrupt them again in each iteration, because one
+             * may have only just started, and missed the earlier signal. */
             program_interrupt_children();
             (void)usleep(CHECK_EVERY_US);
         }

@@ -208,9 +208,10 @@ void node_facts(void *context, struct facts *ret) {
 void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret) {
     struct noctuad *node = context;
     gather_facts(node, on_disk, ret);
-    /* This node's report and the primaries that it has observed are indexed by the services of the
-     * spec that it has applied. `on_disk` may have a newer spec, with other indexes. So replace the
-     * report if the specs differ, and treat every primary as unknown. */
+    /* This node's report, and the primaries that it has observed, refer to services by their
+     * indexes in the spec that the node has applied. `on_disk` may have a newer spec, in which
+     * those indexes mean other services. So if the specs differ, use a report that is made for
+     * `on_disk`. The observed primaries are never used here: each is marked as unknown. */
     if (ret->own_report != NULL &&
         (node->observer.is_from_disk || ret->own_report->spec_index != on_disk->spec_index)) {
         ret->own_report = observer_report_by_disk(&node->observer, on_disk, &node->report);

@@ -97,8 +97,8 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     uint64_t link_lost_ms[NODE_MAX];
 
     /* facts.c */
-    /* The input of the leader's policy. It is stored here because the struct facts that was
-     * gathered last points to it. */
+    /* The input of the leader's policy. The struct facts that facts.c fills in points to this
+     * member, so it can't be a local variable there. */
     struct policy_input policy;
     bool was_caught_up;
 

@@ -59,10 +59,10 @@ static void begin_report(struct noctuad *node, const struct replica_status *stat
     report->node_id = status->id;
     report->boot = status->boot;
     report->sequence = sequence;
-    /* Add the digest of the state only if no log entry was applied since the last report. Computing
-     * the digest of a large state takes milliseconds, and the leader can compare two nodes' digests
-     * only if they are of the same log index. This condition avoids the work in the middle of a
-     * move, when entries follow each other quickly. */
+    /* Computing the digest of a large state takes milliseconds, so add it only if no log entry was
+     * applied since the last report. While entries follow each other quickly, as in a move, a
+     * digest would be of little use anyway: the leader can compare two nodes' digests only if they
+     * are of the same log index. */
     if (report->applied_index == state->applied_index) {
         replica_digest(node->replica, &report->digest_index, report->digest);
     }

@@ -16,8 +16,8 @@
 #include "base/text.h"
 
 #define PUBLISH_EVERY_MS 1000
-/* How soon publish tries again while a change can't be shown on the HTTP port, because its log
- * entry isn't on this node's disk yet. */
+/* The HTTP port shows a change only once its log entry is on this node's disk. Until then, publish
+ * tries again at this interval. */
 #define PUBLISH_AGAIN_MS 10
 #define PREPARE_EVERY_MS 60000
 #define TELL_EVERY_MS 500
@@ -33,8 +33,8 @@ void node_begin_pollers(struct noctuad *node) {
         {POLLER(node->inspector), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
         /* Reads how many copies (such as pods) of each service run in each region. */
         {POLLER(node->capacity_watch), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
-        /* Tests that this node may write the latches that reach_watch doesn't test. On the leader,
-         * also reads the latch's Route 53 health checks. */
+        /* Tests that this node may write each latch, except the latches that the poller reach_watch
+         * (below) already tests. On the leader, also reads the latch's Route 53 health checks. */
         {POLLER(node->latch_watch),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED, .first_ms = 2000}},
         /* Reads what name servers answer, and the Route 53 health checks of the DNS records. */

@@ -44,8 +44,8 @@ static void close_modules(struct noctuad *node) {
     for (size_t i = 0; i < ARRAY_LENGTH(handles); i++) {
         uv_close(handles[i], NULL);
     }
-    /* Count this function as a module. Otherwise a module that closes at once would bring the count
-     * to 0 too early. */
+    /* Start the count at 1, for this function itself. Otherwise a module that closes at once would
+     * bring the count to 0 before the other modules were asked to close. */
     node->open_module_count = 1;
     pager_close(node->alarms.pager, on_module_closed, count_open_module(node));
     messages_close(&node->messages, on_module_closed, count_open_module(node));

@@ -189,8 +189,8 @@ static void on_probe_result(void *context, const struct probe_check_view *check)
     const struct probe_result *last = &check->debounce->last;
     if (node->observer.is_from_disk || target->service >= state->spec.service_count ||
         target->region >= state->spec.region_count) {
-        /* The probe may belong to another spec than the applied one, so its indexes can't be
-         * used. */
+        /* Don't count this probe in the metrics. It may have been made for another spec than the
+         * applied one, and its service and region indexes would then name the wrong things. */
         return;
     }
     metrics_count_probe(node->publisher.metrics, state->spec.services[target->service].name,
@@ -476,9 +476,9 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
 }
 
 static enum error_code join_group(struct noctuad *node, struct error *error) {
-    /* A group of one node applies its whole log inside replica_start, before the real value of
-     * replay_end_log_index is set. The maximum makes event_log.c mark the events of all those
-     * entries as replayed (already logged by an earlier process). */
+    /* A group of one node applies its whole log inside replica_start, before node_begin_event_log
+     * has set replay_end_log_index. Until then, use UINT64_MAX, so that event_log.c marks the
+     * events of all those entries as replayed (already logged by an earlier process). */
     node->replay_end_log_index = UINT64_MAX;
     return replica_start(node->replica, error);
 }

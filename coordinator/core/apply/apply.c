@@ -168,9 +168,12 @@ enum core_error find_owned_service(const struct apply *a, const char *name, uint
 }
 
 /* Returns the slot of state->clients that remembers the result of the last command of the client
- * `id`. A new client gets a free slot, or else the slot with the oldest command. That command is
- * then forgotten, so client_floor is raised to its log index. From then on, commands that may be
- * equally old are refused, because we can no longer tell whether they were applied. */
+ * `id`. A new client gets a free slot. If none is free, it gets the slot with the oldest command,
+ * and that command is forgotten.
+ *
+ * client_floor is raised to the log index of the forgotten command. check_duplicate refuses an
+ * unknown client's command that may date from before that index, because it could be a retry of a
+ * forgotten command. */
 static struct client *client_slot(struct state *state, const uint8_t id[16]) {
     struct client *oldest = &state->clients[0];
     for (uint32_t i = 0; i < CLIENT_MAX; i++) {
@@ -209,8 +212,8 @@ static enum core_error check_duplicate(const struct state *state,
 static enum core_error apply_by_person(struct apply *a) {
     const struct command_origin *origin = &a->command->origin;
     /* known_index is a log index that the client knew when it first sent the command, so it must be
-     * lower than the command's own index. Any other value is refused, because it would defeat the
-     * test for commands that are too old (check_duplicate). */
+     * lower than the command's own index. Refuse a value that isn't. It would make an old command
+     * look new to check_duplicate, and the command could be applied twice. */
     if (origin->sequence == 0 || origin->known_index >= a->index ||
         (unsigned)origin->role >= ROLE_COUNT) {
         return CORE_MALFORMED;
@@ -265,9 +268,9 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
     }
     state->applied_index = index;
     if (error == CORE_OK && state_broken_invariant(state) != NULL) {
-        /* The entry has broken an invariant of the state, which the checks of each entry should
-         * make impossible. Stop automation instead of crashing, because data must never take a node
-         * down. */
+        /* The entry has broken an invariant of the state. The checks of each entry should make that
+         * impossible, so this is a bug. Stop automation instead of crashing, because no log entry
+         * may ever crash a node. */
         state->halted = true;
         error = CORE_INVARIANT;
     }

@@ -65,9 +65,10 @@ enum core_error check_overrides(const struct state *state, uint32_t service, uin
  * view of the replica set (the nodes' merged observations) allows an automatic promotion. */
 bool leaders_gates_pass(const struct state *state, const struct command_decide *c);
 
-/* Returns true if three gates pass that also apply to an operator's move: target_healthy, debts,
- * and the part of target_ready that limits the services in a region (`max_active`). Gates whose
- * bits are in `skip` are ignored. See check_overrides for vetoes and pauses. */
+/* Checks the gates that apply to an operator's move as well as to an automatic one. Returns true if
+ * all three pass: target_healthy, debts, and the part of target_ready that limits the services in a
+ * region (`max_active`). Gates whose bits are in `skip` are ignored. See check_overrides for vetoes
+ * and pauses. */
 bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip);
 
 /* step.c */
@@ -94,9 +95,11 @@ void execution_withdraw(struct apply *a, uint32_t service, const char *why);
 /* Checks what an INTENT entry says about the members that a forced reconfiguration leaves out. */
 enum core_error left_out_check(const struct service *service, const struct step *step,
                                const struct command_step *c);
-/* Records those members. Called for the INTENT entry of a step `force`. */
+/* Adds the members that a forced reconfiguration leaves out to service->left_out. Called for the
+ * INTENT entry of a step `force`. */
 void left_out_remember(struct service *service, const struct command_step *c);
-/* Called when a step `readmit` is done. */
+/* Called when a step `readmit` is done. Removes the member from service->left_out if this
+ * readmission has given it its vote back. */
 void left_out_note_readmission(struct service *service);
 
 /* repair.c */
@@ -187,7 +190,8 @@ struct run *run_find_open(const struct state *state, const char *service, const 
  * log index becomes the run's number, so one entry may begin only one run. */
 struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint32_t run_index,
                       const char *starter);
-/* Sets a veto that holds the service's moves until until_ms, or until the run ends. */
+/* Sets a veto on behalf of the run, so that no move of the service begins. The veto ends at
+ * until_ms, or when the run ends. */
 void run_hold_moves(struct apply *a, const struct run *run, uint64_t until_ms);
 /* Ends the run's current step for an outside reason, such as a move of the service, and puts the
  * run into `phase`. `phase` is RUN_ASKS, or one of the phases of an ended run. */

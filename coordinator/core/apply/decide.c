@@ -57,15 +57,15 @@ enum core_error apply_lapse(struct apply *a) {
 }
 
 /* Checks one node's report that a DECIDE entry cites as evidence. The report must be at least as
- * new as the node's last committed report. If it is cited for the opinion "down", three more
- * conditions apply.
+ * new as the node's last committed report. If it is cited for the opinion "down", all of these must
+ * be true too:
  *
- * First, no opinion of this node that calls the region alive was committed since the SUSPECT entry.
- * (errors_may_cite has the rule for a region that is suspected because of errors.) Second, all of
- * the report's failed probes started after the node had applied SUSPECT. Third, the last probe
- * started after the last LEADER entry, and is fresh. It is fresh if it started after the last TICK
- * entry, or if its failure was still the current result after that TICK (see struct
- * report_opinion). */
+ * 1. The node's committed opinion hasn't called the region alive since the SUSPECT entry.
+ *    (errors_may_cite has the rule for a region that is suspected because of errors.)
+ * 2. All of the report's failed probes started after the node had applied the SUSPECT entry.
+ * 3. The last probe started after the last LEADER entry.
+ * 4. The last probe started after the last TICK entry, or its failure was still the current result
+ *    after that TICK (see struct report_opinion). */
 static enum core_error check_citation(const struct apply *a, const struct cited_report *cited,
                                       const struct suspect *suspect, uint32_t service) {
     const struct state *state = a->state;
@@ -382,9 +382,9 @@ bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t t
 }
 
 /* Returns true if the command names a valid epoch for its operation. That is normally the service's
- * epoch plus one. Only an adoption may skip epochs. It needs to after the nodes' disks were
- * restored from older copies, because the fences at the targets then have higher epochs than the
- * group knows. */
+ * epoch plus one. Only an adoption may name a higher epoch. This is needed after the nodes' disks
+ * were restored from older copies: the fences at the targets then have higher epochs than the group
+ * knows, and the adoption must exceed them. */
 static bool epoch_is_right(const struct state *state, const struct service *service,
                            const struct command_move *c) {
     bool may_jump = c->kind == EXECUTION_ADOPT && state->feature_level >= 2;
@@ -393,9 +393,9 @@ static bool epoch_is_right(const struct state *state, const struct service *serv
 }
 
 /* Returns true if the service's open operation prevents a new operation of this kind. An open move
- * blocks every kind except a failover. A failover may replace a move that core/move.h lets give way
- * (for example because its destination is dead), or a switchover that still waits for its
- * capacity. */
+ * prevents every kind except, in two cases, a failover. A failover may replace a switchover that
+ * still waits for its copies to start. It may also replace a move whose destination has become the
+ * active region and is down (move_holds_failover has the exact rule). */
 static bool is_blocked_by_open_operation(const struct service *service, enum execution_kind kind) {
     const struct execution *execution = &service->execution;
     return kind == EXECUTION_FAILOVER

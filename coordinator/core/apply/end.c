@@ -1,7 +1,7 @@
-/* Ends executions. An execution ends when all its steps have ended (execution_settle), or at once
- * when it gives way (execution_give_way). This file computes the result, and what the result means
- * for the service, such as being half-moved. The other files of apply call it whenever they have
- * ended a step or given up an execution. */
+/* Ends executions. An execution ends when all its steps have ended (execution_settle). It can also
+ * be ended at once, for example because another operation replaces it (execution_give_way). This
+ * file computes the result, and what the result means for the service, such as being half-moved.
+ * The other files of apply call it whenever they have ended a step or given up an execution. */
 #include <assert.h>
 
 #include "apply.h"
@@ -38,11 +38,13 @@ static enum execution_result compute_execution_result(const struct execution *ex
         const struct step *step = &execution->steps[i];
         bool is_done = step->phase == STEP_DONE;
         released += step->phase == STEP_RELEASED;
-        /* The failure of a step with continue_on_failure normally doesn't count against the
-         * execution's result. After a cancel it does count, because the step may never have been
-         * tried. Two kinds of steps are exempt even then. A cancelled `scale` only means that some
-         * copies were still to start. A step at the latch makes no difference once the DNS records
-         * have changed. */
+        /* Decide whether a failure of this step makes the whole execution fail. For a step with
+         * continue_on_failure it normally doesn't. After a cancel it does, because the step may
+         * never have been tried.
+         *
+         * Two kinds of steps never make the execution fail, even after a cancel. A cancelled
+         * `scale` only means that some copies were still to start. A step at the latch makes no
+         * difference once the DNS records have changed. */
         bool counts = !step->continue_on_failure ||
                       (execution->cancelled && step->kind != STEP_SCALE && !step_is_latch(step));
         failed += counts && (step->phase == STEP_REFUSED || step->phase == STEP_UNKNOWN);
@@ -98,14 +100,15 @@ static void execution_end(struct apply *a, uint32_t service) {
     s->promoted_away = s->promoted_away || promotes_away(s);
     s->armed = s->armed || has_armed(execution);
     if (execution->has_stages && has_succeeded) {
-        /* Users no longer count as being left in the old region. That also holds if a person has
-         * released (given up) a step `dns`, because that person takes responsibility for the DNS
-         * records. */
+        /* users_behind marks an earlier region to which the DNS records still point. The move has
+         * succeeded, so clear it. Clear it even if a person has released (given up) a step `dns`,
+         * because that person is then responsible for the records. */
         s->users_behind = 0;
     }
     if (s->active == execution->to && lease_was_outlasted(execution)) {
-        /* The execution has waited until all earlier leases ran out. So the longest lease that a
-         * region can still hold has the length that the current spec sets. */
+        /* The execution has waited until all earlier leases ran out, including any longer leases
+         * that an older spec allowed. So from now on, no lease is longer than the current spec's
+         * `lease`. */
         s->longest_lease_ms = a->state->spec.services[service].policy.lease_ms;
     }
     if (execution->kind == EXECUTION_READMIT) {
@@ -223,10 +226,10 @@ void execution_settle(struct apply *a, uint32_t service) {
     }
     if (capacity_only_continues(execution) && execution->kind != EXECUTION_READMIT &&
         compute_execution_result(execution) == RESULT_DONE) {
-        /* The operation has done its own work, and is open only for `scale` steps that it took over
-         * from a move. Update half_moved now, as execution_end will do later. Otherwise a repaired
-         * service would count as half-moved, and couldn't fail over, for as long as some of its
-         * copies are missing. */
+        /* The operation, such as a repair, has finished its own steps. It stays open only for the
+         * `scale` steps that it inherited from an earlier move. Update half_moved now instead of
+         * waiting for execution_end. Otherwise a repaired service would stay half-moved, and
+         * couldn't fail over, until all its copies had started. */
         struct service *s = &a->state->services[service];
         s->half_moved = s->promoted_away;
     }

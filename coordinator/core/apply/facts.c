@@ -194,10 +194,10 @@ static bool opinion_value_is_alive(enum opinion_value value) {
     return value == OPINION_UP || value == OPINION_DEGRADED;
 }
 
-/* Stores a node's new opinion. last_alive_index is set to this entry if the new opinion or the old
- * one says that the region is alive. The old one matters because the node saw the region alive
- * until this entry. Such a node must not count as having seen the region down ever since an earlier
- * SUSPECT entry. */
+/* Stores a node's new opinion of a region. last_alive_index is the last log entry up to which the
+ * node saw the region alive. It shows whether the node has seen the region down ever since a
+ * SUSPECT entry. A change from alive to down updates it too, because the node saw the region alive
+ * until this entry. */
 static void set_opinion(struct apply *a, struct opinion *opinion, enum opinion_value value) {
     if (opinion_value_is_alive(opinion->value) || opinion_value_is_alive(value)) {
         opinion->last_alive_index = a->index;
@@ -224,15 +224,15 @@ static void forget_opinions(struct apply *a, uint32_t node) {
     }
 }
 
-/* Closes each confirm window that the votes no longer support. A window closes when too few regions
- * vote down and another region sees the suspected region alive. If votes are merely missing, the
- * window stays open and the decision waits. The window is closed by the same log entry that changed
- * the votes. With a separate entry, a DECIDE could slip in between the two, as the model in
- * tests/model shows.
+/* Closes each confirm window that the votes no longer support. There are two cases:
  *
- * A window also closes if the majority for "down" needs regions that began to vote down only after
- * the SUSPECT entry. A DECIDE may not cite those votes in this window, but may cite them in the
- * next window. */
+ * 1. Too few regions vote down, and another region sees the suspected region alive. If votes are
+ *    merely missing, the window stays open and the decision waits.
+ * 2. Enough regions vote down, but too few of them have done so ever since the SUSPECT entry. A
+ *    DECIDE entry may not cite the later votes in this window, but may cite them in a new one.
+ *
+ * The log entry that changes the votes also closes the window. If a separate entry closed it, a
+ * DECIDE could be committed between the two, as the model in tests/model shows. */
 static void derive_unsuspect(struct apply *a) {
     struct state *state = a->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

@@ -58,9 +58,9 @@ static void end_outage(struct apply *a, struct outage_record *outage) {
 }
 
 /* Clears outage->awaits_traffic once users are sent to the active region, either by the DNS records
- * of every zone or by the latch. The records also count as changed after an adoption, and after a
- * person has released (given up) a step `dns`. In both cases a person is responsible for the
- * records. */
+ * of every zone or by the latch. After an adoption, or after a person has released (given up) a
+ * step `dns`, that person is responsible for the records. They are then assumed to point to the
+ * active region. */
 static void note_traffic(const struct service *s, struct outage_record *outage) {
     const struct execution *execution = &s->execution;
     bool by_latch = false;
@@ -93,9 +93,9 @@ static void note_switch(const struct state *state, uint32_t service, struct outa
     }
 }
 
-/* Returns true if the service's outage is over. Votes alone can't show that for an outage caused by
- * errors, because a region that fails only some probes is voted alive all the time. Such an outage
- * lasts for as long as the region is suspected, or a move out of it is under way. */
+/* Returns true if the service's outage is over. For an outage caused by errors (a region fails only
+ * some of its probes), the votes can't show that, because they say "alive" throughout. Such an
+ * outage is over only when the region is no longer suspected and no move out of it is under way. */
 static bool are_users_served(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool is_leaving =
@@ -167,9 +167,9 @@ static enum run_purpose purpose_of_run_event(const struct spec *spec, const stru
                                  : spec->services[service].runbooks[runbook].counts_as;
 }
 
-/* Returns true if Noctua stopped a run of a runbook for a reason other than a failure of the run.
- * If the run's slot in state->runs has gone to another run, the reason is taken from `ended`, the
- * event about the run's end. */
+/* Returns true if Noctua stopped a run for an outside reason, such as a move or a new spec, and not
+ * because the run failed. `ended` is the event about the run's end. If a newer run has already
+ * replaced the run in state->runs, the reason is read from that event. */
 static bool has_given_way(const struct state *state, const struct event *ended) {
     const struct run *run = state_find_run(state, ended->value);
     if (run == NULL) {

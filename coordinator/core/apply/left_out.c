@@ -61,7 +61,7 @@ enum core_error left_out_check(const struct service *service, const struct step 
 /* Returns the lowest MongoDB election term in which the members that survive a forced
  * reconfiguration can elect a primary. A candidate uses the term that it knows plus one, even if
  * the members that were left out have already used higher terms. Any surviving voter may be elected
- * first, so the voter with the lowest term counts. */
+ * first. So the result is the lowest term that any surviving voter knows, plus one. */
 static uint64_t first_term_without(const struct mongo_view *view) {
     uint64_t known = UINT64_MAX;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {

@@ -71,9 +71,9 @@ enum core_error state_check_spec(const struct state *state, const struct command
         uint32_t new = spec_find_service(c->spec, service->name);
         if (new == NONE_INDEX) {
             changes_indexes = true;
-            /* The service can't be removed from the spec yet. Its fences are still at the targets,
-             * or requests of an open move or of a debt may still take effect. No service would be
-             * responsible for them any more. */
+            /* Refuse to remove a service that is still managed, or has an open operation or a debt.
+             * Its fences may still be at the targets, and its requests may still take effect. Once
+             * the service is out of the spec, Noctua could no longer deal with either. */
             if (execution_is_open(&service->execution) || service_is_managed(service) ||
                 service->debt_count > 0) {
                 return CORE_SPEC_IN_USE;
@@ -399,9 +399,10 @@ enum core_error apply_cancel(struct apply *a) {
         return CORE_PHASE;
     }
     event_add_service(a, EVENT_CANCEL, service);
-    /* If the cancelled move is one that blocks failovers, an open confirm window is the one that
-     * led to this move, so close it. Otherwise an open window is about another failure, and stays
-     * open. */
+    /* Close an open confirm window only if it is the one that led to the cancelled move. That is so
+     * if the move keeps new failovers from starting (move_holds_failover), because no new window
+     * opens during such a move. During any other move, an open window is about a new failure, so it
+     * stays open. */
     if (move_holds_failover(&a->state->services[service], true)) {
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }

@@ -46,9 +46,9 @@ static enum core_error check_repair_conditions(const struct state *state, uint32
     return error == CORE_OK ? CORE_OK : refuse_repair(error, core_error_text(error), ret_why);
 }
 
-/* Returns true if the execution has an open step other than `scale`. Such a step keeps a repair
- * from beginning. Open `scale` steps don't, because the repair takes them over from the last
- * move. */
+/* Returns true if the execution has an open step other than `scale`. A repair can't begin while
+ * there is such a step. Open `scale` steps are no obstacle, because the repair copies them into its
+ * own plan and continues them. */
 static bool has_other_work(const struct execution *execution) {
     bool has = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {

@@ -176,8 +176,9 @@ static void drop_debts_of_set(struct service *service) {
     service->debt_count = kept;
 }
 
-/* If the new spec changes the replica set's `uri` or `steer` (how much a move does to the set), the
- * set counts as one that has not been adopted yet. */
+/* Treats the replica set as not yet adopted if the new spec changes its `uri` or its `steer`. The
+ * key `steer` says what Noctua may do to the set, such as writing its config or promoting a
+ * member. */
 static void reset_set_fence_if_changed(struct service *service, const struct spec_mongo *old,
                                        const struct spec_mongo *new) {
     if (!text_equal(old->uri, new->uri) || old->steer != new->steer) {

@@ -45,8 +45,8 @@ static enum core_error check_fence(const struct apply *a, const struct service *
         return CORE_CHANGED;
     }
     /* The members that a forced reconfiguration left out may go on as a separate replica set, the
-     * "old side". If the fence shows that the leader has read that set, refuse the step, unless it
-     * is a person's adoption. */
+     * "old side". The fence shows whether the leader has read the old side instead of the service's
+     * real set. If it has, refuse the step. Only a person's adoption is allowed there. */
     bool old_side = same_service && step->zone == TARGET_NUMBER_OF_SET &&
                     step->kind != STEP_ADOPT && fence_is_of_old_side(&fence, service->forced_epoch);
     return old_side ? CORE_CHANGED : CORE_OK;
@@ -158,9 +158,10 @@ static bool has_two_blobs_free(const struct state *state) {
 static enum core_error check_intent(const struct apply *a, const struct service *service,
                                     const struct step *step) {
     const struct command_step *c = &a->command->step;
-    /* A step normally gets one INTENT entry, which records what was read at its target. It gets a
-     * second one only if the late request of a debt has changed the latch before the step's own
-     * request arrived. */
+    /* A step normally gets one INTENT entry, which records what was read at its target. A second
+     * one is allowed in one case: a delayed request of an earlier move (a debt) has changed the
+     * latch before this step's request arrived. The step must then start over from the latch's new
+     * fence. */
     bool is_first = step->phase == STEP_WAITING;
     if (step_transition_find(step, ON_INTENT) == NULL ||
         (!is_first && !step_has_lost_to_debt(a->state, c->service, c->step, c->fence))) {
@@ -214,9 +215,9 @@ static enum core_error apply_intent(struct apply *a, struct service *service, st
         step->state_after = blob_store(a->state, &c->after);
     }
     if (adopts_set(a->state, step) && !service_is_managed(service)) {
-        /* Mark the replica set as not adopted before. This can't wait for the step's outcome,
-         * because the adoption's step `switch` may make the service managed before then, and the
-         * condition above would no longer hold. */
+        /* The service isn't managed yet, so this is the first adoption of its replica set. Record
+         * that now, for note_set_fence. When this step ends, it may be too late to tell, because
+         * the adoption's step `switch` may have made the service managed by then. */
         service->set_is_new = true;
     }
     if (step->kind == STEP_FORCE) {
@@ -324,10 +325,10 @@ static bool outcome_is_proved(const struct state *state, uint32_t service_index,
         if (step->kind == STEP_UNMARK) {
             return gone;
         }
-        /* A step without a fence is done if the leader says so, because the other nodes can't check
-         * it. Only the leader's own clock shows whether a lease has run out (core/lease.h). Only a
-         * read of the replica set shows which member is primary, and which writes a majority
-         * has. */
+        /* For a step without a fence, accept the leader's word that it is done, because the other
+         * nodes have no way to check that. For example, only the leader's own clock shows whether a
+         * lease has run out (core/lease.h). And only the leader's read of the replica set shows
+         * which member is primary, and which writes have reached a majority. */
         return landed || !step_has_fence(step->kind) ||
                (step_is(step->kind, CLASS_BURN) &&
                 (is_burnt || overtaken || (only_changes_fences && (gone || obscured))));
@@ -358,8 +359,9 @@ static bool is_of_later_incarnation(const struct state *state, const char *text)
     return fence_parse(text, state->cluster, &fence) && fence.incarnation > state->incarnation;
 }
 
-/* Called when an adoption has put its fence into the replica set. If the set was adopted before but
- * had no fence now, the earlier fence must have vanished. set_fence_restored records that. */
+/* Called when an adoption has put its fence into the replica set. If the adoption found no fence in
+ * a set that had been adopted before, the earlier fence must have vanished. set_fence_restored is
+ * then set to true. */
 static void note_set_fence(struct service *service, const struct step *step) {
     if (step->fence_before[0] == '\0') {
         service->set_fence_restored = !service->set_is_new;
@@ -373,9 +375,10 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
                          : c->outcome == STEP_REFUSED ? ON_REFUSED
                                                       : ON_UNKNOWN;
     const struct step_transition *row = step_transition_find(step, on);
-    /* Refuse an outcome for a waiting step of an automatic move that has not begun. The outcome
-     * would begin the move without the checks of check_execution_begin. If the step can't start,
-     * the move must lapse (be dropped) instead. */
+    /* Besides invalid transitions, refuse an OUTCOME entry for a step that is still WAITING in an
+     * automatic move that has not begun. Such an entry would begin the move without the checks of
+     * check_execution_begin. If the move's first step can't start, the whole move must be dropped
+     * (lapse) instead. */
     if (row == NULL || row->to != c->outcome ||
         (step->phase == STEP_WAITING && service->execution.begun_index == 0 &&
          service->execution.automatic)) {

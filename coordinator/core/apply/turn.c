@@ -83,9 +83,10 @@ enum core_error apply_turn(struct apply *a) {
     /* This points to the old move until open_execution, and to the new move afterwards. */
     struct execution *execution = &s->execution;
     bool undoes = c->to == s->active;
-    /* Work out whether the new move has already been counted towards the limit `max_moves`. An
-     * undo, or a first redirection, counts as part of the move that it replaces. A further
-     * redirection counts as a new move. People's moves never count. */
+    /* Set is_counted if the new move must not add to the count for the limit `max_moves`. An undo
+     * or a first redirection is part of the move that it replaces, so the two are counted only
+     * once. A further redirection is counted as a new move. A person's move is treated as already
+     * counted, because the limit doesn't apply to it. */
     bool was_counted = !execution->automatic || execution->is_counted;
     bool is_counted = was_counted && (undoes || execution->turn != TURN_REDIRECT);
     bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == c->to;
@@ -95,9 +96,10 @@ enum core_error apply_turn(struct apply *a) {
     note_failed_start(a->state, c->service);
     execution_give_way(a, c->service, undoes ? ENDING_UNDONE : ENDING_REDIRECTED);
     (void)open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
-    /* The new move begins at once. It must not wait in the phase DECIDED, where it could still be
-     * dropped (lapse), because the old move has already ended. Before the new move's steps start,
-     * move_hold_of still checks the health of both regions. */
+    /* The new move begins at once, and skips the phase DECIDED. In that phase it could still be
+     * dropped (lapse), and the old move, which has already ended, would be left without a
+     * replacement. The health of both regions is still checked before the new move's steps start
+     * (move_hold_of). */
     execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
     execution->begun_index = a->index;
     execution->automatic = true;

@@ -21,9 +21,9 @@ const char *mongo_case_text(enum mongo_case kind) {
     return (unsigned)kind < MONGO_CASE_COUNT ? texts[kind] : "?";
 }
 
-/* The bounds of the hold: the time for which a promotion keeps other members out of elections.
- * MongoDB requires a primary's step-down to last longer than its wait for the secondaries to catch
- * up. Both times are whole seconds, so the hold is at least 2 s. */
+/* A promotion keeps the other members out of elections for a short time, called the hold. These are
+ * its limits. MongoDB requires a primary's step-down to last longer than its wait for the
+ * secondaries to catch up. Both times are whole seconds, so the hold is at least 2 s. */
 #define HOLD_LEAST_S 2
 #define HOLD_MOST_S 10
 
@@ -234,8 +234,9 @@ void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *v
             at_most(verdict.worst_lag_ms, UINT64_C(1000) * view->facts.oplog_window_s);
     }
     if (verdict.voters_alive >= verdict.need) {
-        /* A forced reconfiguration doesn't need this gate, because it replaces the current config
-         * whether or not that config is committed. */
+        /* The gate mongo_config requires that the replica set's current config is committed. A
+         * forced reconfiguration (verdict.declared) doesn't need that, because it replaces the
+         * config in any case. */
         if (!verdict.declared) {
             gates[GATE_MONGO_CONFIG] = at_least(view->facts.config_committed, 1);
         }

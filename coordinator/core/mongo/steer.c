@@ -40,8 +40,9 @@ uint32_t mongo_fence_keeper(const struct state *state, uint32_t service, const c
         !spec_writes_config(&state->spec.services[other].mongo)) {
         return NONE_INDEX;
     }
-    /* If the other service's `uri` now names a different set, that service no longer needs the
-     * fence that it left in this one. */
+    /* The fence in this replica set was written by another service. If that service's `uri` has
+     * since been changed to a different set, the fence is only a leftover, and that service no
+     * longer needs it. */
     bool has_left = is_known(&state->services[service].roster) &&
                     is_known(&state->services[other].roster) &&
                     !mongo_is_shared(state, service, other);

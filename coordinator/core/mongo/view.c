@@ -151,10 +151,10 @@ static void merge_set_facts(struct mongo_facts *into, const struct mongo_facts *
     }
 }
 
-/* Marks a member as silent if a recent report says that it is silent, and all reports that say it
- * answers are clearly older (by over one and a half report intervals). This matters when a region
- * dies together with its node: that node's last report still says that the region's members
- * answer. */
+/* Marks a member as silent if the newest report that calls it silent is clearly newer than every
+ * report that says it answers. "Clearly" means by more than one and a half report intervals. This
+ * matters when a region dies together with its node, because that node's last report still says
+ * that the region's members answer. */
 static void discount_overdue_answers(const struct state *state, const struct policy_input *input,
                                      uint32_t service, struct mongo_facts *facts) {
     for (uint32_t i = 0; i < facts->member_count; i++) {
@@ -210,8 +210,9 @@ static void find_head(struct mongo_view *view) {
         const struct mongo_optime *optime = &facts->members[i].optime;
         if (view->primary == NONE_INDEX && mongo_optime_compare(optime, &view->head) > 0) {
             view->head = *optime;
-            /* The last primary may have accepted more writes after it last answered a node. So this
-             * position counts as being as old as that answer. */
+            /* There is no primary now, and the last primary may have accepted more writes after it
+             * last answered a node. So `head` is known to be the newest position only as of that
+             * answer, and gets the age of that answer. */
             view->head_age_ms = facts->primary_age_ms;
         }
     }

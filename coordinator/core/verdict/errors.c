@@ -78,8 +78,9 @@ uint32_t errors_votes(const struct state *state, uint32_t service, uint64_t befo
 bool errors_call_for_move(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     uint32_t active = state->services[service].active;
-    /* While a move to the active region is still open, errors in that region don't call for another
-     * move. Such a move gives way to a failover only if the region is down. */
+    /* Errors (too many failed probes) in the active region cause no new move while the move that
+     * brought the service there is still open. A failover may replace that move only if the region
+     * is down. */
     bool is_arriving =
         execution->has_stages && execution_is_moving(execution) && execution->to == active;
     if (is_arriving ||

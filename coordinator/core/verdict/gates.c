@@ -34,8 +34,9 @@ uint32_t services_at_region(const struct state *state, uint32_t service, uint32_
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *other = &state->services[s];
-        /* A switchover to this region doesn't count while it still waits for its copies to start.
-         * It counts once its cut-over can begin. */
+        /* Another service that is moving to this region is counted too. The exception is a
+         * switchover that still waits for its copies to start: it is counted only once its cut-over
+         * can begin. */
         bool moving = execution_is_open(&other->execution) && other->execution.to == region &&
                       other->execution.kind != EXECUTION_STANDBY &&
                       !execution_is_preparing(&other->execution);
@@ -49,10 +50,11 @@ bool destination_has_room(const struct state *state, uint32_t service, uint32_t 
     return room == 0 || services_at_region(state, service, region) < room;
 }
 
-/* Returns true if the region passes the gate target_healthy because it is a cold standby (a region
- * scaled to zero copies). Such a region needs no votes, because its checks can succeed only after a
- * move has scaled it up. There is one exception. If the open move leads out of the cold standby,
- * the nodes still probe that region, so it passes only while they see it alive. */
+/* Returns true if the region passes the gate target_healthy because it is a cold standby. A cold
+ * standby needs no votes, because its checks can succeed only after a move has scaled it up.
+ *
+ * The exception is a cold standby that the open move is leaving. The nodes still probe that region,
+ * so it passes only while they see it alive. */
 static bool passes_as_cold(const struct state *state, uint32_t service, uint32_t region) {
     bool is_left = region != state->services[service].execution.to && region < REGION_MAX &&
                    (capacity_probed_regions(state, service) >> region & 1) != 0;
@@ -149,8 +151,10 @@ uint32_t policy_choose_destination(const struct state *state, const struct polic
         if (why_not[region] != GATE_COUNT) {
             continue;
         }
-        /* A region that passes the gates is still risky in the four cases below. It is then chosen
-         * only if a person has approved it, or if every region that passes is risky. */
+        /* A region that passes the gates is still risky if it shares a risk with the active region,
+         * was down lately, fails many probes, or is a cold standby whose nodes are silent. A risky
+         * region is chosen only if a person has approved it, or if all regions that pass are
+         * risky. */
         bool risky = active < state->spec.region_count && shares_risk(&state->spec, region, active);
         risky = risky || !region_is_steady(state, service, region);
         risky = risky || errors_are_seen(state, service, region);
@@ -187,9 +191,8 @@ uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service) {
     return end_ms == 0 ? 0 : end_ms + state->spec.services[service].policy.cooldown_ms;
 }
 
-/* `times_ms` holds the times of recent moves, and at most `limit` moves are allowed within
- * `window_ms`. Returns the time from which the window contains fewer than `limit` of these moves,
- * so that another move is allowed. Returns 0 if fewer than `limit` times are recorded. */
+/* Returns the time until which a limit of `limit` moves within `window_ms` forbids another move.
+ * `times_ms` has the times of the recent moves. Returns 0 if it has fewer than `limit` times. */
 static uint64_t limit_reached_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX], uint32_t limit,
                                        uint64_t window_ms) {
     uint64_t end_ms = 0;
@@ -313,9 +316,9 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     gates[GATE_COOLDOWN] = read_cooldown(state, service);
     gates[GATE_FLAPPING] = read_flapping(state, service);
     read_destination_gates(state, input, service, to, gates);
-    /* A destination that was recently down must be alive for `confirm` before it counts as steady.
-     * This is required only while a confirm window is open. If none is open yet, the destination
-     * can still become steady during the next window. */
+    /* An automatic move may go to a region that was recently down only after that region has been
+     * alive for `confirm`. Apply this rule only while a confirm window is open. Before that, a
+     * failover is still a whole window away, and the destination can meet the rule in that time. */
     if (automatic && s->suspect.open && gates[GATE_TARGET_HEALTHY].result == GATE_PASS &&
         !region_is_steady(state, service, to)) {
         gates[GATE_TARGET_HEALTHY].result = GATE_FAIL;

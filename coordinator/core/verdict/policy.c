@@ -21,13 +21,14 @@
 /* SUSPECT and REPAIR entries are proposed only if the last TICK entry is at most this old. */
 #define TICK_FRESH_MS 2000
 /* From feature level 4 on, a DECIDE entry is proposed only if the last TICK entry is at most this
- * old. The move must begin within BEGIN_WITHIN_MS of that TICK. The time that remains is enough to
- * wait once for a member of a replica set that hangs. */
+ * old. The move must begin within BEGIN_WITHIN_MS of that TICK. This limit leaves enough of that
+ * time to wait once for a MongoDB member that hangs. */
 #define TICK_FOR_DECISION_MS 4000
 /* The intervals between TICK entries, which advance committed time. */
 #define TICK_IN_EXECUTION_MS 1000 /* while a move is under way */
 #define TICK_FOR_EXPIRY_MS 10000  /* while something, such as a veto, is due to end later */
-/* From the time at which such an end is due, until committed time has reached it. */
+/* The interval once the nodes' clocks have passed the end of a veto or the like, for as long as
+ * committed time hasn't reached that end. */
 #define TICK_AT_END_MS 1000
 
 #define AGAIN_MS 250 /* the longest time between two calls of policy_next */
@@ -149,10 +150,10 @@ static uint32_t longest_interval_ms(const struct spec_service *spec) {
     return longest;
 }
 
-/* Returns true if the confirm window is about to end and enough regions vote down. The votes count
- * here even if their reports are older than the last TICK entry. "About to end" means within the
- * time that it takes to get newer reports: one report interval, or one probe interval below feature
- * level 4. */
+/* Returns true if the confirm window is about to end and enough regions vote down. Unlike the
+ * evidence for a decision, these votes may come from reports that are older than the last TICK
+ * entry. "About to end" means within the time that it takes to get newer reports: one report
+ * interval, or one probe interval below feature level 4. */
 static bool window_is_about_to_end(const struct state *state, uint32_t service,
                                    const struct citations *citations) {
     uint64_t ahead_ms = state->feature_level >= 4
@@ -164,10 +165,12 @@ static bool window_is_about_to_end(const struct state *state, uint32_t service,
            citations->votes_ignoring_tick >= votes.need;
 }
 
-/* Returns the next time at which one of the service's regions changes merely because time passes.
- * Either its standing changes (for example from failing to dead), or it is a cold standby (scaled
- * to zero copies) that failed to start and may now be tried again for a failover because of errors.
- * Returns UINT64_MAX if there is no such time. */
+/* Returns the next time at which one of the service's regions changes merely because time passes,
+ * or UINT64_MAX if there is none. There are two such changes:
+ *
+ * - The region's standing changes, for example from failing to dead.
+ * - The region is a cold standby that failed to start, and the wait before the next try ends. A
+ *   failover because of errors (too many failed probes) may then choose it again. */
 static uint64_t next_standing_change_ms(const struct state *state, uint32_t s) {
     uint64_t next_ms = UINT64_MAX;
     for (uint32_t g = 0; g < state->spec.region_count; g++) {
@@ -225,10 +228,10 @@ static bool clocks_have_reached(const struct policy_round *r, uint64_t end_ms) {
 /* Asks for a TICK entry, which advances committed time, if something in committed state is waiting
  * for time to pass. An idle group needs no TICKs.
  *
- * While a confirm window is about to end, routine TICKs are held back until the last TICK is too
- * old for a decision. The reason is that a decision needs reports that are newer than the last
- * TICK. If a region with two services died and a TICK came every second, the second service might
- * never get its decision. */
+ * A decision to fail over needs reports that are newer than the last TICK, so each TICK makes it
+ * wait for new reports. If a region with two services died, the first service's move would cause a
+ * TICK every second, and the second service might never get its decision. So while a confirm window
+ * is about to end, a routine TICK is proposed only if the last TICK is too old for a decision. */
 static void want_due_tick(struct policy_round *r) {
     const struct state *state = r->state;
     uint64_t age_ms = tick_age_ms(r);

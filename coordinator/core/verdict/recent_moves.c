@@ -22,9 +22,9 @@ static bool may_start_cooldown(const struct execution *execution) {
 }
 
 /* Counts an automatic move towards the limit `max_moves` as soon as its cut-over starts. Likewise,
- * move_note_redirect starts the cooldown as soon as users are sent to the new region. Neither waits
- * for the move's end, because a move may stay open indefinitely, and it must not block the next
- * failover for that long. */
+ * move_note_redirect starts the cooldown as soon as users are sent to the new region. Neither
+ * function waits for the move's end, because a move may stay open indefinitely. Its effect on these
+ * two gates would then last indefinitely too, and block the next failover. */
 void move_note_step(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     struct execution *execution = &s->execution;

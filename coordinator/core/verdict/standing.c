@@ -73,10 +73,10 @@ void standing_note_votes(struct state *state, uint32_t service, uint32_t region)
     }
 }
 
-/* If the new move's destination is a cold standby (a region scaled to zero copies), marks that
- * region as down, unless the votes say that it is alive. No node probes such a region between
- * moves. It counts as failing while the step `capacity` waits for its copies, and as dead if it
- * hasn't answered when that step ends. */
+/* If the new move's destination is a cold standby, marks that region as down, unless the votes say
+ * that it is alive. No node probes a cold standby between moves, so its stored standing may be out
+ * of date. The region's standing is then "failing" while the step `capacity` waits for its copies.
+ * It becomes "dead" if the region still doesn't answer when that step ends. */
 void standing_note_move(struct state *state, uint32_t service) {
     uint32_t cold = capacity_warming_region(state, service);
     if (cold != NONE_INDEX && !votes_say_alive(state, service, cold)) {

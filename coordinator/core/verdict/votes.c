@@ -10,8 +10,8 @@
 
 /* The regions that have nodes. In this file, "voter" means such a region. Each has one vote. */
 struct voters {
-    /* For each voting region, its nodes as a bit set. A node whose region isn't known yet gets an
-     * element of its own, which is 0. */
+    /* For each voting region, its nodes as a bit set. A node whose region isn't known yet is
+     * treated as a separate region with an empty bit set, so that region never votes. */
     uint32_t nodes[NODE_MAX];
     uint32_t count;
     /* The index in `nodes` of the region that is being judged, or NONE_INDEX if that region has no
@@ -75,8 +75,9 @@ void votes_count_without(const struct state *state, uint32_t service, uint32_t r
     struct voters voters = find_voters(state, region);
     struct vote_tally up = tally_voters(&voters, saying[OPINION_UP]);
     struct vote_tally down = tally_voters(&voters, saying[OPINION_DOWN]);
-    /* A region votes alive if most of its nodes say "up" or "degraded". If it votes alive although
-     * the nodes that say "up" are no majority by themselves, its vote is "degraded". */
+    /* A region votes alive if most of its nodes say "up" or "degraded". Its vote is "up" if most of
+     * them say "up", and otherwise "degraded". For example, three nodes that say up, degraded and
+     * down give the vote "degraded". */
     struct vote_tally alive = tally_voters(&voters, saying[OPINION_UP] | saying[OPINION_DEGRADED]);
     *ret = (struct votes){
         .regions = voters.count,
