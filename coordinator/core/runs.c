@@ -110,7 +110,7 @@ static bool move_waits_for_person(const struct run *run) {
  * `on_failure` decides. There are two exceptions:
  *
  * - A run that a person started always asks a person after UNKNOWN. Other runs follow `on_failure`,
- * because nobody is watching them, and the next run must be able to begin.
+ *   because nobody is watching them, and the next run must be able to begin.
  * - A run whose move waits for a person (move_waits_for_person) asks after UNKNOWN. It also asks if
  *   `on_failure` says to stop. */
 static enum run_failure after_failure(const struct run *run, enum run_step_phase phase) {
