@@ -92,9 +92,10 @@ void task_attempt(struct task *task, uint32_t service, task_send_cb send) {
     if (!task->busy) {
         task_begin(task);
     }
-    /* The request can replace only the DNS records that the step's INTENT entry has recorded
-     * (`state_before`). So those are the records to check: if they must stay for now, make no
-     * attempt. */
+    /* Make no attempt while the zone's records must stay, because replacing them would send users
+     * to a region that is down. There is no need to read the zone for this check. The request
+     * succeeds only if the zone still has the records that the step's INTENT entry saved
+     * (`state_before`), so it is enough to check those. */
     if (step->state_before < BLOB_MAX &&
         task_keeps_records(task, service, &blobs[step->state_before])) {
         return;

@@ -30,9 +30,9 @@
 /* A failover stops waiting for replicas if their platform's API hasn't answered for this long. */
 #define SILENT_MS 10000
 
-/* Scaling up counts as stuck only when the platform has reported it as stuck for this long. The
- * reason is that a platform may report that it refused one replica before it counts the other
- * replicas, which do start. */
+/* Scaling up is treated as stuck only when the platform has reported it as stuck for this long. A
+ * first such report may mislead: the platform may report one replica that it refused before it
+ * reports the other replicas, which do start. */
 #define STUCK_MS 5000
 
 /* If somebody has set the number of replicas back down, the step raises it again after this
@@ -42,8 +42,8 @@
 /* How many times a step raises the number of replicas again before it gives up. */
 #define RAISE_AGAIN_MAX 3
 
-/* The longest pause between failed requests to scale. The pauses grow because each attempt adds a
- * log entry. */
+/* The longest pause before a failed request to scale is repeated. The pause grows up to this limit,
+ * because each attempt adds an entry to the log, and quick retries would flood it. */
 #define FAILED_AGAIN_MS 30000
 
 /* A step `scale` keeps trying for the spec's `ready_within` plus this time. Then it gives up, and
@@ -93,8 +93,9 @@ static void describe_copies(const struct driver_copies *copies, uint32_t wanted,
                    copies->obstacle[0] == '\0' ? "" : ": ", copies->obstacle);
 }
 
-/* Ends the step without success: as unknown if a request was attempted, and otherwise as refused.
- * Such a request may still change the number of replicas later, which is harmless. */
+/* Ends the step without success. The outcome is "unknown" if a request was attempted, and otherwise
+ * "refused". An attempted request may still change the number of replicas later, which is
+ * harmless. */
 static void give_up_step(struct task *task, uint32_t service, const char *why) {
     bool sent = task_step(task, service)->attempts > 0;
     task_propose_outcome(task, service, sent ? STEP_UNKNOWN : STEP_REFUSED, why);
@@ -118,9 +119,10 @@ static void raise_again(struct task *task, uint32_t service, const struct capaci
         task_attempt(task, service, task_change_capacity);
         return;
     }
-    /* Another controller may undo the scaling so quickly that no read ever sees the higher number
-     * of replicas. So if the target has accepted more than one request, that too counts as set
-     * back. */
+    /* Decide whether somebody has set the number of replicas back down. That is certain if an
+     * earlier read showed the higher number. But another controller may undo the scaling before any
+     * read sees it. So also assume it if the target has accepted more than one request, and the
+     * number is still too low. */
     bool is_set_back = task->was_raised || task->raises > 1;
     const char *manager = seen->copies.manager[0] == '\0' ? "somebody" : seen->copies.manager;
     if (since_ms < (is_set_back ? UNDONE_AGAIN_MS : TASK_ACT_AGAIN_MS)) {
@@ -313,21 +315,25 @@ static uint64_t time_seen_ms(struct task *task, uint32_t service) {
     return is_seen ? executor_now(task->executor) - wait->since_ms : led_ms;
 }
 
-/* Returns how long the step `capacity` has waited. This node's own measurement (`own_ms`) is too
- * short if the node started after the wait began. So the function also computes the wait from
- * wall-clock times, and returns the longer result. That computation counts from the log entry that
- * began the wait. It doesn't count from the request for the move, which may be much older if the
- * group had no quorum.
+/* Returns how long the step `capacity` has waited. The result is the longer of two measurements.
  *
- * As the present time it takes the earlier of this leader's clock and committed time (the group's
- * time, which TICK entries advance). Neither is safe alone: a clock may be wrong, and committed
- * time jumps when a node with a wrong clock joins or leaves. But while a switchover waits for its
- * replicas, committed time stands still, so only the leader's clock is used. Committed time may
- * also have stood still for days before the move, so its value at the move's start can't date the
- * wait.
+ * The first (`own_ms`) is the time since this node first saw the step waiting. It is too short if
+ * the node started after the wait began.
  *
- * Even two clocks that count as agreeing may differ, but by less than TICK_IN_WINDOW_MS. So that
- * much is subtracted. */
+ * The second is the difference between two wall-clock times:
+ *
+ * The start is the time of the log entry that began the wait. The time of the request for the move
+ * would be wrong, because it may be much older if the group had no quorum. Committed time (the
+ * group's time, which TICK entries advance) would be wrong too, because it may have stood still for
+ * days before the move.
+ *
+ * The end is this leader's clock or committed time, whichever is earlier. Neither is safe alone: a
+ * clock may be wrong, and committed time jumps when a node with a wrong clock joins or leaves. But
+ * while a switchover waits for its replicas, committed time stands still, so the end is then the
+ * leader's clock.
+ *
+ * The start and the end may come from different clocks. Even clocks that are considered right may
+ * differ, but by less than TICK_IN_WINDOW_MS. So that much is subtracted from the difference. */
 static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     const struct state *state = executor_state(executor);
@@ -341,8 +347,9 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     uint64_t now_ms = clock_wall_ms(executor->options.clock);
     if (execution->start_ms > from_ms) {
         if (state->tick_index < execution->decide_index) {
-            /* The step's start time came from a wrong clock, and no TICK entry has yet given the
-             * move a reliable start time. So use only this node's own measurement. */
+            /* The step's start time is earlier than the move's, so it came from a wrong clock. The
+             * move's start time can't replace it, because no TICK entry has brought that time up to
+             * date yet. So use only this node's own measurement. */
             return own_ms;
         }
         from_ms = execution->start_ms;
@@ -385,8 +392,9 @@ static enum supply supply_of(const struct task *waiting, uint32_t service, uint3
     uint64_t heard_ms = task == NULL || task->heard_ms == 0 ? waiting->first_ms : task->heard_ms;
     bool silent = executor_now(waiting->executor) - heard_ms >= SILENT_MS;
     bool refused = task != NULL && gets_no_more(task, step);
-    /* A failover gives up on an API that is silent or refuses. A switchover (`prepares`) isn't
-     * urgent, so it keeps waiting. */
+    /* A failover stops waiting for the replicas if the platform's API doesn't answer, or if the
+     * platform won't start more of them. A switchover (`prepares`) isn't urgent, so it keeps
+     * waiting. */
     return !prepares && (silent || refused) ? CAPACITY_HOPELESS : CAPACITY_RISES;
 }
 
@@ -420,8 +428,9 @@ static void end_waiting(struct task *task, uint32_t service, bool late, const ch
     const struct state *state = executor_state(task->executor);
     const struct service *s = &state->services[service];
     const char *objection = capacity_objection(state, service);
-    /* An automatic move may be ended here only if the active region is steady (see
-     * region_is_steady). It isn't enough that the region answers for a moment. */
+    /* Refusing this step ends the move, and leaves the users in the active region. So for an
+     * automatic move, refuse it only if that region hasn't been down lately (region_is_steady). It
+     * isn't enough that the region answers for a moment. */
     bool may_end = !s->execution.automatic || region_is_steady(state, service, s->active);
     if (objection == NULL) {
         task->trouble[0] = '\0';

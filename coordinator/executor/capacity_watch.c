@@ -36,7 +36,8 @@ struct capacity_watch {
     uint64_t pause_ms; /* the length of the pause after this round */
     uint64_t changes;  /* the result of count_changes at the last applied entry */
 
-    /* The value that capacity_reading.epoch gets when the read under way is answered. */
+    /* The service's epoch when the read under way began, or 0 if a move was still scaling the
+     * capacity up then. It is copied to capacity_reading.epoch when the answer arrives. */
     uint64_t asked_epoch;
 
     uint32_t service, capacity, region; /* indexes of the capacity that is being read */
@@ -45,8 +46,8 @@ struct capacity_watch {
     struct capacity_reading found[SERVICE_MAX][CAPACITY_MAX][REGION_MAX];
 };
 
-/* Ignores the result of proposing a peak. If the proposal was refused or lost, the next reading
- * proposes the peak again. */
+/* Ignores the result of a proposed PEAK entry, which records the most replicas that the active
+ * region has needed. If the entry was refused or lost, the next reading proposes it again. */
 static void on_peak_proposed(void *context, enum error_code error, enum core_error answer,
                              uint64_t index) {
     (void)context, (void)error, (void)answer, (void)index;
@@ -66,11 +67,12 @@ static void propose_peak(struct capacity_watch *watch, uint32_t copies) {
     proposer->propose(proposer->context, &command, on_peak_proposed, NULL);
 }
 
-/* Updates the committed peak, the most replicas that the active region has needed, from `ready`,
- * the number of replicas that are ready now. The committed value is 10 % above what was seen, so
- * that small changes cause no log entry. It is lowered only after this leader has watched for 24
- * hours. Counts taken during an outage or a move are ignored, because they don't show what the
- * service needs. */
+/* Updates the capacity's peak in the committed state. The peak is the most replicas that the active
+ * region has needed. `ready` is the number of replicas that are ready now.
+ *
+ * The function proposes a peak that is 10 % above the count that it saw, so that small changes
+ * cause no log entry. It lowers the peak only after this leader has watched for 24 hours. It
+ * ignores counts from an outage or a move, because they don't show what the service needs. */
 static void update_peak(struct capacity_watch *watch, uint32_t ready) {
     const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watch->service];
@@ -169,8 +171,9 @@ static void read_copies(struct capacity_watch *watch) {
                   on_copies_read, watch);
 }
 
-/* Clears only the readings that were made. The table has room for the largest spec, so clearing all
- * of it would make 14 MB resident on every leader. */
+/* Clears only those elements of watch->found that hold a reading. The array has room for the
+ * largest spec, and is mostly unused. Writing to all of it would make every leader use 14 MB more
+ * memory. */
 static void forget_readings(struct poller *poller) {
     struct capacity_watch *watch = (struct capacity_watch *)poller;
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
@@ -199,9 +202,9 @@ static void read_next_capacity(struct poller *poller) {
     read_copies(watch);
 }
 
-/* Returns a value that is only good for comparing with an earlier result. It changes whenever a
- * step `scale` or `lower` ends, and whenever the destination of such a step becomes the active
- * region. */
+/* Returns a number by which the caller notices that the replicas should be counted again. The
+ * number changes whenever a step `scale` or `lower` ends, and whenever the destination of such a
+ * step becomes the active region. Its value has no other meaning. */
 static uint64_t count_changes(const struct state *state) {
     uint64_t changes = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

@@ -19,8 +19,9 @@
 /* If a name server answered with the wrong region, the query is repeated after this time. */
 #define WRONG_AGAIN_MS 5000
 
-/* If the name servers answered with the wrong region and later queries get no answer, the wrong
- * answer stays the result for this long. Otherwise one lost reply would end the alarm. */
+/* Once the name servers have answered with the wrong region, that result is kept for this long even
+ * if later queries get no answer. Otherwise one lost reply would end the alarm about the wrong
+ * region. */
 #define WRONG_KEPT_MS 60000
 
 /* The average time between two GetHealthCheckStatus requests, as Route 53's rate limit demands. */
@@ -30,8 +31,8 @@
  * pace of one per CHECK_GAP_MS would permit. */
 #define CHECK_BURST_MS 2000
 
-/* The parts of a service's state that decide which region the name servers should answer with. An
- * answer counts only if these haven't changed since the query began. */
+/* The parts of a service's state that decide which region the name servers should answer with. If
+ * they change while a DNS query is under way, the query's answer is ignored. */
 struct moment {
     uint64_t epoch;
     uint32_t active;
@@ -184,9 +185,10 @@ static void stop_asking(struct watched *watched) {
     }
 }
 
-/* Starts the service's DNS queries if they are due. During a move, a service is queried only if it
- * has a latch and the move's switch has happened. The reason is that only a latch can change the
- * name servers' answers before the move has changed the records. */
+/* Starts the service's DNS queries if they are due. During a move there are normally no queries,
+ * because the name servers' answers can't change until the move has changed the records. The
+ * exception is a service with a latch, which can change the answers sooner. Such a service is
+ * queried as soon as the move's switch has happened. */
 static void ask_if_due(struct watched *watched) {
     struct dns_watch *watch = watched->watch;
     const struct state *state = poller_state(&watch->poller);

@@ -122,10 +122,13 @@ static void log_changed_finding(const struct inspection *before, const struct in
 }
 
 /* Returns true if the fence that was read belongs to this group and this service, and its epoch is
- * at most the service's epoch. Any move, adoption or burn may have written it. For a replica set
- * (`of_set`), the fence must also be at least as new as the last forced config, because otherwise
- * the next move would be refused. If the fence is wrong, the function writes a description and a
- * remedy to `finding`. */
+ * at most the service's epoch. It needn't be the last move's fence: any move, adoption or burn may
+ * have written it.
+ *
+ * For a replica set (`of_set`), the fence must also be at least as new as the last forced config,
+ * because otherwise the next move would be refused.
+ *
+ * If the fence is wrong, the function writes a description and a remedy to `finding`. */
 static bool fence_is_right(const struct state *state, const struct service *service, bool of_set,
                            const struct driver_reading *reading, struct inspection *finding) {
     struct fence fence;
@@ -186,9 +189,8 @@ static void describe_elsewhere(const struct inspector *inspector, uint32_t recor
                    fence[0] == '\0' ? "" : ", and ", fence);
 }
 
-/* Called for a zone in which no record points to a region other than the active one. Checks that
- * the records match the spec, and that a move could change them. Writes any problem to
- * `finding`. */
+/* Checks that a zone's records match the spec, and that a move could change them. Writes any
+ * problem to `finding`. The caller has already checked that no record points to a wrong region. */
 static void judge_records(const struct zone_view *view, uint32_t active,
                           struct inspection *finding) {
     struct error error = {ERROR_OK, ""};
@@ -209,7 +211,8 @@ static void judge_records(const struct zone_view *view, uint32_t active,
 }
 
 /* Returns the replica set's default write concern, or MONGO_CONCERN_UNNEEDED if it doesn't matter.
- * It matters only if the set has an arbiter, or if an arbiter was left out and may be
+ * MongoDB may derive that default from the number of arbiters, and refuses a config that would
+ * change it. So it matters only if the set has an arbiter, or if an arbiter was left out and may be
  * readmitted. */
 static enum mongo_concern relevant_write_concern(const struct service *service,
                                                  const struct driver_reading *reading) {
@@ -247,9 +250,9 @@ static void judge_latch(const struct inspector *inspector, uint32_t s,
                           : INSPECTION_FOREIGN;
 }
 
-/* Changes the finding's advice if adopting the service again wouldn't help, because another service
- * or another tool would remove the replica set's fence again. The finding then advises a change of
- * the spec. */
+/* Checks whether another service or another tool keeps removing this service's fence from the
+ * replica set. Adopting the service again wouldn't help then, because the fence would be removed
+ * again. So the function changes the finding to advise a change of the spec instead. */
 static void blame_neighbour(const struct state *state, uint32_t s,
                             const struct driver_reading *reading, struct inspection *finding) {
     uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
@@ -335,10 +338,12 @@ static bool dns_step_is_unproved(const struct state *state, uint32_t s, uint32_t
     return false;
 }
 
-/* Fills in the finding for a target whose read has failed. If an earlier finding that is still
- * current says that the records point to another region, that finding is kept. If the last move's
- * DNS step for the zone didn't end as done, the function assumes that the records still point to
- * another region. */
+/* Fills in the finding for a target whose read has failed. A failed read must not hide that the
+ * records point to the wrong region, so there are two special cases.
+ *
+ * If the previous finding says that they do, and no operation can have changed them since, that
+ * finding is kept. Otherwise, if the last move's DNS step for the zone didn't end as done, the new
+ * finding says that the records may still point to another region. */
 static void judge_unreadable_target(const struct inspector *inspector, uint32_t s,
                                     uint32_t target_index, const struct error *error,
                                     struct inspection *finding) {
@@ -439,9 +444,10 @@ static void on_target_read(void *context, const struct error *error,
     advance_to_next_target(inspector);
 }
 
-/* Returns true, and fills *ret_error, if the bucket of the current service's latch has timed out
- * for an earlier service in this round. The inspector reads one target at a time. If it waited for
- * the same bucket once for each service, it would notice edited records many minutes late. */
+/* Returns true, and fills *ret_error, if the current service's latch is in an S3 bucket that has
+ * already timed out for another service in this round. The caller then skips the read. The
+ * inspector reads one target at a time, so waiting for that timeout once for each service would
+ * delay all other reads. It would then notice edited DNS records many minutes late. */
 static bool bucket_is_silent(const struct inspector *inspector, const struct spec *spec,
                              struct error *ret_error) {
     const char *bucket = spec->services[inspector->service].latch.bucket.id;

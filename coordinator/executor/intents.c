@@ -63,12 +63,12 @@ static bool latch_matches_region(const struct driver_target *target,
     return diff[0] == '\0';
 }
 
-/* Returns whether the target agrees with the region that the adoption declares active. If not, sets
- * *error.
+/* An adoption names the region that is active. Returns whether the target agrees, for example
+ * whether a zone's records point to that region. If not, sets *error.
  *
- * The records needn't agree if the group already knows that this region is active. The adoption
- * then only restores lost fences, and records that point elsewhere are repaired afterwards. So
- * nobody has to edit records by hand in the middle of an outage. */
+ * The records may point elsewhere if the group already has that region as the active one. The
+ * adoption then only restores lost fences, and the records are repaired afterwards. So nobody has
+ * to edit records by hand in the middle of an outage. */
 static bool target_matches_adoption(struct task *task, uint32_t service,
                                     const struct driver_target *target,
                                     const struct driver_reading *reading, struct error *error) {
@@ -109,9 +109,11 @@ static bool target_matches_adoption(struct task *task, uint32_t service,
     return zone_can_move(&view, error);
 }
 
-/* Returns false if the execution is an automatic repair, and somebody has changed the DNS records
- * again since the inspector read them. A change made after this check is safe too: the repair's
- * request names the records as they were read here, and is refused if they differ. */
+/* Returns false if an automatic repair must not go on, because somebody has changed the DNS records
+ * again since the inspector found them wrong. Returns true for all other executions.
+ *
+ * If the records change after this check, the repair doesn't overwrite them either. Its request
+ * names the records as they were read here, and is refused if they differ. */
 static bool repair_still_applies(const struct zone_view *view) {
     const struct service *s = &view->state->services[view->service];
     return !execution_is_own_repair(&s->execution) ||
@@ -225,9 +227,9 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
 /* Returns true if the read before a step's INTENT has failed with an error that waiting can't cure.
  * No change was sent yet, so the caller then refuses the step with the error's message.
  *
- * A conflict at a replica set isn't final, because its members come to agree by themselves.
- * LATCH_DENIED_MAX denials in a row by a latch are final: a latch that isn't set up yet denies
- * every request, and must not keep the move open. */
+ * ERROR_CONFLICT from a replica set isn't final: the members disagree, and will come to agree by
+ * themselves. ERROR_DENIED from a latch is final after LATCH_DENIED_MAX reads in a row. A latch
+ * that isn't set up yet denies every request, and the move must not wait for it forever. */
 static bool read_error_is_final(struct task *task, uint32_t service, enum error_code code) {
     enum target_kind kind = step_target_kind(executor_state(task->executor), service, task->step);
     task->missing = code == ERROR_DENIED ? task->missing + 1 : 0;
@@ -309,9 +311,10 @@ void task_intend_again(struct task *task, uint32_t service, const struct driver_
 void task_intend(struct task *task, uint32_t service) {
     struct driver_target target;
     if (!step_has_fence(task_step(task, service)->kind)) {
-        /* A step without a fence has nothing to record, so its target isn't read. The step `lease`
-         * only changes which region is granted leases, and the step `promote` reads the replica set
-         * before each attempt. */
+        /* For a step with a fence, the entry INTENT records what the target holds before the
+         * change. This step has no fence, so its target needn't be read now. For example, the step
+         * `lease` only changes which region is granted leases, and the step `promote` reads the
+         * replica set before each attempt. */
         struct command_step fields = task_fields(task, service);
         fields.begin_age_ms = task_begin_age_ms(task);
         task_begin(task);

@@ -54,9 +54,9 @@ static bool needs_admin_script(const struct latch_findings *found, char words[RE
 }
 
 /* Returns true, and explains the problem in `words`, if some failover pair of DNS records depends
- * on anything but the latch's health check `move`. Once such a pair is armed (its second record
- * points to the standby), it could move users whatever the latch's object says, and without moving
- * the database. */
+ * on anything but the latch's health check `move`. Such a pair must not be armed, that is, its
+ * second record must not be pointed to the standby. Route 53 could then send users to the standby
+ * regardless of the latch's object, while the database stays in the old region. */
 static bool pairs_follow_other_check(const struct latch_findings *found, char words[REASON_SIZE]) {
     bool all = true;
     for (uint32_t z = 0; z < found->zone_count; z++) {
@@ -103,9 +103,10 @@ enum latch_stage latch_find_stage(const struct latch_findings *found, const char
                        "traffic",
                        move->successes);
     } else if (words[0] == '\0' && !are_nearly_all(move->reports, found->checks.proof.reports)) {
-        /* Too few checkers have reported on the health check `move`. That check is inverted, and
-         * counts as unhealthy until it has data. If the failover pairs were pointed to the standby
-         * (armed) now, traffic would move there, so wait. */
+        /* Too few of Route 53's checkers have reported on the health check `move`, so wait. That
+         * check is inverted, and Route 53 treats it as unhealthy until it has data. If the second
+         * record of each failover pair were pointed to the standby now, Route 53 would send the
+         * users there at once. */
         (void)snprintf(words, REASON_SIZE,
                        "%" PRIu32 " of %" PRIu32 " checkers have looked for the word so far",
                        move->reports, found->checks.proof.reports);

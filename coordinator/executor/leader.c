@@ -49,7 +49,7 @@ static const struct state *state_of(const struct leader *leader) {
     return leader->options.proposer.state(leader->options.proposer.context);
 }
 
-/* Returns the slot that holds the last report of this node, or NONE_INDEX. */
+/* Returns the slot that holds the last report of the node `node_id`, or NONE_INDEX. */
 static uint32_t find_report(const struct leader *leader, uint64_t node_id) {
     for (uint32_t i = 0; i < NODE_MAX; i++) {
         if (leader->kept[i].report != NULL && leader->kept[i].node_id == node_id) {

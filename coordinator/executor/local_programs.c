@@ -49,10 +49,10 @@ static bool is_attempt_of(const struct program_attempt *attempt, const struct ru
            attempt->said.retry == step->retries && attempt->start_index == step->start_index;
 }
 
-/* Fills in the report about a program of which this node has no record on its disk. The report says
- * "not begun yet" only if that is certain, which requires that no record can have been lost.
- * Otherwise it says that the outcome is unknown. `is_untried` means that this noctuad process
- * hasn't started the program, and won't. */
+/* Fills in the report about a program of which this node has no record on its disk. A missing
+ * record means either that the program never began, or that the record was lost. The report says
+ * "not begun yet" only if no record can have been lost. Otherwise it says that the outcome is
+ * unknown. `is_untried` means that this noctuad process hasn't started the program, and won't. */
 static void report_unrecorded_program(const struct local_programs *programs,
                                       const struct run_step *step, bool is_untried,
                                       struct report_program *ret) {
@@ -87,9 +87,11 @@ static enum error_code launch_program(const struct local_programs *programs, con
 }
 
 /* Starts the program of the run's current step, unless it is too late for that, and writes the
- * result to *ret. If the program wasn't started now and its record on the disk can't be read, it is
- * unknown whether it began earlier. *ret is then left unchanged, so the next call of
- * local_programs_run tries again. */
+ * result to *ret.
+ *
+ * If this call doesn't start the program, it reads the program's record on the disk, to learn
+ * whether the program began earlier. If that read fails too, *ret is left unchanged, so the next
+ * call of local_programs_run tries again. */
 static void start_program(const struct local_programs *programs, const struct run *run,
                           struct program_attempt *ret) {
     assert(runs_here(run, programs->node_id));

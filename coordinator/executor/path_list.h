@@ -17,8 +17,9 @@ struct target_path {
 
     bool lacks_object; /* the last test was answered, but the tested object doesn't exist */
 
-    /* True if something has cast doubt on the last test's result. The path is then tested before
-     * the paths whose regular test is due. */
+    /* True if the last test's result may be out of date, for example because a request or another
+     * node's report contradicts it. The path is then tested before the paths whose regular test is
+     * due. */
     bool is_doubted;
 
     /* When an ordinary request (not a test) that is still unanswered was sent on this path; 0 if
@@ -31,11 +32,12 @@ struct target_path {
     /* The remaining members are used only on a follower, while the leader reports that it can't
      * reach its targets on this path. */
 
-    /* When this node first (`asked_ms`) and last (`heard_ms`) heard of the leader's failure. */
+    /* When this node first (`asked_ms`) and last (`heard_ms`) received a report in which the leader
+     * says that this path fails. */
     uint64_t asked_ms, heard_ms;
 
-    /* When a test that began after `asked_ms` proved that the path works from this node; 0 if none
-     * has. */
+    /* When this node proved that the path works for it, by a test that began after the leader first
+     * reported the path as failing (`asked_ms`). 0 if there is no such proof. */
     uint64_t proved_ms;
 };
 

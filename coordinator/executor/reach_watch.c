@@ -76,11 +76,14 @@ static struct request *begin_request(struct driver *driver, uint64_t path_id,
     return copy_request(&request);
 }
 
-/* Updates a network path after an ordinary (forwarded) request on it has ended. A success at a kind
- * of target with a rate limit (Route 53) counts as a passed test. Any other result that contradicts
- * the path's last test only schedules a new test, because it proves too little: a failure may just
- * mean that an object is missing, and a success doesn't show the right to write, which the tests of
- * other targets check. */
+/* Updates what is known about a network path after an ordinary request (not a test) on it has
+ * ended.
+ *
+ * If the request succeeded and the target has a rate limit (Route 53), the request is recorded as a
+ * passed test. Any other result proves too little to replace a test. A failure may just mean that
+ * an object is missing. A success doesn't show the right to write, which the tests of the other
+ * targets check. So if such a result contradicts the path's last test, the function only schedules
+ * a new test. */
 static void end_request(const struct request *request, bool is_answered) {
     struct reach_watch *watch = request->watch;
     struct target_path *found = path_list_find(watch->paths, request->path_id);
@@ -308,9 +311,9 @@ static bool is_turn_of_zone(const struct reach_watch *watch, const struct state 
            poller_now_ms(&watch->poller) + TIMER_SLACK_MS >= watch->zone_tested_ms + gap_ms;
 }
 
-/* Counts a hanging test of the path as failed, and schedules a test if an ordinary request hangs. A
- * request to Route 53 doesn't count as hanging while Route 53 answers other requests, because it is
- * then only waiting in the queue. */
+/* Handles requests on this path that get no answer. A test that hangs is recorded as failed. An
+ * ordinary request that hangs causes a new test. Neither happens to a request to Route 53 while
+ * Route 53 answers other requests, because the request is then only waiting in the queue. */
 static void note_silence(struct reach_watch *watch, struct target_path *listed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     uint64_t quiet_ms =

@@ -31,9 +31,9 @@
 #define AWS_RESTART_EVERY_MS 5000
 /* The longest that a step `notify` waits for its receivers. */
 #define TOLD_WITHIN_MS 10000
-/* A runbook's step that moves a service may end this long after it started, if the move only waits
- * for Route 53. By then the latch has moved the users. Usually the DNS records have changed by then
- * too. */
+/* A runbook's step that moves a service normally ends when the move ends. But if the latch has
+ * moved the users, and the move only waits for Route 53 to change the DNS records, the step may end
+ * this long after it started. Usually the records have changed within this time anyway. */
 #define LATCHED_AFTER_MS 180000
 /* How long a step retries a move or program that can't begin. A gate may be closed only briefly, or
  * a node may be restarting. */
@@ -257,8 +257,9 @@ static void begin_program(struct work *work, const struct run *run) {
     }
     if (run_step_chooses_node(run, run->step) && unheard > 0 &&
         now_ms - work->wanted_ms < REPORT_EXPIRE_MS) {
-        /* Some eligible nodes haven't reported yet, so wait for them. Otherwise a new leader would
-         * always choose the node that reports first. */
+        /* Some nodes that may run the program haven't reported to this leader yet. Wait for their
+         * reports before choosing a node. Otherwise a new leader would always choose the node that
+         * reports first. */
         return;
     }
     uint32_t node = run_choose_node(state, run, reports);

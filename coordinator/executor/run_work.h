@@ -16,7 +16,8 @@ struct work {
 
     uint32_t step, retries;
 
-    /* The Raft term of these results. Results from an earlier term may be out of date. */
+    /* The Raft term in which this structure was filled in. If that is an earlier term, its contents
+     * may be out of date. */
     uint64_t term;
 
     bool busy; /* a request or a proposal is under way */
@@ -24,8 +25,8 @@ struct work {
     /* True if the last answer showed what the step waits for, such as the expected HTTP status. */
     bool holds;
 
-    /* True if the request of a step `restart` was refused for good, or the restart was undone.
-     * `trouble` has the details. */
+    /* True if a step `restart` can't succeed any more, because the target has refused its request
+     * permanently, or the restart was undone. `trouble` has the details. */
     bool is_hopeless;
 
     /* `acted_ms` is when the step's request was sent, or 0 if it is still to be sent.
@@ -33,7 +34,8 @@ struct work {
      * CLOCK_BOOTTIME. */
     uint64_t acted_ms, holds_since_ms;
 
-    /* CLOCK_BOOTTIME when this leader first saw the step with its current retry and start time. */
+    /* CLOCK_BOOTTIME when this leader first saw the current try of the step. It is set anew when
+     * the step is retried, or gets a new start time. */
     uint64_t seen_ms;
 
     uint64_t next_ms; /* no request goes to a capacity before this time */
@@ -51,9 +53,9 @@ struct runs {
     bool leads, closing;
     uint64_t term;
     struct work works[RUN_MAX]; /* indexed like state->runs */
-    /* Also indexed like state->runs. An element is used only to propose that its run has timed out.
-     * It is separate from `works`, so that this can be proposed while the run's element of `works`
-     * is busy with a request. */
+    /* A second `struct work` for each run, also indexed like state->runs. It is used only to
+     * propose the log entry which says that the run has timed out. The run's element of `works`
+     * can't be used for that, because it may be busy with a request. */
     struct work lapses[RUN_MAX];
     uint32_t pending_messages; /* messages under way */
     uint32_t open_parts;
@@ -68,10 +70,12 @@ const struct state *runs_state(const struct runs *runs);
 /* Returns the time since wall_ms. It uses the wall clock, so the count survives a change of
  * leader. */
 uint64_t runs_since_ms(const struct runs *runs, uint64_t wall_ms);
-/* Returns the time that has passed since the wall-clock time wall_ms. That time may come from an
- * earlier leader whose clock was ahead, which would make the result too short. So the result is at
- * least the time since seen_ms, the CLOCK_BOOTTIME at which this leader first saw wall_ms. 1 % is
- * taken off that second measurement, because CLOCK_BOOTTIME may run fast. */
+/* Returns the time that has passed since the wall-clock time wall_ms. `seen_ms` is the
+ * CLOCK_BOOTTIME at which this leader first saw wall_ms.
+ *
+ * wall_ms may come from an earlier leader whose clock was ahead, so the wall clock alone could give
+ * too short a result. Therefore the result is at least the time since seen_ms, less 1 % because
+ * CLOCK_BOOTTIME may run fast. */
 uint64_t runs_time_passed_ms(const struct runs *runs, uint64_t wall_ms, uint64_t seen_ms);
 
 /* Proposes the log entry RUN_STEP that puts the step into this phase. */

@@ -158,9 +158,9 @@ static void verify_write(struct task *task, uint32_t service, uint32_t write) {
         return;
     }
     if (!spec_writes_config(&target.database.set)) {
-        /* Noctua doesn't write this replica set's config, so no later step would bring the primary
-         * back if it has left the new region. Therefore the check before the switch accepts a
-         * primary in any region. */
+        /* Let the check before the switch accept a primary in any region. Noctua doesn't write this
+         * replica set's config, so if the primary has left the new region, no later step would
+         * bring it back. Waiting for a primary there could block the switch forever. */
         target.database.set.steer = MONGO_STEER_NONE;
     }
     step_eid(state, service, write, eid);
@@ -201,9 +201,9 @@ void task_end_preferred(struct task *task, uint32_t service) {
     const struct execution *execution =
         &executor_state(task->executor)->services[service].execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        /* If the move's step `promote` is still to come, the move hasn't frozen any members yet. An
-         * unfreeze request would only disturb the promotion's change of primary, so end `prefer`
-         * without one. */
+        /* If the step `promote` is still to come, this move hasn't frozen any members (kept them
+         * out of elections) yet. A request to unfreeze could only disturb that step's change of
+         * primary. So end the step `prefer` without sending that request. */
         if (execution->steps[i].kind == STEP_PROMOTE && !step_is_ended(execution->steps[i].phase)) {
             task_propose_outcome(task, service, STEP_DONE, "");
             return;

@@ -142,8 +142,9 @@ static void on_sent(void *context, const struct driver_sent *sent) {
               LOG_TEXT("change", sent->change_id), LOG_TEXT("words", sent->message));
     task->refusals = sent->for_good ? task->refusals + 1 : 0;
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
-        /* If a forced config (which is sent only once) was refused, don't wait for it to show up in
-         * reads of the replica set. A person must check the state of the set. */
+        /* A forced config is sent only once. If the reply says that it failed, set `force_failed`,
+         * so that the step doesn't wait for the config to appear in the replica set. A person must
+         * then check the state of the set. */
         task->force_failed = step_is(step->kind, CLASS_ONCE) && sent->reply != DRIVER_REPLY_UNKNOWN;
         task_end_in_trouble(task, sent->message);
         return;
@@ -176,9 +177,13 @@ static void on_sent(void *context, const struct driver_sent *sent) {
 /* --- reading what became of a request --- */
 
 /* Sends a change that replaces only the target's fence, on the condition that the fence is still
- * the one that was last read. ACTION_BURN writes the burnt fence "void(group/eid)", so that the
- * step's earlier requests fail. ACTION_TOUCH writes the same fence again, to get a change that can
- * prove the fence durable. */
+ * the one that was last read.
+ *
+ * ACTION_BURN writes the burnt fence "void(group/eid)", so that the step's earlier requests fail.
+ *
+ * ACTION_TOUCH writes the same fence again. The task thereby gets a change whose status it can ask
+ * for. Once that change has reached all of the target's servers, the fence is known to be
+ * durable. */
 static void send_fence(struct task *task, uint32_t service, enum step_action action) {
     assert(action == ACTION_BURN || action == ACTION_TOUCH);
     const struct state *state = executor_state(task->executor);
@@ -208,9 +213,9 @@ static void send_fence(struct task *task, uint32_t service, enum step_action act
     }
 }
 
-/* Returns the reason to record for a step that ends as refused. If the step was given up
- * (STEP_CLOSING), that is the reason for giving it up. It tells people more than `why`, which only
- * describes the burning of the fence. */
+/* Returns the reason to record for a step that ends as refused. Normally that is `why`. But for a
+ * step that was given up (STEP_CLOSING), `why` only says that the fence was burnt. So the function
+ * returns the reason for giving the step up, which tells people more. */
 static const char *why_refused(const struct task *task, uint32_t service, const char *why) {
     const struct step *step = task_step(task, service);
     return step->phase == STEP_CLOSING ? step->detail : why;
@@ -270,16 +275,18 @@ static bool state_is_as_before(const struct state *state, const struct step *ste
            memcmp(before->bytes, read->bytes, read->size_bytes) == 0;
 }
 
-/* Returns true if `fence` is the fence that was written by the change whose status this task has
- * just read. This matters because a change that is in sync (on all name servers) proves only that
- * its own fence is durable. The target may hold a different fence, because the step's request
- * arrived before this task's burn, or because another leader burnt the fence. Nothing is known
- * about the change that wrote such a fence. */
+/* The task has just read a target's fence (`fence`), and the status of one change of that target.
+ * Returns true if that change is the one that wrote `fence`. Only then does the status "in sync"
+ * (on all name servers) prove that `fence` is durable.
+ *
+ * Another change may have written `fence`. For example, the step's request may have arrived before
+ * this task's burn, or another leader may have burnt the fence. The task doesn't know the status of
+ * that other change. */
 static bool change_wrote(const struct task *task, uint32_t service, const char *fence) {
     const struct state *state = executor_state(task->executor);
     if (!target_kinds[step_target_kind(state, service, task->step)].needs_sync) {
-        /* For a replica set (read from a majority) or S3, the read itself proves that the fence is
-         * durable. */
+        /* Only a DNS zone needs time to make a change durable. If a read of S3, or of a majority of
+         * a replica set, shows a fence, then that fence is already durable. */
         return true;
     }
     char eid[EID_SIZE];
@@ -309,18 +316,20 @@ static bool has_waited_enough(struct task *task, uint32_t service) {
 }
 
 /* Returns true if the target has refused the step's change REFUSAL_MAX times in a row because of
- * the change's content, and not because the target had changed. More attempts would fail until
- * somebody cancelled the move. So the caller gives the step up, and a later execution reads
- * everything afresh. */
+ * what the change contains. (A refusal because the target has changed meanwhile isn't counted.) The
+ * same request would keep failing until somebody cancelled the move. So the caller gives the step
+ * up. A later execution reads the target again, and builds a new request. */
 static bool is_refused_for_good(const struct task *task) {
     return task->refusals >= REFUSAL_MAX;
 }
 
 /* Returns true if a step `readmit` should end as done although the member has no election priority
- * yet. A readmission may need two configs (driver/mongo.h). The first gives the member its vote.
- * The second is the touch (a change that writes the same fence again), and gives the member its
- * priority. If the touch keeps failing or the execution is cancelled, the step ends without it.
- * Readmitting the member again adds the priority later. */
+ * yet.
+ *
+ * A readmission may need two changes of the replica set's config (driver/mongo.h). The first gives
+ * the member its vote. The second, ACTION_TOUCH, writes the same fence again and gives the member
+ * its priority. If the second change keeps failing, or the execution is cancelled, the step ends
+ * without that change. Readmitting the member again adds the priority later. */
 static bool ends_without_priority(struct task *task, uint32_t service) {
     return task_step(task, service)->kind == STEP_READMIT && task->sending == ACTION_TOUCH &&
            (is_refused_for_good(task) || task_is_cancelled(task, service) ||

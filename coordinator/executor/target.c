@@ -87,9 +87,9 @@ static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct data
     }
 }
 
-/* Lists in ret->voteless the surviving members that must get no vote in a forced config, judging by
- * `view` (the replica set as it was when the move was decided). Without this list, the forced
- * config would give a vote to a newly added member. */
+/* Lists in ret->voteless the surviving members that must get no vote in a forced config. A newly
+ * added member is an example: the forced config would give it a vote unless it is listed here.
+ * `view` is the replica set as it was when the move was decided. */
 static void fill_voteless(const struct mongo_view *view, struct database_target *ret) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];

@@ -98,15 +98,18 @@ struct command_step task_fields(const struct task *task, uint32_t service) {
     return (struct command_step){.service = service, .epoch = task->epoch, .step = task->step};
 }
 
-/* The age of the last TICK is measured when the move's first step entry is proposed. A stall may
- * then delay the commit of that entry for any time, but this can't let a forbidden move begin.
- * Consider an entry that would end the execution meanwhile (a veto, a pause, UNSUSPECT, another
- * LEADER). If it is in the log before the move's entry, state_apply refuses the move's entry. If it
- * is in the log after it, it would have come too late even without the stall.
+/* An automatic move may begin only if the last TICK entry is recent. This function measures the
+ * TICK's age when the entry that begins the move is proposed, and not when it is committed. A stall
+ * may delay that commit for any time, but it can't let a forbidden move begin.
  *
- * The remaining case is a whole group that stalls between the proposal and the commit. That is the
- * same as a group that stalls just after the move has begun, which no rule can prevent. The fences
- * make both cases harmless at the target. */
+ * Suppose that an entry which forbids the move is logged meanwhile (a veto, a pause, UNSUSPECT,
+ * another LEADER). If it is in the log before the move's entry, state_apply refuses the move's
+ * entry. If it is in the log after the move's entry, it would have come too late even without the
+ * stall.
+ *
+ * The whole group may also stall between the proposal and the commit. That has the same effect as a
+ * stall just after the move has begun, which no rule can prevent. In both cases, the fences make a
+ * late request harmless at the target. */
 uint64_t task_begin_age_ms(const struct task *task) {
     const struct executor *executor = task->executor;
     uint64_t tick_ms = executor->options.tick_proposed_ms(executor->options.context);

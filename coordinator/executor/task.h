@@ -18,8 +18,8 @@
 /* A request that a replica set or a capacity has accepted isn't repeated sooner than this, because
  * its effect takes time. A replica set has to hold an election, for example. */
 #define TASK_ACT_AGAIN_MS 5000
-/* A failed attempt to hand the role of MongoDB primary to another member has interrupted the
- * application's writes. So the next attempt waits this long, to let writes run. The pause is twice
+/* A failed attempt to make another member the MongoDB primary interrupts the application's writes.
+ * So the next attempt waits this long, and the application can write meanwhile. The pause is twice
  * as long after the second failure, and four times as long after later ones. */
 #define HANDOVER_PAUSE_MS 10000
 /* If reads of the replica set don't show a forced config after this time, the step's outcome is
@@ -27,7 +27,7 @@
 #define FORCE_SHOWS_MS 60000
 #define READMIT_TRIES_MS 30000 /* the longest that a readmission may delay a failover */
 #define SET_WAITS_MS 30000     /* how long a step waits for a replica set to accept configs */
-#define SET_LOOKS_MS 2000      /* the longest pause between two reads during that wait */
+#define SET_LOOKS_MS 2000      /* the longest pause between reads of such a replica set */
 
 /* The shortest pause between two rounds of a waiting task, for example while its change hasn't
  * reached all name servers. */
@@ -38,14 +38,16 @@
 #define SEND_DEADLINE_MS 5000
 
 /* The most changes of DNS zones that may be under way at once: in total, and in one zone. Route 53
- * accepts one change per zone at a time, and a few per second in total. With these limits, all the
- * changes can still be sent within SEND_DEADLINE_MS. */
+ * accepts one change per zone at a time, and a few per second in total, so changes have to queue.
+ * These limits keep the queue short enough for each change to be sent within SEND_DEADLINE_MS. */
 #define ATTEMPTS_AT_ONCE 16
 #define ATTEMPTS_OF_ZONE_AT_ONCE 4
-/* A step is given up when the target has refused the content of its change this often in a row. */
+/* A step is given up when the target has refused its change this many times in a row because of
+ * what the change contains. */
 #define REFUSAL_MAX 3
 #define MISSING_MAX 6 /* a zone counts as deleted after this many reads in a row don't find it */
-/* A latch's step is refused after this many denied reads in a row, which take half a minute. */
+/* A step that writes a latch ends as refused when S3 has denied this many reads in a row. These
+ * reads take about half a minute. */
 #define LATCH_DENIED_MAX 10
 /* One read of a replica set may take this many times the set's `timeout` from the spec. The read
  * has three stages: it asks the seed hosts, then the members, and then the members that only the
@@ -77,8 +79,9 @@ struct task {
     /* When the last request to the replica set or the capacity was sent; 0 if none was sent in this
      * Raft term. */
     uint64_t acted_ms;
-    /* Why the last request to the replica set failed. If an attempt does nothing because
-     * next_handover_ms hasn't come yet, this text stays unchanged. */
+    /* Why the last request to the replica set failed. An attempt may be skipped because it is too
+     * early to ask the primary to step down again (`next_handover_ms`). The text then still
+     * describes the earlier failure. */
     char obstacle[REASON_SIZE];
     uint32_t failed_handovers;
     uint64_t next_handover_ms; /* no primary is asked to step down before this time */
@@ -86,16 +89,18 @@ struct task {
      * hasn't yet. */
     uint64_t resolving_ms;
     bool force_failed; /* the only request of `force` or `lower` is known to have failed */
-    /* The target's ID for the last accepted change that wrote only the fence: a burn, or a touch
-     * (which writes the same fence again). See enum step_action. */
+    /* The ID that the target gave to the last change that it accepted from this task and that wrote
+     * only the fence. Such a change either burns the fence (ACTION_BURN), or writes the same fence
+     * again (ACTION_TOUCH). */
     char sync_change_id[CHANGE_ID_SIZE];
 
     /* The fence that the change `sync_change_id` wrote. Once that change has reached all name
-     * servers, it proves that this fence is durable, but no other. */
+     * servers, this fence is known to be durable. The change proves nothing about any other fence
+     * that a read may find. */
     char sync_fence[FENCE_SIZE];
 
-    /* The fence that is being written by the burn or touch (a rewrite of the same fence) that is
-     * under way. */
+    /* While a request that writes only the fence (ACTION_BURN or ACTION_TOUCH) is under way, the
+     * fence that the request writes. */
     char fence_sent[FENCE_SIZE];
 
     /* What the last request was for: ACTION_ATTEMPT, ACTION_BURN or ACTION_TOUCH. */
@@ -136,7 +141,8 @@ struct task {
     uint64_t stuck_ms;
 };
 
-/* When this node, as a leader or a follower, first saw that a move waits for capacity. */
+/* Records when this node first saw that a move was waiting for its replicas. Followers record this
+ * too, because they may become leader during the wait. */
 struct seen_wait {
     uint64_t start_index; /* the start_index of the step `capacity`; 0 if none was seen */
     uint64_t since_ms;
@@ -183,9 +189,9 @@ struct command_step task_fields(const struct task *task, uint32_t service);
  * that records the time). The age matters because a move may begin only soon after that TICK.
  * Returns TIME_MAX_MS if there is no such TICK. */
 uint64_t task_begin_age_ms(const struct task *task);
-/* Returns the time by which the first byte of a request must be sent, if the permission to send it
- * dates from from_ms. A replica set gets more time, because its driver first reads every member,
- * and waits for those that hang. */
+/* Returns the deadline for sending the first byte of a request. The allowed time starts at from_ms,
+ * which is usually when the request's ATTEMPT entry was proposed. A replica set gets more time,
+ * because its driver first reads every member, and waits for those that hang. */
 uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target);
 /* Describes the step's target, and writes the step's eid (effect id), which marks its requests.
  * Returns false if the target is gone (see target_of_step). */

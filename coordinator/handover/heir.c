@@ -64,14 +64,15 @@ uint32_t heir_choose(const struct facts *facts) {
 /* Returns true if the hand-over of the leadership must wait for an open operation. `reason_age_ms`
  * is how long the leader has had its reason to hand over. There are three reasons to wait.
  *
- * First, a move is decided but hasn't begun, and a change of leader would end it as lapsed. This
- * counts only if `for_decisions` is true.
+ * First, a move is decided but hasn't begun, and a change of leader would end it before it begins.
+ * This reason applies only if `for_decisions` is true.
  *
  * Second, a forced config is under way. It is sent only once, and a change of leader would lose the
  * answer.
  *
- * Third, another request to a target is under way. This counts only while `reason_age_ms` is below
- * HEIR_ATTEMPT_MS, because the next leader can read that request's result from the target. */
+ * Third, another request to a target is under way. This reason applies only while `reason_age_ms`
+ * is below HEIR_ATTEMPT_MS, because the next leader can read that request's result from the
+ * target. */
 static bool hand_over_must_wait(const struct state *state, uint64_t reason_age_ms,
                                 bool for_decisions) {
     bool waits = false;
@@ -158,9 +159,9 @@ uint32_t heir_by_reach(const struct facts *facts, struct heir_memory *memory,
     uint64_t lacking_ms = advantage.proved_for_ms > better_ms ? advantage.proved_for_ms : better_ms;
     bool is_steady =
         better_ms >= HEIR_LINKS_STEADY_MS || advantage.proved_for_ms >= HEIR_TARGET_STEADY_MS;
-    /* Wait for a decided move to begin, but only for BEGIN_WITHIN_MS. If the move hasn't begun by
-     * then, it is held up by something that this leader can't reach, so waiting longer is
-     * useless. */
+    /* A hand-over would end a move that is decided but hasn't begun. So delay the hand-over for
+     * such a move, but only for BEGIN_WITHIN_MS. If the move hasn't begun by then, it needs
+     * something that this leader can't reach, and waiting longer is useless. */
     bool waits_for_decisions = better_ms < BEGIN_WITHIN_MS;
     if (!is_steady || facts->now_ms < memory->again_ms ||
         hand_over_must_wait(facts->state, lacking_ms, waits_for_decisions)) {

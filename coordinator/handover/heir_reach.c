@@ -59,9 +59,9 @@ static bool stands_in_lost_region(const struct state *state, uint32_t node) {
     return in_lost_region;
 }
 
-/* Compares the two nodes' links to the other voters. A link normally counts as RANK_NEEDED. A link
- * to a node in a lost region (see region_is_lost) counts only as RANK_USEFUL, because a failover
- * out of that region doesn't count that node's vote. */
+/* Compares which of the other voters the two nodes are connected to. A connection is normally
+ * tallied under RANK_NEEDED. If the voter is in a lost region (see region_is_lost), it is tallied
+ * only under RANK_USEFUL, because a failover out of that region ignores that voter's opinion. */
 static void compare_links(struct comparison *comparison) {
     const struct state *state = comparison->facts->state;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -75,9 +75,9 @@ static void compare_links(struct comparison *comparison) {
     }
 }
 
-/* `route` is an entry of a node's report. If it says that the node fails to reach a target that a
- * move would need, returns the tally in which that failure counts: RANK_NEEDED for a zone, and
- * RANK_USEFUL for other targets. Otherwise returns NULL. */
+/* `route` is an entry of a node's report. Returns NULL unless the entry says that the node fails to
+ * reach a target that a move would need. Otherwise returns the tally to which that failure belongs:
+ * the one of RANK_NEEDED for a zone, and the one of RANK_USEFUL for other targets. */
 static struct tally *tally_for_failure(struct comparison *comparison,
                                        const struct reach_entry *route) {
     const struct state *state = comparison->facts->state;
@@ -92,8 +92,10 @@ static struct tally *tally_for_failure(struct comparison *comparison,
     return &comparison->ranks[route->kind == ROUTE_ZONE ? RANK_NEEDED : RANK_USEFUL];
 }
 
-/* Compares which zones, latches and capacities the two nodes reach. A target that the leader fails
- * to reach counts as a gain only if the other node reached it between two failures of the leader.
+/* Compares which zones, latches and capacities the two nodes reach.
+ *
+ * If the leader fails to reach a target, the other node must prove that it does better. It must
+ * have reached the target after the leader's first failure, and before the leader's latest failure.
  * It isn't enough that the other node reports no failure, because Route 53 may have died for all
  * nodes since that node's last test. */
 static void compare_targets(struct comparison *comparison) {
@@ -127,9 +129,9 @@ static void compare_targets(struct comparison *comparison) {
     }
 }
 
-/* Returns true if the node reaches too few members of the service's replica set to carry out the
- * open move. If no move is open, returns true if it reaches too few for a failover to at least one
- * standby that isn't lost (see region_is_lost). */
+/* Returns true if the node reaches too few members of the service's replica set to carry out a
+ * move. If a move is open, the function checks that move. Otherwise it checks a failover to each
+ * standby that isn't lost (see region_is_lost), and returns true if any of these lacks members. */
 static bool lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
                       const struct mongo_view *view) {
     const struct state *state = facts->state;

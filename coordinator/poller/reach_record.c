@@ -12,7 +12,8 @@
  * `inspect.every` that the configuration allows. */
 #define DOUBLINGS_MAX 12
 
-/* FNV-1a, with the text's NUL as a separator. */
+/* The hash is FNV-1a. It includes the text's final NUL, so that adding "ab" and "c" gives another
+ * ID than adding "a" and "bc". */
 uint64_t reach_id_add(uint64_t id, const char *text) {
     do {
         id = (id ^ (unsigned char)*text) * UINT64_C(0x100000001b3);

@@ -21,8 +21,8 @@ struct capacity_reading {
     /* If the last reading failed, `copies` and `epoch` are from the last successful reading. */
     bool failed;
 
-    /* What a person should check, although scaling up may work. Copied from struct
-     * capacity_seen. */
+    /* A warning about something that a person should check, but that may not prevent scaling up. It
+     * is a copy of capacity_seen.caution. */
     char caution[REASON_SIZE];
 
     /* Why the reading failed, or what would prevent scaling up; "" if there is no problem. */

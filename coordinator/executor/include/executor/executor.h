@@ -1,10 +1,12 @@
 /* The executor carries out the plans of open executions. It works only on the leader, and does only
  * the work that core/pending.h derives from committed state. For each piece of work (an effect), it
- * reads the target and proposes a log entry. It sends a request to a target once, and only after
- * the request's ATTEMPT entry was applied in the leader's own Raft term.
+ * reads the target and proposes a log entry. Before each request to a target, it commits a log
+ * entry ATTEMPT. It then sends the request once, and only if that entry was applied in the leader's
+ * own Raft term.
  *
- * Everything that the executor remembers may be lost at any moment without harm: which requests are
- * under way, when to read again, and which change would prove that a rewritten fence is durable. */
+ * The executor's own memory may be lost at any moment without harm. That memory only holds which
+ * requests are under way, when to read again, and which change to ask a target about to learn
+ * whether a rewritten fence is durable. */
 #ifndef EXECUTOR_EXECUTOR_H
 #define EXECUTOR_EXECUTOR_H
 

@@ -37,14 +37,14 @@ struct inspection {
     enum target_kind kind;
     uint64_t epoch; /* the service's epoch when the target was read */
 
-    /* True if the operation of that epoch was still open, and could still change the target, when
-     * the target was read. */
+    /* True if the target was read while the operation of `epoch` was still open, and could still
+     * change the target. Such a finding is out of date once that operation has ended. */
     bool is_early;
 
     uint64_t read_ms; /* CLOCK_BOOTTIME */
     enum inspection_result result;
     char words[REASON_SIZE];   /* describes the problem; "" if the target is right */
-    enum target_remedy remedy; /* counts if the result is INSPECTION_FOREIGN or _ELSEWHERE */
+    enum target_remedy remedy; /* valid only for INSPECTION_FOREIGN and _ELSEWHERE */
     /* A region other than the active one to which some or all records point; "" if none is
      * known. */
     char points_to[NAME_SIZE];
@@ -55,8 +55,8 @@ struct inspection {
     /* True if the target's fence names a later epoch than the group has reached for the service. */
     bool is_newer;
 
-    /* True if the replica set's config is older than the last forced config. The members that
-     * answered are then those that the forced config left out. */
+    /* True if the config that was read is older than the replica set's last forced config. This
+     * means that the read reached the "old side": the members that the forced config left out. */
     bool of_old_side;
 
     /* The replica set's default write concern. Not used for other targets. */
@@ -83,8 +83,8 @@ static inline bool inspection_is_early(const struct service *service) {
            execution_is_repairing(&service->execution);
 }
 
-/* Returns whether the finding still holds, because no operation can have changed the target since
- * it was read. */
+/* Returns true if the finding is still valid, which means that no operation can have changed the
+ * target since it was read. */
 static inline bool inspection_is_current(const struct inspection *found,
                                          const struct service *service) {
     return found->epoch == service->epoch && (!found->is_early || inspection_is_early(service));
@@ -105,14 +105,14 @@ void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_
  * zone's ID, INSPECTION_SET or LATCH_NAME. */
 const struct inspection *inspector_find(const struct inspector *inspector, const char *service,
                                         const char *zone);
-/* Writes, for each service, the newest epoch that was read in its fences, or 0 if no fence was
- * read. Only fences of the group's current incarnation count (a group that is made anew gets a
- * higher incarnation number). If that epoch is above the service's epoch in the state, the group
- * has forgotten the operations in between (core/policy.h). */
+/* Writes to `ret`, for each service, the newest epoch that was read in its fences, or 0 if no fence
+ * was read. Fences of other incarnations of the group are ignored. If the result is above the
+ * service's epoch in the state, the group has forgotten some operations, for example because its
+ * disks were restored from older copies (core/policy.h). */
 void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]);
-/* For each service and region, adds to ret[service][region] a bit for each zone whose wrong records
- * all point to that region. Clears no bit. The result is policy_input.stray_zones
- * (core/policy.h). */
+/* Reports the zones whose records point to a wrong region. If all wrong records of a service's zone
+ * point to the same region, the function sets that zone's bit in ret[service][region]. It clears no
+ * bit. The result is used as policy_input.stray_zones (core/policy.h). */
 void inspector_stray_zones(const struct inspector *inspector, uint8_t ret[SERVICE_MAX][REGION_MAX]);
 
 #endif

@@ -1,11 +1,13 @@
-/* Watches the latches. Every node must know whether it may write each latch's S3 object.
- * reach_watch.h tests that for one latch of each bucket, and this poller tests the other latches.
- * The leader also reads the latch's Route 53 health checks, to learn whether Route 53's checkers
- * can read the object. (The object's content and the DNS records are read by inspector.h instead.)
- * The findings are shown to people, and never block a move.
+/* Checks that the latches would work if a move needed them. The findings are shown to people, and
+ * never block a move.
  *
- * This header also offers latch_watch_survey, which reads everything about one latch for
- * `noctuactl dns prepare`. */
+ * Every node tests whether it may write each latch's S3 object. reach_watch.h does that for one
+ * latch of each bucket, and this poller does it for the other latches. The leader also reads each
+ * latch's Route 53 health checks, to learn whether Route 53's checkers can read the object. The
+ * object's content and the DNS records aren't checked here, but by inspector.h.
+ *
+ * This header also offers latch_watch_survey, which reads everything about one latch for `noctuactl
+ * dns prepare`. */
 #ifndef EXECUTOR_LATCH_WATCH_H
 #define EXECUTOR_LATCH_WATCH_H
 
@@ -61,7 +63,8 @@ uint64_t latch_watch_unwritable(const struct latch_watch *watch);
  * *ret_tested_ms to the CLOCK_BOOTTIME of the last test, or to 0 if there was none. */
 const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t service,
                                     uint64_t *ret_tested_ms);
-/* Returns this poller's own findings about the service's latch, or NULL if it has none yet. */
+/* Returns what this poller has found out about the service's latch, or NULL if it has no findings
+ * yet. The result doesn't include the write tests that reach_watch.h runs. */
 const struct latch_reading *latch_watch_find(const struct latch_watch *watch, const char *service);
 
 /* Called once, and never from inside latch_watch_survey. If something couldn't be read, `error`
@@ -91,8 +94,8 @@ struct latch_findings {
     uint32_t zone_count;
     bool are_pairs[ZONE_MAX], are_armed[ZONE_MAX];
 
-    /* For each zone, whether its failover pairs depend on the health check `move` and on nothing
-     * else. */
+    /* For each zone, true if the latch's health check `move` alone decides which record of each
+     * failover pair Route 53 serves. */
     bool follow[ZONE_MAX];
 };
 /* Returns the stage of the latch's preparation, and writes what is missing to `words`. `home` is

@@ -30,8 +30,8 @@ void leases_lead(struct leases *leases, bool leads, uint64_t now_ms);
  * `services` has a bit for each service whose lease is requested, by index in the spec. The caller
  * sets `boot` and `number` in *answer.
  *
- * Before calling this, prove that this node still leads: a log entry of its Raft term must have
- * been committed after the request arrived. */
+ * The caller must first make sure that this node is still the leader. It does so by waiting until a
+ * log entry of this node's Raft term is committed after the request for the leases arrived. */
 void leases_grant(struct leases *leases, const struct state *state, uint64_t services,
                   uint64_t now_ms, struct lease_answer *answer);
 

@@ -25,8 +25,8 @@ struct local_programs {
 
     struct program_attempt attempts[RUN_MAX]; /* indexed like state->runs */
 
-    /* The result of program_records_since: the first boot number from which this node's records of
-     * programs are complete. 0 if not read yet. */
+    /* This node has lost no record of a program since the start of noctuad that had this boot
+     * number (see program_records_since). 0 if the number hasn't been read yet. */
     uint64_t records_since;
 
     /* For each runbook, a bitmask of the steps whose programs this node can't start. The layout is

@@ -1,6 +1,7 @@
 /* Every node, leader or not, tests its reach: its network path to each target of the spec
- * (core/reach.h). A test changes nothing. It reads a zone's fence, rehearses scaling one object up,
- * or sends the latch a write whose condition can't hold. Services that share a path share its test.
+ * (core/reach.h). Services that share a path share its test. A test changes nothing. For a zone, it
+ * reads the fence. For a capacity, it checks that one object could be scaled up. For a latch, it
+ * sends a conditional write whose condition is always false.
  *
  * A path is also tested at once when a request on it fails or hangs, and when another node's report
  * contradicts this node's result. So a leader learns within seconds whether a target is unreachable
@@ -42,9 +43,9 @@ void reach_watch_drivers(struct reach_watch *watch, struct driver *ret[TARGET_KI
  * reports. A follower calls it with the leader's report, and sets `of_leader`. */
 void reach_watch_compare_report(struct reach_watch *watch, const struct report *report,
                                 bool of_leader);
-/* Returns the results of the network path whose test tries to write this service's latch. Returns
- * NULL if there is no such path, or if it has no result yet. Services that share a bucket and a
- * role share a path, and its test writes the latch of only one of them. */
+/* Returns the test results of the network path to this service's latch. Services that share a
+ * bucket and a role share a path, and its test tries to write the latch of only one of them. The
+ * function returns NULL for the other services, and also if the path has no result yet. */
 const struct reach_record *reach_watch_find_latch_test(const struct reach_watch *watch,
                                                        uint32_t service);
 /* Adds two kinds of network paths to report->routes: the paths that fail on this node, and the

@@ -25,9 +25,9 @@ uint32_t heir_choose(const struct facts *facts);
 /* How long the leader's clock must be wrong before it hands over. A report that arrives late can
  * make a clock look wrong for a second. */
 #define HEIR_STEADY_MS 2000
-/* How long a hand-over of the leadership waits for a step's request to a target that is under way.
- * After that the leader hands over anyway, because the next leader can read the request's result
- * from the target. */
+/* If a step's request to a target is under way, a hand-over of the leadership waits for the answer,
+ * but at most this long. Then the leader hands over anyway, because the next leader can read the
+ * request's result from the target. */
 #define HEIR_ATTEMPT_MS 15000
 /* The wait between two attempts to hand the leadership over starts at HEIR_FIRST_WAIT_MS, and
  * doubles each time, up to HEIR_LONGEST_WAIT_MS. For hand-overs because of a wrong clock, the wait
@@ -48,19 +48,21 @@ struct heir_memory {
  * `memory`, which delays the next attempt. */
 uint32_t heir_by_clock(const struct facts *facts, struct heir_memory *memory);
 
-/* The leader hands over to a node that reaches more other nodes, or more members of replica sets,
- * only when that has been so for this long. A shorter difference means nothing: when a node or
- * member dies or starts, the nodes notice at different moments, up to PEERS_SILENCE_MAX_MS plus one
- * report interval apart. */
+/* The leader hands over to a node that reaches more nodes or more replica set members only after
+ * that node has done so for this long. A shorter advantage may not be real. When a node or member
+ * dies or starts, the nodes notice it at different moments, which are up to PEERS_SILENCE_MAX_MS
+ * plus one report interval apart. */
 #define HEIR_LINKS_STEADY_MS 7000
 /* How long the leader must have failed to reach a target before it hands over to a node that
  * reaches the target. A brief failure isn't worth a change of leader. */
 #define HEIR_TARGET_STEADY_MS 8000
 
-/* Returns the node to which this leader should hand over now because that node reaches strictly
- * more (voters, targets, members of replica sets) and has a right clock, and writes the reason.
- * Returns NONE_INDEX if there is none. It is called, and uses `memory`, like heir_by_clock. The
- * wait between attempts is reset after HEIR_LONGEST_WAIT_MS without an attempt. */
+/* Returns the node to which this leader should hand over now, and writes the reason to ret_reason.
+ * That node must have a right clock, and reach strictly more voters, targets or members of replica
+ * sets than the leader. Returns NONE_INDEX if there is no such node.
+ *
+ * Call this every second. Whenever it returns a node, it records an attempt in `memory`, which
+ * delays the next attempt. That delay is reset after HEIR_LONGEST_WAIT_MS without an attempt. */
 uint32_t heir_by_reach(const struct facts *facts, struct heir_memory *memory,
                        char ret_reason[REASON_SIZE]);
 

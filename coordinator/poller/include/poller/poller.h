@@ -1,6 +1,7 @@
-/* A poller is the part that all periodic readings (such as the inspector or the DNS watch) share:
- * the timer, the check that an answer still counts, the reset after a change of leader or spec, and
- * the closing. main/round.c has the table of all pollers and their schedules.
+/* A node has several periodic readings: jobs that read outside systems again and again, such as the
+ * inspector or the DNS watch. A poller is the code that they all share. It runs the timer, detects
+ * answers that are out of date, resets the findings after a change of leader or spec, and closes
+ * the job. main/round.c has the table of all pollers and their schedules.
  *
  * A reading embeds `struct poller` as the first member of its own structure, in the way that
  * libuv's handles embed uv_handle_t, and supplies its logic as `struct poller_ops`.
@@ -93,8 +94,8 @@ void poller_begin(struct poller *poller, const struct poller_schedule *schedule)
 void poller_lead(struct poller *poller, bool leads, uint64_t term);
 /* Tells the poller that a log entry was applied. */
 void poller_on_applied(struct poller *poller);
-/* Calls `poll` now, unless the poller is busy or closing, or its schedule excludes this node or the
- * group's feature level. */
+/* Calls `poll` now. Does nothing if the poller is busy or closing, if it runs only on the leader
+ * and this node doesn't lead, or if it needs a higher feature level than the group has. */
 void poller_run(struct poller *poller);
 void poller_close(struct poller *poller);
 /* Call this only when the timer has closed and every request has ended. */
@@ -102,7 +103,8 @@ void poller_destroy(struct poller *poller);
 
 /* --- functions for the periodic reading that embeds the poller --- */
 
-/* Returns `size_bytes` of zeroed memory that begin with the poller. */
+/* Allocates the structure of a periodic reading, which has `size_bytes` bytes, and returns it. Its
+ * first member is the poller, which this function initializes. The rest is zeroed. */
 void *poller_create(size_t size_bytes, const struct poller_ops *ops,
                     const struct poller_options *options);
 const struct state *poller_state(const struct poller *poller);
@@ -122,7 +124,8 @@ void poller_begin_request(struct poller *poller);
 /* Marks the end of the request that poller_begin_request began. Returns false if the poller is
  * closing. The caller must then return at once. */
 bool poller_end_request(struct poller *poller);
-/* Returns whether the leadership and the spec are still those under which the request began. */
+/* Returns true if neither the leadership nor the spec has changed since the request began.
+ * Otherwise the request's answer is out of date, and the caller should ignore it. */
 bool poller_answer_counts(const struct poller *poller);
 
 #endif
