@@ -24,10 +24,12 @@ static const char prefer_lines[] =
     "heirs.forEach((member) => { member.priority = Math.max(member.priority, above); });\n"
     "rs.reconfig(config);\n";
 
-/* The mongosh lines that choose the new primary, the `heir`. The command to stand for election must
- * be sent to that member itself. So the first mongosh writes the member's host into a file, and a
- * second mongosh connects to that host. With split horizons, the file gets the member's name in the
- * horizon that the first connection uses. */
+/* The mongosh lines that choose the new primary, which the script calls `heir`. They write its host
+ * into the file $HEIR. A second mongosh then connects to that host, because the command that starts
+ * an election must be sent to the candidate itself.
+ *
+ * If the members have different names in different networks (split horizons), the file gets the
+ * heir's name in the network through which the first mongosh is connected. */
 static const char choose_lines[] =
     "const able = rs.conf().members.filter((m) => isThere(m) && m.priority > 0);\n"
     "able.sort((a, b) => b.priority - a.priority);\n"
@@ -40,10 +42,10 @@ static const char choose_lines[] =
     "const horizon = names.find(([, name]) => name === me)?.[0];\n"
     "require('fs').writeFileSync(process.env.HEIR, heir.horizons?.[horizon] ?? heir.host);\n";
 
-/* The mongosh lines that step the primary down. `force` keeps the primary from handing over to a
- * member of its own choice. Even with `force`, the primary first waits for the secondaries to catch
- * up. It may stand for election again after 10 s, before the set would hold an election by
- * itself. */
+/* The mongosh lines that make the primary step down. Without `force`, the primary would hand over
+ * to a member of its own choice. Even with `force`, it first waits for the secondaries to catch up.
+ * The old primary is barred from elections for only 10 s, so the bar has ended before the set would
+ * hold an election by itself. */
 static const char step_down_lines[] =
     "if (!isIn(1)(heir)) {\n"
     "  const lag = states.find((s) => s.state === 1).optimeDate -\n"
@@ -68,8 +70,9 @@ static const char elect_lines[] =
     "  sleep(500);\n"
     "}\n";
 
-/* Sets $uri in the script. The spec's URI may name secrets, so this URI has only the hosts, the
- * set's name, and the options needed to find the members. */
+/* Appends the line that sets $uri in the script. The spec's URI isn't copied, because it may refer
+ * to secrets. The script's URI has only the hosts, the set's name, and the options needed to find
+ * the members. */
 static void write_uri(const struct by_hand *move, const struct mongo_uri *uri) {
     struct buffer text = {0};
     buffer_append_text(&text, uri->by_srv ? "mongodb+srv://" : "mongodb://");

@@ -17,10 +17,11 @@
  * hung member costs 32 to 64 s. A second request would start this wait again, so the timeout is
  * long. */
 #define RECONFIG_TIMEOUT_MS 100000
-/* Opening a new connection may take this many blocking steps. Each step may last as long as the
- * timeout that the spec gives for the replica set. */
+/* Opening a new connection may take up to this many times the timeout that the spec gives for the
+ * replica set, because it has this many blocking steps. */
 #define CONNECT_STEPS 2
-/* A server adds between this number and MONGO_FORCE_JUMP to the version of a forced config. */
+/* A MongoDB server raises the version of a forced config that it receives. It adds at least
+ * FORCE_JUMP_LEAST, and at most MONGO_FORCE_JUMP. */
 #define FORCE_JUMP_LEAST 10000
 
 /* --- the end of an operation --- */
@@ -142,9 +143,10 @@ void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply) {
 
 static void send_listener_hello(uv_timer_t *timer);
 
-/* Handles the reply to a `hello` that checks whether the member which got the operation's request
- * still answers. If `fall` such checks in a row get no answer, the operation stops waiting for the
- * reply to its request, and ends with an unknown outcome. */
+/* While the operation waits for a member's reply to a request, it sends `hello` on a second link to
+ * check that the member is alive. This function handles the result of one such check. If as many
+ * checks in a row get no answer as the spec's `fall` says, the operation stops waiting, and ends
+ * with an unknown outcome. */
 static void on_listener_reply(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
     char message[256];
@@ -182,8 +184,8 @@ void mongo_op_stop_listening(struct mongo_op *op) {
     op->silences = 0;
 }
 
-/* No byte may be sent after the deadline, so the time to connect must fit before the deadline as
- * well. */
+/* Nothing may be sent after op->deadline_ms. So it is already too late if opening a connection
+ * could last until after that deadline. */
 bool mongo_op_ends_too_late(struct mongo_op *op) {
     uint64_t now_ms = clock_boottime_ms(op->driver->options.clock);
     if (now_ms + CONNECT_STEPS * (uint64_t)op->scan.target.timeout_ms <= op->deadline_ms) {
@@ -213,10 +215,11 @@ void mongo_op_send_once(struct mongo_op *op, const char *host, const char *datab
 
 /* --- the fence and the config --- */
 
-/* Sets ret->obstacle if too few members are alive to acknowledge the primary's writes, and no
- * majority has a write of its term. From MongoDB 4.4 on, a primary accepts a new config only when a
- * majority has its writes. Until then it would keep each replSetReconfig waiting, even after the
- * sender has given up. The obstacle keeps such a request from being sent. */
+/* Sets ret->obstacle if the primary couldn't accept a new config now. From MongoDB 4.4 on, a
+ * primary accepts a new config only when a majority has its writes. That can't happen if no
+ * majority has a write of the primary's election term yet, and too few members with data are alive
+ * to form one. The primary would keep each replSetReconfig waiting, even after the sender has given
+ * up. The obstacle keeps such a request from being sent. */
 static void find_stalled_writes(const struct mongo_op *op, const struct scan_member *primary,
                                 struct driver_reading *ret) {
     struct mongo_view view;
@@ -233,10 +236,12 @@ static void find_stalled_writes(const struct mongo_op *op, const struct scan_mem
 }
 
 /* Whether a readmission has restored the member's vote, but not yet its priority. In a set with an
- * arbiter, this can take two configs (mongo_config_readmit), and the first config already carries
- * the step's fence. Until the set has the second config, the driver reports that the fence is not
- * in sync. The executor then asks the driver to write the same fence again (a "touch"), and the
- * driver sends the second config with that write. */
+ * arbiter, these two changes may need two configs (mongo_config_readmit).
+ *
+ * The first config already carries the step's fence, so the step would look finished. To prevent
+ * that, the driver reports that the fence is not in sync until the set has the second config. The
+ * executor reacts by asking the driver to write the same fence again, and the driver then sends the
+ * second config. */
 static bool lacks_second_config(const struct mongo_op *op, const struct driver_reading *reading) {
     struct fence fence;
     return op->target.change == DRIVER_SET_READMIT && reading->fence_present &&
@@ -307,23 +312,26 @@ static bool is_as_expected(const struct mongo_op *op, const struct driver_readin
            (!op->has_states || same_blob(&reading->state, op->before));
 }
 
-/* Returns the version for the next config. It is above the version in `state`. It is also above any
- * version that a server may have given to the earlier forced config, which was sent with
- * `forced_version` (0 if there was none). So a server that has the new config refuses the forced
- * config, if it compares versions. And if a returning member has the forced config, the new config
- * wins. */
+/* Returns the version for the next config, which is above the version in `state`.
+ *
+ * If Noctua has sent a forced config earlier, `forced_version` is the version that it sent;
+ * otherwise it is 0. The server may have raised that version by up to MONGO_FORCE_JUMP, so the
+ * result is above that sum too. The new config therefore wins wherever its version is compared with
+ * the forced config's, for example when a member that has the forced config returns. */
 static uint64_t next_version(const struct driver_blob *state, uint64_t forced_version) {
     uint64_t next = mongo_config_version(state) + 1;
     uint64_t least = forced_version == 0 ? 0 : forced_version + MONGO_FORCE_JUMP + 1;
     return next > least ? next : least;
 }
 
-/* Returns the version for a config that isn't forced. Usually that is next_version. But a forced
- * config can split a set in two: the forced side, and the old side (the members that were left
- * out). If a person adopts the old side, its config must win against the forced side, whose
- * versions have themselves continued from next_version. So the old side gets a still higher
- * version. Before MongoDB 4.4 only versions decide, and of two configs with equal versions neither
- * would replace the other. */
+/* Returns the version for a config that isn't forced. Usually that is next_version.
+ *
+ * The exception follows a forced config, which can split a set in two: the members that got the
+ * forced config, and the "old side", which was left out and still has the old config. If a person
+ * adopts the old side, the config that is sent there must win against the other side's configs. But
+ * the other side's versions have also continued from next_version, so the old side gets a version
+ * that is MONGO_FORCE_JUMP higher. Before MongoDB 4.4 only versions decide, and of two configs with
+ * equal versions neither would replace the other. */
 static uint64_t version_to_send(const struct mongo_op *op, const struct driver_blob *state) {
     uint64_t forced_version = op->target.forced_version;
     uint64_t next = next_version(state, forced_version);
@@ -381,8 +389,9 @@ static void after_scan_to_send(struct mongo_op *op) {
     if (code != ERROR_OK) {
         mongo_op_answer_error(op, &error);
     } else if (op->has_states && reading.obstacle[0] != '\0') {
-        /* An obstacle stops only a change of the config's content (has_states). A burn only
-         * replaces the fence and adds no member, so it is sent in spite of an obstacle. */
+        /* This branch refuses only a change of the config's content (has_states). A request that
+         * only replaces the fence, such as a burn, adds no member, so it is sent even if there is
+         * an obstacle. */
         mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, reading.obstacle_is_temporary,
                              reading.obstacle);
     } else if (!is_as_expected(op, &reading)) {
@@ -502,7 +511,7 @@ static void close_driver(struct driver *base, driver_closed_cb on_closed, void *
     const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
     driver->on_closed = on_closed;
     driver->closed_context = context;
-    driver->open_count++; /* counts the timer of `kept`, which is closed below */
+    driver->open_count++; /* also wait for driver->kept.timer, which is closed below */
     driver->closing = true;
     while (!TAILQ_EMPTY(&driver->ops)) {
         struct mongo_op *op = TAILQ_FIRST(&driver->ops);

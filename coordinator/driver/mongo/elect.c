@@ -51,9 +51,10 @@ static bool is_ahead(const struct mongo_member *member, const struct mongo_membe
     return mongo_optime_compare(&member->optime, &other->optime) > 0;
 }
 
-/* Whether a majority of the voters answers and has no newer write than the candidate. An election
- * that can't be won must not begin: the candidate would wait 10 s for the votes of dead members,
- * and would accept no other request to stand meanwhile. */
+/* Whether the candidate would win an election now. It would if a majority of the voters answer and
+ * have no write that the candidate lacks. The driver starts no election that would be lost: the
+ * candidate would wait 10 s for the votes of dead members, and would refuse to start another
+ * election in that time. */
 static bool would_be_elected(const struct mongo_view *view, const struct mongo_member *candidate) {
     uint32_t voters = 0;
     uint32_t votes = 0;
@@ -65,9 +66,9 @@ static bool would_be_elected(const struct mongo_view *view, const struct mongo_m
     return votes >= mongo_vote_majority(voters);
 }
 
-/* Whether a new primary may still fetch writes from a member that is alive. If a member answers
- * only the primary's heartbeats and not this node, its newest write is unknown, so it may be
- * ahead. */
+/* Whether some live member may have writes that the newly elected `primary` lacks and could still
+ * fetch. A member that answers this node is compared with the primary. A member that answers only
+ * the primary's heartbeats can't be compared, so it is assumed to have newer writes. */
 static bool can_catch_up(const struct mongo_view *view, const struct mongo_member *primary) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
@@ -80,9 +81,12 @@ static bool can_catch_up(const struct mongo_view *view, const struct mongo_membe
 }
 
 /* Chooses the member to promote. The default is verdict->member, the destination's member with the
- * newest data. But in a handover no member lacks data once the primary has stepped down. So a
- * member with a higher priority is chosen instead, if its lag is small. That member would otherwise
- * take over some seconds later, in an election that rolls back `w: 1` writes. */
+ * newest data.
+ *
+ * If the set has a working primary that will step down (MONGO_CASE_HANDOVER), a member that lags a
+ * little can still get all writes. A member of the destination with a small lag and a higher
+ * priority is then chosen instead. Otherwise MongoDB would make that member primary some seconds
+ * later, in an election that rolls back `w: 1` writes. */
 static const struct mongo_member *choose_candidate(const struct mongo_op *op,
                                                    const struct mongo_view *view,
                                                    const struct mongo_verdict *verdict) {
@@ -107,12 +111,13 @@ static const struct mongo_member *choose_candidate(const struct mongo_op *op,
     return chosen;
 }
 
-/* Returns a member that may take writes at any moment although no member has answered as the
- * writable primary. Returns NULL if there is no such member. Such a member was just elected, is
- * still stepping down, or answers the other members but not this node. */
+/* Looks for a member that is primary although the scan found no writable primary, and that may
+ * therefore accept writes at any moment. There are three cases: the member was just elected, it is
+ * still stepping down, or only the other members can reach it. Returns NULL if there is no such
+ * member. */
 static const struct mongo_member *find_possible_primary(const struct mongo_op *op,
                                                         const struct mongo_view *view) {
-    uint32_t heard = 0; /* bit i is set if some member with data hears member i */
+    uint32_t heard = 0; /* bit i: member i answers the heartbeats of some member with data */
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
         heard |= mongo_member_has_data(member) ? ~member->unheard : 0;
@@ -165,17 +170,19 @@ static void on_request_answered(void *context, const struct mongo_reply *reply) 
     mongo_refusal_explain(op->host, reply, &sent);
     note_obstacle(op, "%s", sent.message);
     if (sent.retry_later && text_equal(op->host, op->election.candidate)) {
-        /* The candidate has refused for a reason that lasts, such as a right that Noctua's user
-         * lacks. Asking again at once won't help. */
+        /* The candidate has refused for a reason that won't go away soon, for example because
+         * Noctua's user lacks a permission. So end this attempt, instead of asking again at
+         * once. */
         give_up_election(op, RETRY_AFTER_BACK_OFF);
         return;
     }
     (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
 }
 
-/* Sends the command `name` to the candidate. This uses the scan's connection, because a new login
- * would lengthen the time in which the set takes no writes. That is safe: a request that arrives
- * twice does no harm, and an election continues even if the reply takes too long. */
+/* Sends the command `name` to the candidate on the scan's open connection. A new connection would
+ * need a new login, and the set accepts no writes in the meantime. Reusing the connection is safe
+ * for these commands: they do no harm if they arrive twice, and an election continues even if the
+ * reply times out. */
 static void ask_candidate(struct mongo_op *op, const char *name) {
     if (mongo_op_ends_too_late(op)) {
         return;
@@ -185,10 +192,10 @@ static void ask_candidate(struct mongo_op *op, const char *name) {
              BCON_NEW(name, BCON_INT32(1)), on_request_answered, op);
 }
 
-/* Called when the set has a writable primary. Returns false if the election must continue:
- * `primary` is still the old primary, and this move is a failover, which may depose it. Otherwise
- * returns true. The election is then over: it has succeeded if `primary` is in the destination, and
- * was given up if not. */
+/* Called when a read during the election shows a writable primary. Returns true if this function
+ * has ended the election: with success if `primary` is in the destination, and otherwise with
+ * failure. Returns false in one case: `primary` is still the old primary, and the move is a
+ * failover (may_depose). The caller then goes on to get the candidate elected in its place. */
 static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *primary) {
     const struct election_try *election = &op->election;
     bool has_stayed = primary->term == election->old_term;
@@ -226,9 +233,10 @@ static void continue_election(void *context) {
     if (candidate->state == MONGO_PRIMARY) {
         note_obstacle(op, "%.120s is elected, and takes no writes yet", candidate->host);
         if (!election->has_ended_catch_up && !can_catch_up(&view, candidate)) {
-            /* A new primary takes no writes until every member has answered its heartbeat, so a
-             * member whose packets vanish would cost 10 s. No live member has newer writes to
-             * fetch, so end this wait. */
+            /* The candidate is elected, but is still in MongoDB's catch-up phase. It accepts no
+             * writes until every member has answered its heartbeat, which takes 10 s if a member is
+             * unreachable. No live member has newer writes that it could fetch, so tell it to stop
+             * waiting. */
             election->has_ended_catch_up = true;
             ask_candidate(op, "replSetAbortPrimaryCatchUp");
             return;
@@ -268,9 +276,9 @@ static void step_down(struct mongo_op *op) {
     BSON_APPEND_INT32(&command, "replSetStepDown", (int32_t)mongo_hold_s(&view.facts));
     BSON_APPEND_INT32(&command, "secondaryCatchUpPeriodSecs", (int32_t)wait_s);
     if (verdict.data_alive < verdict.data_need) {
-        /* Too few members with data are alive for a majority to get the primary's last writes, so
-         * only a forced step-down can succeed. The candidate still gets these writes while the
-         * primary waits for the secondaries. */
+        /* Normally the primary steps down only when a majority has its last writes. Too few members
+         * with data are alive for that, so the step-down needs `force`. Even with `force` the
+         * primary first waits for the secondaries, so the candidate still gets these writes. */
         BSON_APPEND_BOOL(&command, "force", true);
     }
     note_obstacle(op, "%.120s hasn't stepped down", primary);
@@ -300,8 +308,9 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
     bool is_near = mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
     bool hands_over = has_primary && is_near && !op->target.pauses_step_down;
     if (has_primary && !hands_over && !op->target.may_depose) {
-        /* If the candidate is near, the executor has only paused the step-downs. No reason is noted
-         * then, so that the executor keeps the reason why the last handover failed. */
+        /* The old primary stays, so give up this attempt. If is_near is true, the only cause is
+         * that step-downs are paused after one has failed. In that case note no obstacle, so that
+         * the executor goes on showing why that step-down failed. */
         if (!is_near) {
             note_obstacle(op,
                           "%.120s is more than %u s behind the primary, which goes on taking "

@@ -1,8 +1,8 @@
 /* Checks the conditions for a forced config (replSetReconfig with `force`, which leaves dead
  * members out), and for readmitting a member that was left out. driver.c calls these checks after a
  * scan. A config may be forced only if the majority is lost, and a person has named the dead
- * members. MongoDB never refuses a forced config, so all conditions are checked again right before
- * the request. */
+ * members. MongoDB checks neither of these, so the driver checks all conditions again right before
+ * it sends the request. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -61,9 +61,10 @@ void mongo_op_find_obstacle_to_force(const struct mongo_op *op, char *words, siz
 
 /* --- readmission --- */
 
-/* Whether the config that `member` runs with includes `host`. If Noctua couldn't log in to the
- * member, only its reply to `hello` lists the hosts. That list may use the members' names in a
- * split horizon, so the address book translates them to the names in the config. */
+/* Whether the config that `member` runs with lists `host`. If Noctua couldn't log in to the member,
+ * it can't read that config, and uses the list of hosts in the member's reply to `hello`. That list
+ * may have the members' names for another network (a split horizon), so the address book translates
+ * them to the names in the config. */
 static bool config_names_host(const struct scan_member *member, const struct address_book *book,
                               const char *host) {
     const struct set_answer *answer = &member->answer;
@@ -77,9 +78,12 @@ static bool config_names_host(const struct scan_member *member, const struct add
     return named;
 }
 
-/* Returns the scanned member that is the same server as `wanted`, if it runs with a config that
- * includes `returning`. Otherwise returns NULL. All names of `wanted` are compared, because the
- * spec's `uri` may list a left-out member under a name that the address book doesn't know. */
+/* Finds the server `wanted` among the scanned members, and returns it if it still runs with a
+ * config that lists the left-out member `returning`. Otherwise returns NULL.
+ *
+ * A server can have several names, and all names of `wanted` are tried. The scan may have reached
+ * it under a name from the spec's `uri`, which the address book can't translate to the name in the
+ * config. */
 static const struct scan_member *find_running(const struct mongo_scan *scan,
                                               const struct mongo_config_member *wanted,
                                               const struct scan_member *returning) {
@@ -92,10 +96,11 @@ static const struct scan_member *find_running(const struct mongo_scan *scan,
     return NULL;
 }
 
-/* Checks whether left-out members could elect a primary among themselves. `returning` still has the
- * old config, from before it was left out, and so has any other member whose config includes
- * `returning`. If the running members with the old config are a majority of its voters, returns the
- * host of one such voter other than `returning`. Otherwise returns NULL. */
+/* Checks whether the members that a forced config left out could elect a primary among themselves.
+ * Such members still run with the old config, which lists `returning`, the member that is to be
+ * readmitted. They could elect a primary if a majority of the old config's voters is running with
+ * that config. In that case, returns the host of one of these voters other than `returning`.
+ * Otherwise returns NULL. */
 static const char *find_partner(const struct mongo_op *op, const struct scan_member *returning) {
     const struct mongo_config *config = &returning->answer.config;
     const char *partner = NULL;
@@ -111,21 +116,21 @@ static const char *find_partner(const struct mongo_op *op, const struct scan_mem
     return running_voters >= mongo_vote_majority(voters) ? partner : NULL;
 }
 
-/* Checks whether a left-out member that answers may safely rejoin, and writes any obstacle to
- * `ret`.
+/* Checks whether a left-out member may safely rejoin the set, and writes any obstacle to `ret`. The
+ * caller has checked that the member answers, because a member that hangs would delay the
+ * reconfiguration for up to 90 s. There are two more conditions.
  *
- * MongoDB orders positions in the oplog by election term and then by time, and assumes that equal
- * positions mean the same oplog entry on all members. So the member must have no writes of a term
- * that the set went through without it. Such writes either differ from the set's entries at that
- * position, or count as newer than everything acknowledged since. The member would keep writes that
- * it must roll back, or other members would roll back to match it, even if it has no vote. The
- * member must also answer, because a member that hangs would hold up the reconfiguration for up to
- * 90 s.
+ * First, the member must have no writes from an election term that the set went through without it.
+ * MongoDB orders positions in the oplog by term and then by time, and assumes that equal positions
+ * mean the same entry on all members. So it would mistake such writes for the set's own entries, or
+ * regard them as newer than everything acknowledged since. Either the member would keep writes that
+ * it must roll back, or other members would roll back to match it, even if it has no vote.
  *
- * A member with an empty data directory accepts the first config that it hears, even the old config
- * of another left-out member. So operators must start these members one at a time. Left-out members
- * that run together may elect a primary in a newer term, whose writes would win against the writes
- * that the set has acknowledged. */
+ * Second, too few left-out members must be running to elect a primary among themselves. The writes
+ * of such a primary would have a newer term, and would win against the writes that the set has
+ * acknowledged. So operators must start left-out members one at a time. That also applies to a
+ * member with an empty data directory: it accepts the first config that it hears, even the old
+ * config of another left-out member. */
 static void check_returning_member(const struct mongo_op *op, const struct scan_member *primary,
                                    struct driver_reading *ret) {
     const char *host = op->target.hosts[0];
@@ -166,7 +171,7 @@ bool mongo_driver_is_arbiter(const struct left_out *left_out) {
 /* Whether this step of the readmission adds a voter to the set. */
 static bool gives_a_vote(const struct mongo_op *op) {
     const struct left_out *left_out = &op->target.left_out;
-    return left_out->size_bytes == 0 || /* the member is in the config already */
+    return left_out->size_bytes == 0 || /* added earlier, so this step restores its vote */
            mongo_driver_is_arbiter(left_out);
 }
 

@@ -1,18 +1,20 @@
-/* Keeps members out of elections with replSetFreeze, and lets them stand again, for elect.c,
- * promote.c and driver.c. No read shows whether a member is frozen, and every freeze ends by
- * itself. So a failed request is not repeated, whether the member is silent or refuses. A primary
- * always refuses. */
+/* Freezes and thaws members, for elect.c, promote.c and driver.c. A frozen member (replSetFreeze)
+ * doesn't try to become primary, and thawing ends the freeze early.
+ *
+ * A request that fails or gets no answer is not repeated: no read shows whether a member is frozen,
+ * and every freeze expires by itself. A primary always refuses the request. */
 #include "op.h"
 
 #include <assert.h>
 
-/* For how long the secondaries that could take over from the new primary are kept out of elections.
- * This is somewhat longer than the reconfiguration that lowers their priorities can take when a
- * hung member holds it up. */
+/* For how long a secondary with a higher priority than the new primary is frozen, so that it can't
+ * take over. The freeze must last until the move's step `prefer` has lowered that priority. The
+ * value is somewhat more than that step's reconfiguration can take if a member hangs. */
 #define RIVAL_FREEZE_S 120
-/* The shorter freeze for a service whose moves don't change the set's config, and so have no step
- * `prefer`. Nothing then ends a freeze early, and a frozen member can't replace a primary that
- * fails. So the freeze lasts only until the next attempt of the test write. */
+/* Used instead of RIVAL_FREEZE_S if the service's moves don't change the set's config. Such moves
+ * have no step that ends the freeze early. A long freeze would be harmful, because a frozen member
+ * can't replace a primary that fails. So this freeze is only long enough to last until the next
+ * attempt of the test write. */
 #define RIVAL_SHORT_FREEZE_S 20
 
 static void continue_if_answered(struct mongo_op *op) {
@@ -60,9 +62,10 @@ static void answer_unfrozen(struct mongo_op *op) {
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "members elsewhere may stand again");
 }
 
-/* Lets all members outside the destination stand for election again, not only those that
- * mongo_op_freeze_rivals would freeze now. Another leader may have frozen other members. And a
- * member that is rolling back now must be thawed too, because it will be able to stand later. */
+/* Ends the freeze of every member outside the destination, so that it may be elected again. It
+ * isn't enough to thaw the members that mongo_op_freeze_rivals would choose now, for two reasons.
+ * An earlier leader of the group may have frozen other members. And a frozen member may be in a
+ * rollback now, so that it isn't listed as a secondary, but it could be elected afterwards. */
 void mongo_op_thaw_rivals(struct mongo_op *op) {
     struct mongo_view view;
     mongo_op_view(op, &view);

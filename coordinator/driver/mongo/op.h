@@ -21,7 +21,8 @@ enum op_kind { OP_READ, OP_SEND, OP_LOOK, OP_ACT };
 /* One attempt to promote a member. */
 struct election_try {
     char candidate[MONGO_HOST_SIZE];
-    /* The election term of the primary that is to hand over; 0 if the set had no primary. */
+    /* The MongoDB election term of the old primary when this attempt began; 0 if the set had no
+     * primary. A primary with another term has been elected since. */
     uint64_t old_term;
     uint64_t until_ms; /* when this attempt ends; the next attempt starts from the beginning */
     bool asked_step_down, has_stood, has_ended_catch_up;
@@ -39,8 +40,9 @@ struct mongo_op {
      * that the member which got the request still answers. */
     struct mongo_link *listener;
     uint32_t silences; /* how many checks in a row on `listener` got no answer */
-    /* The timer first starts the operation from the event loop. Later it times the checks on
-     * `listener`, or the pauses between the reads of the members during an election. */
+    /* This timer has three uses, one at a time. It starts the operation from the event loop. It
+     * schedules the checks on `listener`. During an election, it times the pause before the members
+     * are read again. */
     uv_timer_t timer;
     union {
         driver_read_cb on_read;
@@ -70,7 +72,7 @@ struct mongo_driver {
     char secrets[MONGO_SECRETS_SIZE];
     TAILQ_HEAD(, mongo_op) ops;
     struct kept_links kept;
-    uint32_t open_count; /* timers not closed yet: those of the operations, and of `kept` */
+    uint32_t open_count; /* libuv timers that must close before the driver is freed */
     bool closing;
     driver_closed_cb on_closed;
     void *closed_context;
@@ -92,15 +94,16 @@ bool mongo_op_ends_too_late(struct mongo_op *op);
  * near, this sends nothing and ends the operation instead of calling `callback`. */
 void mongo_op_send_once(struct mongo_op *op, const char *host, const char *database,
                         const bson_t *command, uint32_t timeout_ms, mongo_reply_cb callback);
-/* Stops the periodic checks (on op->listener) that the member which got a request still answers.
- * op->timer is then free for other uses. Call this if the operation continues after the reply to
- * mongo_op_send_once. */
+/* While mongo_op_send_once waits for a reply, it keeps checking that the member is alive, with
+ * op->listener and op->timer. This function stops those checks, so that op->timer is free for other
+ * uses. Call it after the reply, if the operation continues. */
 void mongo_op_stop_listening(struct mongo_op *op);
 /* A callback for mongo_op_send_once that ends the operation with the result of the command. */
 void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply);
 
-/* refusal.c: fills in retry_later, for_good and message of `ret` from the reply that `host`
- * gave. */
+/* Interprets the reply of the member `host` to a command (refusal.c). Sets ret->retry_later if the
+ * replica set must change before a retry can succeed, and ret->for_good if a retry would be refused
+ * again. Writes a text for people into ret->message. */
 void mongo_refusal_explain(const char *host, const struct mongo_reply *reply,
                            struct driver_sent *ret);
 
@@ -111,36 +114,39 @@ void mongo_op_find_obstacle_to_force(const struct mongo_op *op, char *words, siz
 void mongo_op_find_obstacle_to_return(const struct mongo_op *op, const struct scan_member *primary,
                                       struct driver_reading *ret);
 
-/* promote.c. These functions need a finished scan. mongo_op_view converts the members' answers to a
- * `struct mongo_view`, the summary of a replica set that the rules in `core` judge. mongo_op_look
- * continues an operation of the kind OP_LOOK, and mongo_op_act one of the kind OP_ACT. */
+/* These three functions are in promote.c, and need a finished scan.
+ *
+ * mongo_op_view fills *ret with the view of the replica set that the members' answers give.
+ * mongo_op_look does the rest of the driver's call `look`: it reports whether op->aim is reached.
+ * mongo_op_act does the rest of the call `act`: it makes one attempt to reach op->aim. */
 void mongo_op_view(const struct mongo_op *op, struct mongo_view *ret);
 void mongo_op_look(struct mongo_op *op);
 void mongo_op_act(struct mongo_op *op);
-/* Call this when the writable primary is in the destination. It keeps the secondaries that could
- * take over from that primary out of elections (mongo_op_freeze_rivals). Then it ends the
- * operation, or sends the test write if the aim is DATABASE_WRITTEN. */
+/* Call this once the writable primary is in the destination. It first freezes the secondaries that
+ * could take over from that primary (mongo_op_freeze_rivals). Then, if op->aim is DATABASE_WRITTEN,
+ * it sends the test write. Otherwise it ends the operation with success. */
 void mongo_op_on_promoted(struct mongo_op *op);
 
 /* elect.c: makes a member in the destination primary, or ends the operation with the reason why
  * that failed. */
 void mongo_op_promote(struct mongo_op *op);
 
-/* freeze.c. mongo_op_freeze asks a member not to stand for election for `seconds`. A value of 0
- * thaws the member: it may stand again. The member must have answered the scan. Several requests
- * may run side by side. The caller must then call mongo_op_after_freezes, which runs `next` when
- * all of the requests have ended. */
+/* mongo_op_freeze (freeze.c) asks a member not to try to become primary for `seconds`. A value of 0
+ * ends an earlier freeze, which is called thawing. The member must have answered the scan.
+ *
+ * Call mongo_op_freeze for any number of members, and then call mongo_op_after_freezes. That
+ * function runs `next` when all of the requests have ended. */
 void mongo_op_freeze(struct mongo_op *op, const char *host, uint32_t seconds);
 void mongo_op_after_freezes(struct mongo_op *op, void (*next)(struct mongo_op *op));
-/* Keeps the rivals of the new primary out of elections. A rival is a secondary outside the
- * destination with a higher priority than the new primary. Unless it is frozen, a rival takes over
- * after about ten seconds, as long as the move's step `prefer` hasn't changed the priorities. */
+/* Freezes the new primary's rivals: the secondaries outside the destination that have a higher
+ * priority than the new primary. Without the freeze, MongoDB would make a rival primary after about
+ * ten seconds. That danger ends when the move's step `prefer` has changed the priorities. */
 void mongo_op_freeze_rivals(struct mongo_op *op);
 /* Lets the members outside the destination stand for election again, and ends the operation. */
 void mongo_op_thaw_rivals(struct mongo_op *op);
-/* Called when a new config can't be sent because the set has no primary. Lets the destination's
- * best candidate stand for election again, because the previous move may have frozen that member.
- * Then ends the operation with ERROR_UNAVAILABLE. */
+/* Ends the operation with ERROR_UNAVAILABLE, when a new config can't be sent because the set has no
+ * primary. Before that, it thaws the destination's best candidate for primary. The previous move
+ * may have frozen that member, which would keep the set from electing it. */
 void mongo_op_thaw_candidate(struct mongo_op *op);
 
 #endif

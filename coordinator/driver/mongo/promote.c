@@ -110,8 +110,8 @@ void mongo_op_look(struct mongo_op *op) {
     struct error error;
     const struct scan_member *primary = scan_primary(&op->scan, NULL);
     if (is_old_side(op, &error)) {
-        /* Report that the aim doesn't hold, rather than an error. A cancelled step needs an answer
-         * in order to end. */
+        /* Answer "the aim isn't reached", and not with an error. If the step has been cancelled,
+         * the executor can end it only after `look` has given an answer. */
         mongo_op_answer_look(op, false, error.message);
         return;
     }
@@ -163,7 +163,8 @@ static void write_once(struct mongo_op *op) {
         mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "the primary writes by itself");
         return;
     }
-    /* This can happen if two members claim to be primary in the same election term. */
+    /* The caller has seen a primary, but scan_primary can still return NULL if two members claim to
+     * be primary in the same election term. */
     if (primary == NULL) {
         mongo_op_answer_unavailable(op, "the set has no single writable primary");
         return;
@@ -191,9 +192,10 @@ static void answer_promoted(struct mongo_op *op) {
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, words);
 }
 
-/* The secondaries that could take over from the new primary are frozen even if the set has elected
- * that primary by itself. They would otherwise have time to take over, because the test write and
- * the step `prefer`, which lowers their priorities, may both take long while members hang. */
+/* Freezes the secondaries with a higher priority even if the set has elected the new primary by
+ * itself, without Noctua. Such a secondary can take over until the step `prefer` has lowered its
+ * priority. It may well have time for that, because both the test write and `prefer` can take long
+ * while members hang. */
 void mongo_op_on_promoted(struct mongo_op *op) {
     if (spec_promotes(&op->target.set)) {
         mongo_op_freeze_rivals(op);
@@ -211,8 +213,9 @@ void mongo_op_act(struct mongo_op *op) {
     } else if (op->aim == DATABASE_WRITTEN && primary_is_there(op, words, sizeof words)) {
         mongo_op_on_promoted(op);
     } else if (spec_promotes(&op->target.set)) {
-        /* This is also reached with the aim DATABASE_WRITTEN, if the primary has left the
-         * destination again since the promotion. */
+        /* Promote a member of the destination. That is also needed before the test write
+         * (DATABASE_WRITTEN), if the primary has moved out of the destination again since the
+         * promotion. */
         mongo_op_promote(op);
     } else {
         mongo_op_answer_unavailable(

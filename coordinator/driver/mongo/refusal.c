@@ -1,5 +1,5 @@
 /* Classifies the errors with which MongoDB refuses a command, so that the executor knows whether to
- * wait, retry or close the step. The codes come from MongoDB's error_codes.yml. */
+ * wait, to retry, or to give the step up. The codes come from MongoDB's error_codes.yml. */
 #include "op.h"
 
 #include <inttypes.h>
@@ -9,9 +9,9 @@
 #include "base/text.h"
 
 enum remedy {
-    REMEDY_WAIT,   /* the replica set must change first; the step stays open */
+    REMEDY_WAIT,   /* the replica set must change first; the step waits */
     REMEDY_RETRY,  /* the next attempt reads the set anew, and may succeed */
-    REMEDY_PERSON, /* the same request would be refused again: the step is closed */
+    REMEDY_PERSON, /* a retry would be refused too, so the step is given up */
 };
 
 /* The known refusals, by MongoDB's error code. The first row that matches a reply is used. */
@@ -21,8 +21,9 @@ static const struct refusal {
     const char *words; /* text that the server's message must contain; NULL matches any */
     const char *advice;
 } refusals[] = {
-    /* If Noctua's user lacks a right, the step waits and is not closed. Closing it would take a
-     * reconfiguration too, and that needs the same right. */
+    /* If Noctua's user lacks a permission, the step waits, and is not given up. To give the step
+     * up, Noctua would have to burn its fence. That is a reconfiguration too, and needs the same
+     * permission. */
     {13, REMEDY_WAIT, NULL,
      "give Noctua's user the role of docs/topics/mongodb.md"},     /* Unauthorized */
     {74, REMEDY_WAIT, NULL, "too few members answer the primary"}, /* NodeNotFound */
@@ -43,8 +44,10 @@ static const struct refusal {
     {11602, REMEDY_RETRY, NULL, ""}, /* InterruptedDueToReplStateChange */
     {13435, REMEDY_RETRY, NULL, ""}, /* NotPrimaryNoSecondaryOk */
     {13436, REMEDY_RETRY, NULL, ""}, /* NotPrimaryOrSecondary */
-    /* 103 is NewReplicaSetConfigurationIncompatible. One cause is that another config has taken the
-     * version number. In that case the next read of the set shows that config. */
+    /* 103 is NewReplicaSetConfigurationIncompatible, which has several causes. The first row gives
+     * advice for one of them. Another cause is that a different config already has the version
+     * number that was sent. That needs no row of its own, because the next read of the set shows
+     * that config. */
     {103, REMEDY_PERSON, "default write concern",
      "run setDefaultRWConcern as `noctuactl ready` shows"},
     {103, REMEDY_PERSON, NULL, ""},
@@ -63,8 +66,9 @@ static const struct refusal *find_refusal(const struct mongo_reply *reply) {
     return &unknown;
 }
 
-/* Returns the last cause in a server's message. The context before that cause may be long enough to
- * fill the whole line. */
+/* Returns the text after the last ":: caused by :: " in a server's message, or the whole message if
+ * it has no such mark. The text before the mark is dropped, because it can be so long that the real
+ * cause would be cut off in Noctua's message. */
 static const char *cause_of(const char *message) {
     static const char mark[] = ":: caused by :: ";
     for (const char *at = strstr(message, mark); at != NULL; at = strstr(message, mark)) {

@@ -46,9 +46,9 @@ static void record_answer(struct scan_member *member) {
     if (replica_set_take(&scan->set, member->host, &member->answer)) {
         address_book_learn(&scan->book, &scan->set.config);
     }
-    /* The scan may have reached this member under a name from a split horizon (a further name, for
-     * clients in another network) instead of its host name in the config. If so, use the names of
-     * that horizon for the other members as well. */
+    /* A member can have a second name for clients in another network; MongoDB calls such a set of
+     * names a horizon. If the scan has reached this member under such a name, and not under its
+     * host name in the config, then use the same horizon's names for the other members too. */
     if (member->answer.has_config &&
         strcasecmp(address_book_host(&scan->book, member->host), member->host) != 0) {
         address_book_choose(&scan->book, member->host);
@@ -97,9 +97,9 @@ static void skip_the_dead(struct mongo_scan *scan) {
     }
 }
 
-/* Counts one of the pending parts of the scan as finished: the requests to one member, or the
- * adding of members. When nothing is pending any more, the scan continues with the members that it
- * hasn't asked yet, or ends. */
+/* Subtracts 1 from scan->pending. It is called when one member has answered all its requests or has
+ * failed, and after a loop that starts the requests to several members. When the count reaches 0,
+ * the scan asks any members that it has newly learned of, or else ends. */
 static void finish_part(struct mongo_scan *scan) {
     if (scan->skips_dead) {
         skip_the_dead(scan);
@@ -135,10 +135,10 @@ static void on_stored_config(void *context, const struct mongo_reply *reply) {
     }
 }
 
-/* Asks a server that seems uninitiated whether it has a config on disk, to find out whether its
- * data directory is empty. The oplog can't tell, because a server without a config lets nobody read
- * its oplog. A server that is still loading its config answers like an empty server, but has that
- * config on disk. */
+/* Finds out whether a server that reports no replica set config really has an empty data directory.
+ * A server that is still loading its config gives the same answers as an empty server. So this
+ * function asks whether the server has a config on disk, in local.system.replset. Reading the oplog
+ * wouldn't work, because a server without a config lets nobody read its oplog. */
 static void ask_stored_config(struct scan_member *member) {
     bson_t *question = BCON_NEW("find", BCON_UTF8("system.replset"));
     BCON_APPEND(question, "filter", "{", "_id", BCON_UTF8(member->scan->set.name), "}");
@@ -198,9 +198,9 @@ static void on_status(void *context, const struct mongo_reply *reply) {
     }
 }
 
-/* Stores the member's config, and then asks for its status. The order matters: because the status
- * is read second, it shows the election term that the member knew when it already had this config.
- * is_of_its_term relies on that. */
+/* Stores the member's config, and then asks for its status, which has the newest election term that
+ * the member knows. The status must be read after the config. is_of_its_term (scan_conclusions.c)
+ * needs a term that the member reported when it already had this config. */
 static void on_config(void *context, const struct mongo_reply *reply) {
     struct scan_member *member = context;
     bson_iter_t iter;
@@ -232,7 +232,9 @@ static void on_role(void *context, const struct mongo_reply *reply) {
     } else if (set_answer_take_hello(&member->answer, reply->document, reply->is_anonymous)) {
         send_member_command(member, "replSetGetConfig", on_config);
     } else {
-        /* A member that has neither Noctua's user nor a config has an empty data directory. */
+        /* The member can't be asked any further. If it has neither Noctua's user nor a config, its
+         * data directory is empty. Its oplog is then known to be empty too, so tells_oplog is
+         * set. */
         member->tells_oplog = set_answer_is_uninitiated(&member->answer);
         finish_member(member);
     }
@@ -300,7 +302,8 @@ static void ask_remaining_members(struct mongo_scan *scan) {
         finish_part(scan);
         return;
     }
-    /* Answers that arrived before the config was known can be assigned to their members now. */
+    /* An answer that arrived before the set's config was known couldn't be matched to a member of
+     * scan->set. So pass all answers to scan->set again. */
     for (struct scan_member *member = scan->members; member != NULL; member = member->next) {
         (void)replica_set_take(&scan->set, member->host, &member->answer);
     }
@@ -334,9 +337,10 @@ static void on_seeds(void *context, const struct mongo_reply *reply) {
     finish_part(scan);
 }
 
-/* Adds the members' names that are stored in the group's state to the scan's address book. They
- * come from the roster (the members as a leader last read them), and from the saved config entry of
- * a left-out member. This node's own monitoring of the set may never have read these names. */
+/* Fills the scan's address book with the members' names that the group's state has stored, because
+ * this node may never have read these names from the set itself. There are two sources: the roster,
+ * which lists the members as a leader last read them, and `left_out`, the saved config entry of a
+ * member that a forced config removed. */
 static void add_stored_names(struct mongo_scan *scan, const struct left_out *left_out) {
     struct mongo_config_member member;
     bson_t document;

@@ -43,10 +43,10 @@ struct scan_member {
     bool awaits_hello;
     struct mongo_target target; /* the address and login with which `link` was opened */
     bson_t *config;             /* as the member sent it; NULL if it sent none */
-    /* These two fields are filled in only for scan.other, the member that is to be readmitted. If
-     * tells_oplog is true, oplog_term is the election term of the member's last write, or 0 if the
-     * member has no write or an empty data directory. If tells_oplog is false, the oplog couldn't
-     * be read. */
+    /* These two fields are filled in only for the member that is to be readmitted
+     * (mongo_scan.other). tells_oplog is true if the scan found out where the member's oplog ends.
+     * oplog_term is then the election term of the member's last write, or 0 if the member has no
+     * write or an empty data directory. */
     bool tells_oplog;
     uint64_t oplog_term;
     /* The set's default write concern. It is read only from the primary, and only if
@@ -60,8 +60,8 @@ struct mongo_scan {
     struct mongo_target target;
     char region_tag[NAME_SIZE];
     char other[MONGO_HOST_SIZE]; /* a host to ask even if no config names it, or "" */
-    /* The caller sets the next four fields before scan_begin. asks_concern makes the scan read the
-     * primary's default write concern as well. */
+    /* If true, the scan also reads the default write concern from the primary. The caller sets this
+     * field, skips_dead, book and kept before scan_begin. */
     bool asks_concern;
     /* If true, the scan doesn't wait for a member that the other members can't reach either. An
      * election doesn't need such members, and each would cost a timeout. For a change of the config
@@ -71,8 +71,9 @@ struct mongo_scan {
     struct kept_links *kept;  /* open links that the scan may reuse, or NULL */
     struct scan_member *members;
     struct mongo_link *seeds;
-    /* The number of members that are still being asked. It is 1 higher while members are being
-     * added, so that the scan can't end early. */
+    /* The number of members whose answers the scan is waiting for. While a loop is starting the
+     * requests to several members, this count is 1 higher, so that it can't reach 0 before all
+     * requests have started. */
     uint32_t pending;
     uint64_t start_ms;
     struct roster roster;
@@ -119,17 +120,21 @@ const bson_t *scan_config(const struct mongo_scan *scan, struct error *error);
  * whether a majority of the voters has that config, as scan_config requires. */
 const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_committed,
                                  struct error *error);
-/* Whether all writes that the primary knows to be acknowledged are on the disks of a write majority
- * of the newest config. If so, no majority can elect a primary without these writes, even in a
- * config with one voter more or less. From MongoDB 4.4 on, servers check this themselves before
- * they accept a config: see "Oplog Commitment" in the paper that scan_conclusions.c cites. */
+/* Whether enough members have the acknowledged writes that a voter can safely be added or removed.
+ * Returns true if all writes that the primary knows to be acknowledged are on the disks of a write
+ * majority (the members that `w: majority` needs) of the newest config. Then every possible new
+ * primary has these writes, even in a config with one voter more or less.
+ *
+ * From MongoDB 4.4 on, servers check this themselves before they accept a config: see "Oplog
+ * Commitment" in the paper that scan_conclusions.c cites. */
 bool scan_commits_hold(const struct mongo_scan *scan, const struct scan_member *primary);
-/* Whether the primary's commit point (the newest write that a majority has) is from the primary's
- * own election term. A new primary writes an oplog entry in its term at once. So a result of true
- * shows that a majority has that entry, and follows this primary. */
+/* Whether a majority has a write from the primary's own election term, which shows that a majority
+ * follows this primary. The function checks the term of the primary's commit point (the newest
+ * write that a majority has). This works without an application's writes, because a new primary
+ * writes an oplog entry at once. */
 bool scan_commits_in_its_term(const struct scan_member *primary);
-/* Returns the writable primary with the newest election term, or NULL if there is none. Unless
- * ret_region is NULL, it receives the region of that primary, or NONE_INDEX. */
+/* Returns the writable primary with the newest election term, or NULL if there is none. *ret_region
+ * receives the index of that primary's region, or NONE_INDEX. ret_region may be NULL. */
 const struct scan_member *scan_primary(const struct mongo_scan *scan, uint32_t *ret_region);
 
 #endif

@@ -13,26 +13,31 @@ static bool has_config(const struct scan_member *member, const struct mongo_conf
            text_equal(member->answer.config.set_name, config->set_name);
 }
 
-/* Whether the member knows of no MongoDB election term newer than the term of its config.
+/* Whether the member's config is from the newest MongoDB election term that the member knows. Only
+ * such members count towards the majority that makes a config safe from being lost.
  *
  * From MongoDB 4.4 on, a new primary rewrites its config with its own term, and the config with the
- * higher term wins, whatever the versions are. So a member protects a config from being lost only
- * if the config's term is still the newest term that the member knows. A member that knows of a
- * newer term may have voted for a primary without the config, and received the config afterwards.
- * See Schultz et al. 2021, "Design and Analysis of a Logless Dynamic Reconfiguration Protocol",
- * which requires a quorum of members that both have the config and are in its term. If a config has
- * no term, only versions decide. */
+ * higher term wins, whatever the versions are. A member that knows of a newer term may have voted
+ * for a primary that lacks the config, and have received the config only afterwards. That primary's
+ * config would then replace it. See Schultz et al. 2021, "Design and Analysis of a Logless Dynamic
+ * Reconfiguration Protocol", which requires a quorum of members that both have the config and are
+ * in its term.
+ *
+ * If the config has no term, only versions decide, and the result is true. */
 static bool is_of_its_term(const struct scan_member *member) {
     const struct set_answer *answer = &member->answer;
     bool knows_term = answer->status_result == MONGO_RESULT_OK && answer->status.term != 0;
     return answer->config.term == 0 || (knows_term && answer->status.term <= answer->config.term);
 }
 
-/* Whether another member confirms that `member` has the newest config. This is needed for a member
- * that stores no users, so that Noctua can't log in there: it reveals neither its config nor its
- * election term. But its heartbeats to the other members carry both, and a member that hears of a
- * newer term adopts that term. So a member that has the newest config, and knows of no newer term,
- * can vouch for `member`. The primary does the same when it calls a config committed. */
+/* Whether the heartbeats that another member has received show that `member` has the newest config.
+ *
+ * This is needed for a member that stores no users. Noctua can't log in there, and so can read
+ * neither its config nor its election term. But the member's heartbeats carry the config's version
+ * and term, and its election term. The receiver of a heartbeat adopts that election term if it is
+ * newer than its own. So if a receiver has the newest config and knows of no newer term, the same
+ * is true of `member`. MongoDB's primary also relies on heartbeats to decide that a config is
+ * committed. */
 static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_member *member) {
     const struct mongo_config *newest = &scan->set.config;
     if (member == NULL || !member->answer.is_anonymous ||
@@ -58,9 +63,9 @@ struct holders {
     uint32_t others; /* voters with a different config of the same version and term */
 };
 
-/* Counts the voters of the newest config that have exactly `config`. Before MongoDB 4.4, two
- * different configs can have the same version: a primary may have accepted a config that never
- * reached another member. */
+/* Counts the voters whose config is identical to `config`, among the voters that the newest config
+ * lists. The contents are compared, because before MongoDB 4.4 two different configs can have the
+ * same version. That happens if a primary accepted a config that never reached another member. */
 static struct holders count_voters(const struct mongo_scan *scan, const bson_t *config) {
     const struct mongo_config *newest = &scan->set.config;
     struct holders holders = {0};
@@ -78,8 +83,10 @@ static struct holders count_voters(const struct mongo_scan *scan, const bson_t *
             holders.others++;
         }
     }
-    /* Other members vouch only for a config's version and term. So the voters that were vouched for
-     * count only if no different config has the same version and term. */
+    /* `vouched` counts the voters whose config Noctua couldn't read, and knows only from other
+     * members' heartbeats (is_vouched_for). A heartbeat shows only a config's version and term. If
+     * two different configs have that version and term, it is unknown which of them such a voter
+     * has. So add these voters only if no second config was seen. */
     if (holders.others == 0) {
         holders.have += vouched;
         holders.safe += vouched;
@@ -175,10 +182,11 @@ const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_commit
 }
 
 /* Whether `host` has on disk all writes up to the primary's commit point (the newest write that a
- * majority has). Two sources can show this, and either is enough: the member's own status, and what
- * the primary's status says about the member. The second source dates from the same moment as the
- * commit point. The member's own status may have been read earlier, and then it is behind the
- * commit point whenever the application writes. */
+ * majority has). It is enough if either the member's own status or the primary's status says so.
+ *
+ * The member's own status wouldn't be enough by itself. It may have been read before the primary's
+ * status, and while the application writes, it then always seems to be behind. What the primary
+ * says about the member dates from the same moment as the commit point. */
 static bool has_on_disk(const struct mongo_scan *scan, const struct scan_member *primary,
                         const char *host) {
     const struct mongo_optime *committed = &primary->answer.status.committed;

@@ -1,11 +1,13 @@
 /* Splits a replica set's config into a fence and a state, and computes changed states for driver.c.
  * All functions are pure: BSON in, BSON out. Unknown fields are copied as they are.
  *
- * The fence is the value of the tag `noctua`, which is the same at every member that may carry tags
- * (an arbiter may not). The state is the rest of the config without `term`, which the servers fill
- * in themselves. Each changed config is sent with a particular version number. replSetReconfig
- * accepts only a version greater than that of the member's current config. So if another config has
- * taken that number in the meantime, the change is refused. */
+ * The fence is stored in the members' tag `noctua`, with the same value at every member except the
+ * arbiters, which can't have tags. The state is the rest of the config, without the field `term`,
+ * which the servers fill in themselves.
+ *
+ * The version number makes a change conditional. replSetReconfig accepts only a version greater
+ * than that of the member's current config. So a change is refused if another config has reached
+ * its version in the meantime. */
 #ifndef DRIVER_MONGO_SET_CONFIG_H
 #define DRIVER_MONGO_SET_CONFIG_H
 

@@ -13,8 +13,9 @@
 
 enum { FIRST_PRIORITY = 10, WAS_SIZE = 32 };
 
-/* A config without its fence, opened for changes. The documents point into the bytes that were
- * given to open_draft. `changes` has one entry for each member, and starts without any change. */
+/* A replica set's config, without its fence, together with the changes that are planned for it.
+ * `config` and `members` point into the bytes that were given to open_draft. changes[i] is the
+ * change for members[i], and is empty at first. */
 struct draft {
     bson_t config;
     bson_t members[CONFIG_MEMBER_MAX];
@@ -120,9 +121,9 @@ static bool is_one_of(const bson_t *member, const struct mongo_hosts *hosts) {
     return false;
 }
 
-/* Applies the draft's changes, and then gives the members of `region` the highest priorities
- * (mongo_config_prefer). `diff` describes the draft's changes already, and the changes of priority
- * are appended to it. */
+/* Writes into `ret` the config with the draft's changes, in which the members of `region` also get
+ * the highest priorities (mongo_config_prefer). The caller has already described the draft's
+ * changes in `diff`. This function appends the changes of priority to that text. */
 static enum error_code apply_and_prefer(const struct draft *draft, const char *region_tag,
                                         const struct mongo_region *region, struct driver_blob *ret,
                                         char *diff, size_t diff_size, struct error *error) {
@@ -157,8 +158,9 @@ enum error_code mongo_config_force(const struct driver_blob *state, const struct
     return apply_and_prefer(&draft, region_tag, region, ret, diff, diff_size, error);
 }
 
-/* Fills in a change that sets the vote and priority of a member with data to 0. The old values go
- * into the tag MONGO_WAS_TAG, whose text is stored in `was`. */
+/* Fills in *ret so that it sets the votes and the priority of `member`, which isn't an arbiter, to
+ * 0. The old values are saved in the member's tag MONGO_WAS_TAG, so that they can be restored
+ * later. `was` is the caller's buffer for the tag's text. */
 static void take_vote(const bson_t *member, char was[WAS_SIZE], struct member_rewrite *ret) {
     int32_t votes = config_votes(member);
     double priority = config_priority(member);
@@ -258,9 +260,10 @@ bool mongo_config_owes_priority(const struct driver_blob *state, const char *hos
            config_tag(&draft.members[at], MONGO_WAS_TAG) != NULL;
 }
 
-/* Returns the name of the field for a member's replication delay in the current config (slaveDelay
- * or secondaryDelaySecs), or NULL if the config doesn't show it. A member's saved entry may have
- * the older name, because the set may have been upgraded while the member was left out. */
+/* Returns the name that the current config uses for a member's replication delay: slaveDelay or
+ * secondaryDelaySecs. Returns NULL if the config doesn't show it. A readmitted member's entry must
+ * use this name. Its saved entry may have the older name, if MongoDB was upgraded while the member
+ * was left out. */
 static const char *find_delay_name(const struct draft *draft) {
     bson_iter_t iter;
     bool ok = draft->count > 0 && bson_iter_init(&iter, &draft->members[0]);
@@ -281,13 +284,14 @@ static bool plan_restored_vote(struct draft *draft, uint32_t at) {
     bool vote_first = config_votes(member) == 0 && change->priority > 0 && has_lone_writer(draft);
     change->sets_votes = true;
     change->sets_priority = !vote_first;
-    change->sets_was = !vote_first; /* removes the tag, since `was` is NULL */
+    change->sets_was = !vote_first; /* if true, removes MONGO_WAS_TAG: change->was is NULL */
     return known;
 }
 
-/* Makes *member point to the saved config entry of a left-out member, and has the draft append that
- * entry. Unless the member is an arbiter, it has no vote and no priority at first. Returns false if
- * the entry is malformed. */
+/* Prepares the draft to add a left-out member to the config again, from its saved entry `left_out`.
+ * Unless the member is an arbiter, it is added without a vote and with priority 0. `member` and
+ * `was` are the caller's storage, to which the draft will point. Returns false if the saved entry
+ * is malformed. */
 static bool plan_added_member(struct draft *draft, const struct left_out *left_out, bson_t *member,
                               char was[WAS_SIZE]) {
     if (!bson_init_static(member, left_out->document, left_out->size_bytes) ||

@@ -185,17 +185,18 @@ static void resolve_next_alias(struct zone_answer_query *asking);
 static void on_alias_resolved(void *context, const struct error *error,
                               const struct name_values *values) {
     struct zone_answer_query *asking = context;
-    /* Give up if the lookup of the active region's alias target has failed. If the query went on,
-     * an address that the active region shares with another region would count only for that other
-     * region, and the record would seem to lead there. */
+    /* If the alias target of the active region can't be resolved, report the record as unverified.
+     * Going on could give a wrong result: an address that the active region shares with another
+     * region would match only that other region, and the record would seem to lead there. */
     if (error != NULL && error->code != ERROR_NOT_FOUND && asking->region == asking->active) {
         finish_asking(asking, ANSWERS_UNVERIFIED,
                       "is an alias whose target can't be looked up: %.100s", error->message);
         return;
     }
     for (uint32_t i = 0; error == NULL && i < values->count; i++) {
-        /* A lookup of a load balancer returns only some of its addresses, so it means nothing how
-         * many of them are in the record's answer. Count at most one match for each region. */
+        /* Count at most one match for each region. A lookup of a load balancer returns only some of
+         * its addresses, so the number of addresses that it shares with the record's answer is a
+         * matter of chance. */
         asking->matches[asking->region] |=
             is_in_answer(asking, values->items[i], strlen(values->items[i]));
     }
@@ -266,9 +267,10 @@ static void on_server_resolved(void *context, const struct error *error,
     query_record(asking, address);
 }
 
-/* Makes one attempt to query the record. If this node doesn't use the zone's own name servers, it
- * queries the configured name server. Otherwise it first resolves the address of the zone's next
- * name server, and on_server_resolved then sends the query there. */
+/* Makes one attempt to query the record. If the node is configured to ask the zone's own name
+ * servers, this resolves the address of the next of those servers, and on_server_resolved then
+ * sends the query there. Otherwise the query goes straight to the name server from the node's
+ * configuration. */
 static void try_server(struct zone_answer_query *asking) {
     const struct zone_servers *zone = &asking->zone;
     if (zone->count == 0) {

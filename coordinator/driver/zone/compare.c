@@ -239,7 +239,9 @@ static uint32_t find_set_with_wrong_value(const struct zone_view *view) {
     uint32_t differing = 0, first = 0;
     (void)sets_of_zone(view->state, view->service, view->zone, sets);
     for (uint32_t i = 0; i < count; i++) {
-        /* Compare the set's value as if it were a simple record of its own region. */
+        /* For a weighted or failover set, compare the value, and not the weight or role. So treat
+         * the set as a simple record, whose wanted value is the spec's value for the set's
+         * region. */
         if (sets[i].region != NONE_INDEX) {
             const struct spec_record_value *wanted = &sets[i].record->value[sets[i].region];
             values[i].action = action_of_kind[sets[i].record->kind];
@@ -286,9 +288,9 @@ uint32_t zone_points_only_to(const struct zone_view *view) {
     uint32_t active = active_of(view);
     uint32_t wrong = sets_unlike(view, active);
     uint32_t found = NONE_INDEX, found_count = 0;
-    /* Name no region if no record is wrong. Also name none if a weighted or failover record set has
-     * another value than the spec gives it, because that set may not lead to the region that it
-     * stands for. */
+    /* Return no region if no record is wrong. Also return none if a weighted or failover record set
+     * has another value than the spec gives it. For example, the set for us-west-2 may then lead
+     * somewhere else, so choosing that set doesn't show where the traffic goes. */
     if (wrong == 0 || find_set_with_wrong_value(view) < view->target->record_count) {
         return NONE_INDEX;
     }

@@ -25,8 +25,9 @@ struct plan {
     struct zone_records *before, *after;
     /* position[i] is the index of target->records[i] in `before` and `after`. */
     uint32_t position[DRIVER_RECORD_MAX];
-    /* If target->records[i] is a simple record that is a failover pair in the zone, second[i] is
-     * the index of the pair's SECONDARY set in `before` and `after`. Otherwise it is NONE_INDEX. */
+    /* The latch's setup may have turned the simple record target->records[i] into a failover pair.
+     * second[i] is then the index of the pair's SECONDARY set in `before` and `after`. Otherwise
+     * second[i] is NONE_INDEX. */
     uint32_t second[DRIVER_RECORD_MAX];
     struct error *error;
 };
@@ -150,8 +151,8 @@ static enum error_code set_ttl(struct plan *plan, const struct zone_value *value
 }
 
 /* Returns true if the target's records with the indexes `first` and `other` have the same name and
- * type. This file calls such records a group. `first` is the one that comes earlier in
- * target->records. */
+ * type, as the weighted sets of one record do. This file calls such records a group. Callers pass
+ * the earlier record as `first`. */
 static bool same_group(const struct plan *plan, uint32_t first, uint32_t other) {
     const struct zone_record *a = &plan->before->items[plan->position[first]];
     const struct zone_record *b = &plan->before->items[plan->position[other]];
@@ -265,8 +266,9 @@ static enum error_code set_record(struct plan *plan, uint32_t i, const struct zo
     return error_set(plan->error, ERROR_INVALID, "unknown action %d", (int)value->action);
 }
 
-/* Applies plan->values[i] to the target's record i. If that record is a simple record that is a
- * failover pair in the zone, this changes both the PRIMARY and the SECONDARY set. */
+/* Applies plan->values[i] to the target's record i. The latch's setup may have turned a simple
+ * record of the spec into a failover pair in the zone. In that case this changes both the PRIMARY
+ * and the SECONDARY set. */
 static enum error_code set_record_and_secondary(struct plan *plan, uint32_t i) {
     assert(i < plan->target->record_count);
     struct zone_value value = plan->values[i];

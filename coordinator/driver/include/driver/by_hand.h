@@ -27,10 +27,12 @@ enum error_code by_hand_write(const struct by_hand *move, struct error *error);
 /* --- for the kinds of target --- */
 
 /* Declares WORD_by_hand() for each kind of target, such as route53_by_hand(). Each function appends
- * to move->script the commands that change one target. `target_number` says which of the service's
- * zones, replica set, capacities and latch that target is (core/limits.h). The commands run in a
- * subshell with `set -eu`. They may use the temporary directory $work, and the shell function
- * `larger A B`, which prints the larger of two numbers. */
+ * to move->script the commands that change one target. `target_number` identifies that target among
+ * the service's targets, which are numbered in the order zones, replica set, capacities, latch
+ * (core/limits.h).
+ *
+ * The commands run in a subshell with `set -eu`. They may use the temporary directory $work, and
+ * the shell function `larger A B`, which prints the larger of two numbers. */
 #define X(number, NAME, word, ...)                                                                 \
     enum error_code word##_by_hand(const struct by_hand *move, uint32_t target_number,             \
                                    struct error *error);

@@ -26,8 +26,8 @@ struct driver_copies {
     uint32_t asked; /* the number of copies that the target is configured to run */
     uint32_t ready; /* the number of copies that can serve now */
     uint32_t floor; /* the autoscaler's minimum; NONE_INDEX if there is no autoscaler */
-    /* True if no copy is starting, and a lasting obstacle such as a quota blocks the next copy.
-     * A shortage of machines doesn't count, because the platform tries again, or tries
+    /* True if no copy is starting, and a lasting obstacle such as a quota blocks the next copy. A
+     * shortage of machines doesn't set this flag, because the platform keeps trying, possibly
      * elsewhere. */
     bool is_stuck;
     char obstacle[256]; /* what keeps copies from starting; "" if nothing is known */
@@ -112,9 +112,9 @@ struct capacity_options {
 uint32_t driver_count(int64_t number);
 /* Copies a message from a target, cleaned up as one printable line. */
 void driver_copy_words(char *to, size_t size, const char *words);
-/* Writes a description of seen->copies, such as "3 asked for, 2 ready", into seen->words. If `more`
- * is "" and there is an autoscaler, the description also states the autoscaler's minimum. If `more`
- * isn't "", that text (such as ", 3 started again") is added instead of the minimum. */
+/* Writes a description of seen->copies, such as "3 asked for, 2 ready", into seen->words, and
+ * appends `more`, such as ", 3 started again". If `more` is "", it appends the autoscaler's minimum
+ * instead, if there is an autoscaler. */
 void driver_describe_copies(struct capacity_seen *seen, const char *more);
 /* Adds a sentence to seen->caution. */
 __attribute__((format(printf, 2, 3))) void driver_caution(struct capacity_seen *seen,

@@ -9,14 +9,15 @@
 
 enum database_aim {
     DATABASE_PROMOTED, /* the replica set has a writable primary in the destination region */
-    /* Like DATABASE_PROMOTED, and a majority of the members has also acknowledged a write from that
-     * primary's MongoDB election term. If the spec has a `write_check`, the driver writes the
-     * step's ID (eid) there. Otherwise any write that the replica set makes by itself counts. */
+    /* DATABASE_PROMOTED is reached, and the new primary has proved that it works: a majority of the
+     * members has acknowledged a write from its MongoDB election term. If the spec has a
+     * `write_check`, the driver makes a test write of the step's ID (eid) there. Otherwise any
+     * write that the replica set makes by itself is enough. */
     DATABASE_WRITTEN,
-    /* While the driver works towards the two aims above, it freezes members in other regions, which
-     * keeps them out of elections (replSetFreeze). This aim is to let them stand for election
-     * again. It is valid only for `act`, and not for `look`, because no read shows whether a member
-     * is frozen. */
+    /* The members outside the destination may be elected again. This undoes the freezes
+     * (replSetFreeze) with which the driver kept them from becoming primary during the promotion.
+     * Only `act` accepts this aim. `look` doesn't, because no read shows whether a member is
+     * frozen. */
     DATABASE_UNFROZEN,
 };
 

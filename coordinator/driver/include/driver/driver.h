@@ -1,9 +1,9 @@
-/* The interface through which the executor reads a target and sends it one conditional change. A
- * target is what one fence protects: a service's records in one Route 53 zone, the service's
- * replica set, or the latch's object.
+/* The interface through which the executor reads a target and sends it one conditional change. That
+ * applies to the targets that have a fence: a service's records in one Route 53 zone, the service's
+ * replica set, and the latch's object.
  *
- * This header has what all drivers share. driver/zone.h, driver/database.h, driver/capacity.h
- * and driver/latch.h add what belongs to one family of targets. The rules are in
+ * This header has what all drivers share. driver/zone.h, driver/database.h, driver/capacity.h and
+ * driver/latch.h add what belongs to one family of targets. The rules are in
  * docs/internals/protocol.md, "Exactly once at a target", and tests/model/move.pml checks them. */
 #ifndef DRIVER_DRIVER_H
 #define DRIVER_DRIVER_H
@@ -48,9 +48,9 @@ struct zone_reading {
 
 struct database_reading {
     uint32_t primary_region; /* index in the spec; NONE_INDEX if no region has the primary */
-    /* Whether the primary reports a cluster-wide default write concern. That matters only in a
-     * replica set with an arbiter, but this field is filled in as if there were always an
-     * arbiter. */
+    /* Whether the primary reports a cluster-wide default write concern. A missing default is a
+     * problem only in a replica set with an arbiter. The driver fills this field in for other sets
+     * too, so check has_arbiter as well. */
     enum mongo_concern write_concern;
     bool has_arbiter, has_primary;
 };
@@ -93,8 +93,8 @@ struct driver_sent {
     char change_id[DRIVER_CHANGE_ID_MAX]; /* only with ACCEPTED */
     bool retry_later; /* the request was throttled, or collided with another change */
     bool for_good;    /* REFUSED because of the change's content, so a retry would be refused too */
-    /* Only for the promotion of a database member: the member lost an election, but may win the
-     * next one. */
+    /* True if the executor should try again without a pause. Only the promotion of a database
+     * member sets this, when the member wasn't elected but may win the next election. */
     bool retry_now;
     /* Only for the promotion of a database member: the driver asked the old primary to step down,
      * which may have stopped writes for a while. */
@@ -102,11 +102,12 @@ struct driver_sent {
     char message[256]; /* for people; quotes the target's own message if there is one */
 };
 
-/* A conditional change. It names the fence and state that it expects, as they were read, and
- * those that it wants. The *target* refuses the change if it holds anything else, so a delayed
- * or duplicated request does no harm. A driver decides nothing and remembers nothing about a
- * change between calls: the executor reads the target to learn what a refusal or a silence
- * means. */
+/* A conditional change: it names the fence and state that the target had when it was read, and the
+ * fence and state that it should get. The *target* itself refuses the change if its fence or state
+ * is no longer the expected one. So a delayed or duplicated request does no harm.
+ *
+ * A driver decides nothing, and remembers nothing about a change between calls. After a refusal or
+ * a missing reply, the executor reads the target to learn whether the change took effect. */
 struct driver_change {
     const char *fence_before; /* the expected fence; NULL if none is expected, as in an adoption */
     const char *fence_after;  /* the new fence; NULL deletes the fence and changes nothing else */
@@ -114,9 +115,9 @@ struct driver_change {
      * driver_reading that showed fence_before. If this is NULL or "", the driver expects the
      * fence's record in the form in which Noctua writes it. */
     const char *fence_form;
-    /* The expected and the wanted state. Both are NULL if the change only adds, rewrites, burns or
-     * deletes the fence. Otherwise both list the same records, state_before is the unmodified state
-     * of a reading, and fence_before must not be NULL. */
+    /* The target's expected and wanted content. If the change affects only the fence, both are
+     * NULL. Otherwise state_before is the unmodified `state` of a driver_reading, state_after lists
+     * the same records with their new values, and fence_before must not be NULL. */
     const struct driver_blob *state_before, *state_after;
     const char *comment;           /* the step's ID (eid); at most 256 characters */
     uint64_t deadline_boottime_ms; /* after this time nothing is sent, and the reply is NOT_SENT */
@@ -154,15 +155,17 @@ struct driver_ops {
     /* Finds out whether this node may change the target, without changing anything. May be NULL. */
     void (*test_write)(struct driver *driver, const struct driver_target *target,
                        driver_tested_cb on_tested, void *context);
-    /* Fetches what is needed to reach the target, such as credentials, and keeps it fresh. A node
-     * that becomes the leader during an outage then doesn't depend on another API, such as STS,
-     * which may be down too. Every node must call this for every target, at startup and then every
-     * minute. If it isn't called for a target for a day, what was fetched may expire. May be
-     * NULL. */
+    /* Fetches what is needed to reach the target, such as credentials, ahead of time, and keeps it
+     * fresh. A node that becomes the leader during an outage then doesn't depend on another API,
+     * such as STS, which may be down too.
+     *
+     * Every node must call this for every target, at startup and then every minute. After a day
+     * without a call, the target's credentials may expire. This pointer may be NULL. */
     void (*prepare)(struct driver *driver, const struct driver_target *target);
-    /* Closes the driver; no other operation may follow. The callbacks of unfinished operations fire
-     * first. Each gets ERROR_CANCELLED or, for a change, a reply that says what is known about that
-     * change. After on_closed, nothing of the driver is used any more. on_closed may be NULL. */
+    /* Closes the driver; no other operation may follow. First the callbacks of unfinished
+     * operations fire. A change gets a reply that says what is known about it, such as NOT_SENT or
+     * UNKNOWN, and any other operation gets ERROR_CANCELLED. Then on_closed fires, unless it is
+     * NULL. After that, nothing of the driver is used any more. */
     void (*close)(struct driver *driver, driver_closed_cb on_closed, void *context);
     /* The further operations of one family of targets. Only the pointer for the driver's own family
      * is set, and the others are NULL. In the latch's driver all three are NULL. */

@@ -67,10 +67,10 @@ typedef void (*latch_checks_cb)(void *context, const struct error *error,
 void latch_read_checks(struct driver *driver, const struct latch_target *target,
                        latch_checks_cb on_read, void *context);
 
-/* Writes the prefix of the CallerReference (the unique name that its creator chooses) of one of the
- * latch's two health checks. That is the check `proof` if `proves` is true, and otherwise the check
- * `move`. Route 53 stores the reference, so a second request to create the check returns the
- * existing check. Pure. */
+/* Writes the beginning of the CallerReference of one of the latch's two health checks: of the check
+ * `proof` if `proves` is true, and otherwise of the check `move` (struct latch_checks). A
+ * CallerReference is a unique name that the creator of a health check chooses. Route 53 stores it,
+ * so a second request to create the check returns the existing check. Pure. */
 #define LATCH_REFERENCE_SIZE 64
 void latch_reference(const char *cluster, const struct latch_target *target, bool proves,
                      char reference[LATCH_REFERENCE_SIZE]);

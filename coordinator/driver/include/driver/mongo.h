@@ -18,41 +18,47 @@
 /* How the driver keeps its requests safe.
  *
  * A config change is a compare-and-swap. The driver reads a config that a majority of the voters
- * has, and sends the new config with the next version number. If an earlier forced config (a
- * reconfiguration without a majority) may have received a higher version, the driver sends a
- * version above that one. replSetReconfig refuses a version that isn't greater than the member's.
- * Its reply `ok` means in MongoDB 3.6 that one member has the config, and in 4.4 that a majority
- * has it. So only a read on a majority decides whether a change took effect, and such a read needs
- * no further wait for the change to spread. To cancel an attempt, Noctua burns the fence: it
+ * has, and sends the new config with the next version number. replSetReconfig refuses a version
+ * that isn't greater than the member's. If an earlier forced config (a reconfiguration without a
+ * majority) may have received a higher version, the driver sends a version above that one.
+ *
+ * The reply `ok` doesn't prove a change: in MongoDB 4.4 it means that a majority has the config,
+ * but in 3.6 only that one member has it. A change has taken effect when the driver reads it from a
+ * majority, and no further wait is needed then. To cancel an attempt, Noctua burns the fence: it
  * commits a config that has a void fence and the attempt's version. The replica set then refuses
  * that attempt for good.
  *
- * A forced config has no condition on the version. It goes to a single member that was chosen
- * beforehand (database_target.pinned). It is sent only if every member that is to stay answers, and
- * none of the members that it leaves out answers. The driver reads it back on a majority of the
- * members that stay. It is never sent twice: a second survivor that got it would become a second
- * primary, and a member that got it again would apply it again. It names only the survivors,
- * because a member that hangs delays every config that names it: a real 4.4 took 92 s to add three
- * such members, and its primary stepped down meanwhile. A forced config carries no MongoDB election
- * term, but the next config does. Once that next config exists, left-out members that have elected
- * a primary in a newer term can impose their own config (4.4 and later).
+ * MongoDB doesn't check the version of a forced config, so the driver has rules of its own. It
+ * sends the config to a single member that was chosen beforehand (database_target.pinned). It sends
+ * it only if every member that is to stay answers, and no member that is left out answers. It then
+ * reads the config back from a majority of the members that stay. It never sends the config twice:
+ * a second survivor that got it would become a second primary, and a member that got it again would
+ * apply it again.
  *
- * A change is sent to the primary once, on a connection of its own. The requests of a promotion
- * (elect.c) and the write of `write_check` have no condition at the target. If they arrive twice or
- * late, no majority write is lost: the set elects only a member that has all such writes, and the
- * priorities bring the primary back. If the spec says `steer: primary`, somebody other than Noctua
- * sets the priorities, so a late step-down or step-up may move the primary for good.
+ * A forced config lists only the survivors, because a member that hangs delays every config that
+ * lists it. A real 4.4 took 92 s to add three such members, and its primary stepped down meanwhile.
+ *
+ * Left-out members remain a danger (4.4 and later). A forced config carries no MongoDB election
+ * term, but the next config does. If left-out members elect a primary in a newer term than that,
+ * their config can replace it.
+ *
+ * A change is sent to the primary once, on a connection of its own. MongoDB checks no condition for
+ * the requests of a promotion (elect.c), or for the write of `write_check`. If they arrive twice or
+ * late, no write that a majority has acknowledged is lost, because the set elects only a member
+ * that has all such writes. The priorities then bring the primary back to the right region. But
+ * with `steer: primary`, Noctua doesn't set the priorities, so a late step-down or step-up may move
+ * the primary for good.
  *
  * In a replica set with an arbiter, readmitting a second voter with data takes two configs. The
  * first gives the member its vote, and carries the step's fence. The second gives the member its
  * priority, and writes the same fence again (a "touch").
  *
- * A secondary that copies the oplog from a hanging member acknowledges nothing until it notices the
- * hang. 4.4 notices after 4 s, and 3.6 after 58 to 125 s, even if replSetSyncFrom names another
- * source. If a majority needs that secondary, the write waits just as long. 4.4 accepts no
- * reconfiguration while members hang. Members that begin to hang only after a move was decided
- * delay the move's step `prefer` (which sets the priorities), and so its later step `promote`, by
- * 31 s each. */
+ * Members that hang slow a move down. A secondary that copies the oplog from a hanging member
+ * acknowledges nothing until it notices the hang. 4.4 notices after 4 s, and 3.6 after 58 to 125 s,
+ * even if replSetSyncFrom names another source. A write whose majority needs that secondary waits
+ * just as long. 4.4 accepts no reconfiguration while members hang. Each member that begins to hang
+ * after a move was decided delays the step `prefer`, which sets the priorities, by 31 s. The later
+ * step `promote` is delayed with it. */
 struct mongo_driver_options {
     uv_loop_t *loop;
     const struct clock *clock;
@@ -75,9 +81,10 @@ enum error_code mongo_driver_desired(const struct database_target *target,
                                      const struct driver_blob *as_read, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error);
 
-/* Returns the config version that a forced reconfiguration (DRIVER_SET_FORCE) will request. When
- * this is called, target->forced_version must still be the version of the previous forced config.
- * The MongoDB server adds up to MONGO_FORCE_JUMP to the requested version. Pure. */
+/* Returns the config version that a new forced reconfiguration (DRIVER_SET_FORCE) will request. The
+ * MongoDB server will add up to MONGO_FORCE_JUMP to it. The result depends on the previous forced
+ * config, so target->forced_version must still be that config's version, or 0 if there was none.
+ * Pure. */
 uint64_t mongo_driver_forced_version(const struct database_target *target,
                                      const struct driver_blob *as_read);
 

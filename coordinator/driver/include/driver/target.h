@@ -45,9 +45,9 @@ struct database_target {
     char regions[REGION_MAX][NAME_SIZE]; /* the names of the spec's regions */
     uint32_t region_count;
     uint32_t to; /* index in `regions` of the region that is to have the primary */
-    /* The config version that Noctua requested for the latest forced config. If the change that is
-     * being sent is a forced config, this is that change's version. 0 if no config was ever
-     * forced. */
+    /* The version that Noctua requested for the latest forced config (a reconfiguration without a
+     * majority), or 0 if there was none. While a forced config is being sent, this is already the
+     * version of that config. */
     uint64_t forced_version;
     /* The epoch of the last forced config that took effect. If a read shows a fence of an older
      * epoch, the answer came from members that this forced config left out (the "old side"). */
@@ -57,7 +57,7 @@ struct database_target {
      * lists the members that come back. */
     uint32_t host_count;
     char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
-    char pinned[MONGO_HOST_SIZE]; /* FORCE: the member that receives the forced config */
+    char pinned[MONGO_HOST_SIZE]; /* DRIVER_SET_FORCE: the member that gets the forced config */
     /* Only for DRIVER_SET_READMIT: the entry that the returning member had in the config before it
      * was left out. Its size is 0 if the member is already back in the config. */
     struct left_out left_out;
@@ -88,8 +88,8 @@ struct capacity_target {
 /* The object in S3 that is a service's latch. */
 struct latch_target {
     char service[NAME_SIZE];
-    /* The S3 bucket, stored in a zone's struct: `id` is the bucket's name, and `fence_name` is the
-     * bucket's host name. */
+    /* The S3 bucket. This reuses the struct of a DNS zone, with other meanings: bucket.id is the
+     * bucket's name, and bucket.fence_name is the bucket's host name. */
     struct spec_zone bucket;
     char home[NAME_SIZE]; /* the region that the object's keyword names, as in "EVICT-us-east-1" */
     bool evicts;          /* the wanted state: true if traffic is to leave the home region */

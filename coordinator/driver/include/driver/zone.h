@@ -16,7 +16,7 @@
 struct zone_servers {
     struct zone_servers *next;
     uint32_t count; /* 0 if the servers aren't known yet */
-    uint32_t turn;  /* modulo `count`, the index of the server that the next query tries first */
+    uint32_t turn;  /* the next query tries the server names[turn % count] first */
     bool is_being_read, is_private;
     char zone[64];
     char names[ZONE_SERVER_MAX][DNS_NAME_SIZE];
@@ -31,9 +31,9 @@ struct zone_lookup {
     /* If true, queries go to each zone's own name servers. If false, they go to `address`, and if
      * that is "" too, no record is queried. */
     bool of_zones;
-    /* The name server from the node's configuration, as "IP:port". It is also asked for all other
-     * names, such as the names that alias records point to. If this is "", the machine's resolvers
-     * are asked for those names. */
+    /* The name server from the node's configuration, as "IP:port", or "". Names other than the
+     * service's records, such as the targets of alias records, are always resolved there, whatever
+     * of_zones says. If this is "", the machine's resolvers resolve those names. */
     char address[ZONE_ADDRESS_SIZE];
 };
 

@@ -31,9 +31,9 @@ struct zone_value {
     char zone_id[64];
     uint32_t ttl_s; /* 0 keeps the TTL as read; ignored for an alias */
     bool chosen;    /* weighted and failover sets: this set gets the traffic */
-    /* Only for a record that is simple in the spec, but that the latch's setup has turned into a
-     * failover pair in the zone: the value that the pair's SECONDARY set should get. If NULL, both
-     * sets of the pair get the value `text`. */
+    /* The value for the SECONDARY set, if the record is a failover pair in the zone although the
+     * spec lists a simple record. The latch's setup creates such pairs. If this is NULL, both sets
+     * of the pair get the value `text`. */
     const struct spec_record_value *second;
 };
 
@@ -73,10 +73,9 @@ enum error_code zone_differing(const struct zone_target *target, const struct dr
                                const struct zone_value *values, uint32_t value_count,
                                uint32_t *ret_records, struct error *error);
 
-/* Looks at the records whose TTL in `as_read` differs from their wanted TTL (values[i].ttl_s), and
- * picks the one whose TTL as read is the longest. Stores its index in target->records in
- * *ret_record, and that TTL in *ret_ttl_s. If no TTL differs, *ret_record is
- * target->record_count. */
+/* Finds the record with the longest wrong TTL. A TTL in `as_read` is wrong if it differs from the
+ * wanted TTL, values[i].ttl_s. *ret_record receives the record's index in target->records, and
+ * *ret_ttl_s its TTL as read. If no TTL is wrong, *ret_record is target->record_count. */
 enum error_code zone_other_ttl(const struct zone_target *target, const struct driver_blob *as_read,
                                const struct zone_value *values, uint32_t value_count,
                                uint32_t *ret_record, uint32_t *ret_ttl_s, struct error *error);
@@ -110,7 +109,8 @@ bool zone_is_armed(const struct zone_view *view);
 
 /* Describes in `diff` how the zone's records differ from what they should be while `region` is
  * active. `diff` is "" if they don't differ. A different TTL is ignored. If `region` is the home
- * region, records that are armed for the latch (see zone_armed) count as right too. */
+ * region, the latch's failover pairs may also have their SECONDARY sets point to the latch's region
+ * (see zone_armed); that is no difference. */
 enum error_code zone_compare(const struct zone_view *view, uint32_t region, char *diff,
                              size_t diff_size, struct error *error);
 
@@ -124,10 +124,13 @@ bool zone_can_move(const struct zone_view *view, struct error *error);
 void zone_describe_ttl(const struct zone_view *view, char *text, size_t size);
 
 /* Writes into `text` a message about a problem in the zone that a move wouldn't correct, or "" if
- * there is none. An example is "nocturnal.com A, set us-west-2 has another value than the spec
- * ...". There are two such problems. A weighted or failover record set may have a wrong value,
- * which stays because a move changes only the set's weight or role. Or a weighted set that isn't in
- * the spec may get traffic, which continues because a move never changes such a set. */
+ * there is none. There are two such problems.
+ *
+ * A weighted or failover record set may have another value than the spec gives it. A move changes
+ * only the set's weight or role, so the wrong value stays.
+ *
+ * A weighted record set that isn't in the spec may get traffic. A move never changes such a set, so
+ * it keeps its share of the traffic. */
 void zone_describe_sets(const struct zone_view *view, char *text, size_t size);
 
 /* Returns a region, other than the active region, to which some of the zone's records point, or
