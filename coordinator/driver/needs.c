@@ -18,9 +18,10 @@
 
 /* --- AWS --- */
 
-/* Returns the AWS partition of the spec's first AWS region, or else the standard partition. This is
- * the partition that the nodes use, because a node uses the partition of its own region, and all
- * nodes are in the spec's regions. */
+/* Returns the AWS partition (such as "aws" or "aws-cn") for the ARNs and hosts that are listed. It
+ * is the partition of the spec's first AWS region, or the standard partition if the spec has no AWS
+ * region. The nodes use the same partition, because each uses that of its own region, which is one
+ * of the spec's regions. */
 static const struct aws_partition *partition_of(const struct spec *spec) {
     const struct aws_partition *partition = NULL;
     for (uint32_t r = 0; r < spec->region_count && partition == NULL; r++) {

@@ -60,8 +60,8 @@ static enum error_code read_number(const struct xml_document *xml, const struct 
 }
 
 /* Counts the group's healthy instances that are in service, and notes whether any instance is
- * starting. An instance with a weight counts that many times, because the group's minimum, maximum
- * and desired capacity are then sums of weights too. */
+ * starting. An instance with the weight 4, for example, is counted as 4 copies. That matches the
+ * group's minimum, maximum and desired capacity, which are sums of weights too. */
 static void count_instances(const struct xml_document *xml, const struct xml_node *instances,
                             struct scaler_reading *reading) {
     const struct xml_node *item = xml_first_child(xml, instances);

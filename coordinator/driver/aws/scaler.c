@@ -18,9 +18,9 @@ enum { BODY_MAX = 4096, REQUEST_TIMEOUT_MS = 5000, CONNECT_TIMEOUT_MS = 2000 };
 /* The Date header of AWS's replies, and some of the timestamps in them, are in whole seconds. So a
  * comparison of such times must allow for this much rounding. */
 #define CLOCK_STEP_MS 1000
-/* An Auto Scaling group retries a failed launch within minutes. So a failure older than STUCK_MS
- * doesn't mean that the group is stuck, and a failure older than OBSTACLE_MAX_AGE_MS isn't shown at
- * all. */
+/* These limit how long a failed launch of an instance matters, because an Auto Scaling group
+ * retries a launch within minutes. Only a failure younger than STUCK_MS can make Noctua report the
+ * group as stuck. Only a failure younger than OBSTACLE_MAX_AGE_MS is shown to people. */
 #define STUCK_MS 300000
 #define OBSTACLE_MAX_AGE_MS 1800000
 
@@ -39,19 +39,22 @@ struct operation {
     struct error settings_error;
     enum capacity_aim aim;
     uint32_t number;
-    /* The index of the current read request. It equals the kind's question_count once all reads are
-     * done and the change is being sent. */
+    /* The index of the read request that is under way. When all reads are done and the change is
+     * being sent, it equals the number of read requests (scaler.kind->question_count). */
     unsigned question;
     struct scaler_reading reading;
     struct scaler_request request; /* the request that is under way */
     char target_header[128];
     bool rehearses;
     uint64_t begun_ms, deadline_ms; /* CLOCK_BOOTTIME */
-    /* How long before begun_ms a person or a schedule asked for the restart. */
+    /* Only for a restart of all copies: how long before begun_ms a person or a schedule asked for
+     * that restart. */
     uint64_t asked_ms_ago;
     /* By AWS's clock: the time of the last answer, and the time when the restart was requested. */
     uint64_t now_ms, asked_ms;
-    capacity_look_cb on_look; /* set for a look; an act has on_sent instead */
+    /* Only one of these two callbacks is set: on_look if the operation only reads, and on_sent if
+     * it may change the capacity. */
+    capacity_look_cb on_look;
     driver_send_cb on_sent;
     void *context;
 };
@@ -85,8 +88,9 @@ bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim 
     return ret->floor != NONE_INDEX || ret->desired != NONE_INDEX;
 }
 
-/* Whether a restart of all copies has begun since Noctua requested one. A restart that something
- * else began, such as a deployment, counts too. */
+/* Whether the latest restart of all copies began at or after the time when a restart was requested
+ * (op->asked_ms). It doesn't matter who began it. For example, somebody else's deployment replaces
+ * all copies too, and so fulfils the request. */
 static bool has_restart(const struct operation *op) {
     return op->reading.restart_ms + CLOCK_STEP_MS >= op->asked_ms;
 }
@@ -97,9 +101,9 @@ static bool aim_holds(const struct operation *op) {
     if (op->aim == CAPACITY_RESTARTED) {
         return has_restart(op) && reading->is_restarted;
     }
-    /* The aim holds if nothing is left to change. For a raise, it is not enough that the
-     * autoscaler's minimum is high enough, because a deployment may set ECS's desired count below
-     * that minimum. */
+    /* A raise or a lowering is complete if no number is left to change. For a raise, this tests the
+     * desired count as well as the autoscaler's minimum, because a deployment may set ECS's desired
+     * count below that minimum. */
     return !scaler_find_change(reading, op->aim, op->number, &numbers);
 }
 
@@ -107,10 +111,11 @@ enum error_code scaler_lacks_number(const char *key, struct error *error) {
     return error_set(error, ERROR_PROTOCOL, "the answer has no number for %s", key);
 }
 
-/* Whether AWS's message is about a quota, for which AWS has no error code. EC2 writes "your current
- * vCPU limit" or "Your quota allows for 0 more", and ECS "You've reached the limit on the number of
- * ...". A rate limit doesn't count, because it is temporary. ECS begins its message with the
- * service's name, which is skipped because it may contain these words. */
+/* Whether AWS's message says that a quota is exhausted. AWS has no error code for that, so this
+ * searches for the words "quota" and "limit". For example, EC2 writes "your current vCPU limit" or
+ * "Your quota allows for 0 more", and ECS writes "You've reached the limit on the number of ...". A
+ * message about a rate limit gives false, because that limit is temporary. ECS begins its message
+ * with the service's name, which the search skips, because a name may contain those words. */
 static bool names_quota(const char *words) {
     words += text_starts_with(words, "(service ") ? strcspn(words, ")") : 0;
     return (strcasestr(words, "quota") != NULL || strcasestr(words, "limit") != NULL) &&
@@ -186,8 +191,9 @@ static bool is_changing(const struct operation *op) {
     return op->question == op->scaler.kind->question_count;
 }
 
-/* Tells whether the change of an `act` was not sent, was refused, or has an unknown outcome, after
- * a call to AWS has failed. If the failed call was one of the reads, no change was sent. */
+/* After a request to AWS has failed, works out what became of the operation's change: it was not
+ * sent, it was refused, or its outcome is unknown. If the failed request was one of the reads that
+ * precede the change, the change was not sent. */
 static struct driver_sent classify_failure(const struct operation *op,
                                            const struct aws_reply *reply) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_NOT_SENT};
@@ -220,9 +226,10 @@ static void end_failed(struct operation *op, const struct aws_reply *reply, stru
 
 static void send_next_request(struct operation *op);
 
-/* Takes the current time from AWS's reply, and works out when the restart was requested by AWS's
- * clock. That time is compared with AWS's timestamps, so this machine's clock, which may be wrong,
- * is used only if the reply has no date. */
+/* Sets op->now_ms to the current time, and op->asked_ms to the time when the restart was requested.
+ * Both are later compared with timestamps from AWS, so they are taken from AWS's clock, through the
+ * reply's Date header. This machine's wall clock may be wrong, and is used only if the reply has no
+ * date. */
 static void learn_time(struct operation *op, const struct http_response *response) {
     op->now_ms = response->has_date ? response->date_wall_ms : clock_wall_ms(op->scaler.clock);
     uint64_t passed_ms = clock_boottime_ms(op->scaler.clock) - op->begun_ms + op->asked_ms_ago;
@@ -281,8 +288,9 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     request->timeout_ms = REQUEST_TIMEOUT_MS;
     request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
     request->effect = is_changing(op);
-    /* The request may be sent again if AWS refuses its credentials. AWS has not applied such a
-     * request, and these changes have no fence. */
+    /* If AWS refuses the request's credentials, the AWS client may send the request again with new
+     * ones. That is safe, because AWS has not applied the refused request. Also, a change of
+     * capacity has no fence, so the rule that a fenced change is sent only once doesn't apply. */
     request->is_safe_to_repeat = true;
     request->deadline_boottime_ms = op->deadline_ms;
     return ERROR_OK;
@@ -338,9 +346,9 @@ static void send_next_request(struct operation *op) {
 
 /* --- starting an operation --- */
 
-/* Creates an operation and sends its first request. Unless the AWS client is closing, aws_call
- * doesn't call back from inside the call, so the caller can still set the operation's callback
- * afterwards. */
+/* Creates an operation and sends its first request. The caller sets the operation's callback after
+ * this function has returned. That is early enough, because aws_call delivers the reply only later,
+ * unless the AWS client is closing. */
 static struct operation *begin_operation(struct driver *driver,
                                          const struct capacity_target *target,
                                          enum capacity_aim aim, void *context) {

@@ -15,7 +15,9 @@
 
 struct scaler_request {
     const struct aws_service *service;
-    const char *target; /* X-Amz-Target of a JSON request; NULL for a form, answered in XML */
+    /* For an API that uses JSON: the value of the header X-Amz-Target, which names the action. NULL
+     * for an API that takes a form and answers in XML. */
+    const char *target;
     struct buffer body;
 };
 
@@ -25,13 +27,20 @@ struct scaler_reading {
     /* The minimum and maximum number of copies that the autoscaler allows. If there is no
      * autoscaler, `floor` is NONE_INDEX. */
     uint32_t floor, ceiling;
-    bool is_scaled;     /* an autoscaler removes copies above the floor when the load allows */
-    bool is_starting;   /* some copies are starting */
-    char blocked[256];  /* why no copy can start, however many are requested; or "" */
-    char obstacle[256]; /* why the last copy didn't start, or the restart waits; or "" */
-    /* When `obstacle` arose, by AWS's clock; 0 if it describes the present moment. */
+    /* True if an autoscaler adjusts the number of copies to the load. It then removes unneeded
+     * copies by itself, down to `floor`. */
+    bool is_scaled;
+    bool is_starting;  /* some copies are starting */
+    char blocked[256]; /* why no copy can start, however many are requested; or "" */
+    /* AWS's message about why the last copy didn't start, or about why a restart is waiting. "" if
+     * there is none. */
+    char obstacle[256];
+    /* When `obstacle` arose, by AWS's clock. 0 means that no time is recorded, and the obstacle is
+     * treated as current. */
     uint64_t obstacle_since_ms;
-    const char *caution; /* for capacity_seen.caution; may be NULL */
+    /* A problem that a person should check, although a raise may work, such as new instances
+     * getting no traffic. NULL if there is none. */
+    const char *caution;
     uint64_t restart_ms; /* when the last restart of all copies began, by AWS's clock */
     bool is_restarted;   /* that restart has finished */
     bool is_undone;      /* that restart has failed, was cancelled, or is rolled back */

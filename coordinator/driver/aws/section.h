@@ -1,12 +1,14 @@
-/* What the spec's sections for capacity in AWS share (yaml/spec/reader.h): the keys `role` and
- * `external_id`, which EKS uses too, and the reader for ECS and Auto Scaling. See place.c. */
+/* Shared code for reading the spec's sections about capacity in AWS (see yaml/spec/reader.h). It
+ * defines the keys `role` and `external_id` for ECS, Auto Scaling and EKS. It also declares the
+ * function that reads a section `ecs:` or `autoscaling:`. The functions are in place.c. */
 #ifndef DRIVER_AWS_SECTION_H
 #define DRIVER_AWS_SECTION_H
 
 #include "spec/settings.h"
 
-/* The rows for the keys `role` and `external_id`. They end the tables that list and document the
- * keys of the spec's sections `ecs:` and `autoscaling:`. */
+/* Two table rows that declare and document the spec's keys `role` and `external_id`. The sections
+ * `ecs:` and `autoscaling:` each have a table of their keys, and both tables end with these
+ * rows. */
 #define AWS_ROLE_ROWS                                                                              \
     {"role", VALUE_OTHER, .doc = "the IAM role to assume"}, {                                      \
         "external_id", VALUE_OTHER, .doc = "the external ID for that role"                         \

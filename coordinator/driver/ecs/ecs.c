@@ -60,10 +60,10 @@ static enum error_code read_number(const json_t *json, const char *key, uint32_t
     return ERROR_OK;
 }
 
-/* Finds the newest event in which ECS says that it is unable to do something, or has failed, and
- * stores it as the obstacle. Events come newest first. ECS doesn't repeat such a complaint for
- * hours, so even an old one may still be true, unless the service has reached a steady state
- * since. */
+/* Stores in reading->obstacle why ECS can't start tasks: the newest of the service's events that
+ * says "unable to" or "failed to". The event's age doesn't matter, because ECS doesn't repeat such
+ * an event for hours, even if the problem lasts. The events are listed newest first. The search
+ * stops at an event that reports a steady state, because all older problems were solved by then. */
 static void find_obstacle(const json_t *service, struct scaler_reading *reading) {
     size_t i;
     const json_t *event;
@@ -88,9 +88,12 @@ static void note_failed_deployment(const json_t *deployment, struct scaler_readi
     driver_copy_words(reading->blocked, sizeof reading->blocked, words);
 }
 
-/* Finds the latest restart among the service's ECS deployments. A deployment counts as a restart
- * because it replaces every task. It is finished when no older deployment is left. After a rollback
- * the newest deployment is the failed one, and an older deployment is PRIMARY again. */
+/* Finds the service's latest restart, and whether it has finished or failed. Every ECS deployment
+ * replaces all tasks, so any deployment is treated as a restart. The restart isn't finished while
+ * an older deployment is left.
+ *
+ * The latest restart is normally the deployment with the status PRIMARY. But after a rollback an
+ * older deployment is PRIMARY again, and the latest restart is the deployment that has failed. */
 static void find_deployment(const json_t *service, struct scaler_reading *reading) {
     const json_t *deployments = json_object_get(service, "deployments");
     size_t i;

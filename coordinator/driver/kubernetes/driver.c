@@ -45,8 +45,8 @@ struct operation {
      * that other namespace, for a warning. Otherwise it is "". */
     char other_namespace[KUBERNETES_NAMESPACE_SIZE];
     enum step step;
-    /* How many of the two parts (the object and its autoscaler) have been dealt with.
-     * kubernetes_part_in_turn gives their order. */
+    /* How many patches (0 to 2) have been started or found unnecessary. There is one for the object
+     * and one for its autoscaler, in the order that kubernetes_part_in_turn gives. */
     unsigned turn;
     bool rehearses;            /* the patches are sent only as a dry run */
     bool lacks_v2;             /* the server is older than 1.23, and has autoscaling/v1 */
@@ -57,7 +57,8 @@ struct operation {
     struct capacity_seen seen; /* what `object` and `scalers` show */
     struct buffer patch;
     uint64_t deadline_ms;
-    /* Set if the operation is a `look`, which changes nothing. An `act` has on_sent instead. */
+    /* Only one of these two callbacks is set: on_look if the operation changes nothing, and on_sent
+     * if it may change the capacity. */
     capacity_look_cb on_look;
     driver_send_cb on_sent;
     void *context;
@@ -97,9 +98,10 @@ static void end_act(struct operation *op, const struct driver_sent *sent) {
     free_operation(op);
 }
 
-/* Ends a rehearsal of a raise after the dry run of a patch has failed. What was read is still
- * valid, so the operation succeeds, and reports the failure as a warning. A conflict with somebody
- * else's change gives no warning, because it doesn't mean that a real patch would fail. */
+/* Ends an operation that only tests whether a raise would work (a "rehearsal"), after the API has
+ * failed the dry run of a patch. The operation still succeeds, because what it has read is valid,
+ * and it reports the failure as a warning. There is no warning if the patch merely collided with
+ * somebody else's change, because a real patch might well succeed. */
 static void end_rehearsal(struct operation *op, const struct kubernetes_refusal *refusal) {
     char *warning = op->seen.warning;
     if (refusal->error.code != ERROR_CONFLICT) {
@@ -111,8 +113,8 @@ static void end_rehearsal(struct operation *op, const struct kubernetes_refusal 
     end_look(op, NULL);
 }
 
-/* Ends a rehearsal of a raise that couldn't read the namespace's quotas. The operation still
- * succeeds, because a real raise doesn't read them. */
+/* Ends a rehearsal (a dry run of a raise) that couldn't read the namespace's quotas. The rehearsal
+ * still succeeds, because a real raise doesn't need to read the quotas. */
 static void end_without_quotas(struct operation *op, const struct error *error) {
     if (error->code == ERROR_DENIED) {
         driver_caution(&op->seen,
@@ -228,8 +230,10 @@ static void send_request(struct operation *op, const struct kubernetes_connectio
 
 static const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
 
-/* This callback may run inside the call that began the operation. So an error goes through
- * http_client_fail, which delivers it in the next iteration of the event loop. */
+/* Sends the current step's request, now that the cluster's address and credentials are known. This
+ * function may run inside the call that began the operation, where the operation's callback must
+ * not be called yet. So a failure to get the credentials is passed to http_client_fail, which
+ * reports it in the next iteration of the event loop. */
 static void on_connection(void *context, const struct error *error,
                           const struct kubernetes_connection *connection) {
     struct operation *op = context;
@@ -451,8 +455,9 @@ static void on_part_closed(void *context) {
     free(driver);
 }
 
-/* Closing driver->access and driver->http cancels their open calls, and `closing` keeps new
- * requests from starting. So every operation ends without further action here. */
+/* Closes the driver. This function needn't end the open operations itself. Closing driver->access
+ * and driver->http cancels the calls for which they wait, and `closing` keeps them from starting
+ * new requests. */
 static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
     struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
     driver->closing = true;

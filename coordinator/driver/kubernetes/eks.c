@@ -30,12 +30,18 @@ enum {
     FILE_MAX_BYTES = 64 * 1024,
     REQUEST_TIMEOUT_MS = 10000,
     CONNECT_TIMEOUT_MS = 3000,
-    REFRESH_MS = 10 * 60 * 1000, /* between refreshes of a cluster's address */
-    RETRY_MS = 60 * 1000,        /* after a failed refresh, while the old address is in use */
-    /* The least time between two refreshes of the keys and the address that a 401 causes. Without
-     * it, a cluster that refuses every key would cause a refresh on each request. */
+    /* How often a cluster's address is fetched again with DescribeCluster. */
+    REFRESH_MS = 10 * 60 * 1000,
+    /* The wait before the next try if that request has failed. The old address stays in use
+     * meanwhile. */
+    RETRY_MS = 60 * 1000,
+    /* When a cluster answers 401, the AWS keys and the cluster's address are fetched again, but at
+     * most once in this time. Without the limit, a cluster that refuses every key would cause these
+     * fetches on each request. */
     INVALIDATE_AGAIN_MS = 60 * 1000,
-    TOKEN_SPARE_MS = 60 * 1000, /* time for a token to reach the cluster and be checked at STS */
+    /* A token is replaced this long before it expires, so that it is still valid when the cluster
+     * receives it and has STS check it. */
+    TOKEN_SPARE_MS = 60 * 1000,
 };
 
 static const struct aws_service eks_service = {
@@ -159,9 +165,10 @@ static void call_end(struct call *call, const struct error *error) {
 
 static void on_keys(void *context, const struct error *error, const struct aws_keys *keys);
 
-/* Resumes the calls that waited for DescribeCluster. If `error` is NULL, each call fetches the AWS
- * keys again before it signs its token. The token must be signed with current keys, and with the
- * time by AWS's clock, and the reply may have corrected this node's estimate of that time. */
+/* Resumes the calls that waited for DescribeCluster, or ends them if `error` is set. A resumed call
+ * fetches the AWS keys again, and only then signs its token. Signing this late has two reasons. The
+ * keys must be current. And the token must carry the time by AWS's clock, which this node may know
+ * better after DescribeCluster's reply. */
 static void resume_waiters(struct entry *entry, const struct error *error) {
     struct call *call = entry->waiters;
     entry->waiters = NULL;

@@ -15,8 +15,8 @@
 #include "http/client.h"
 #include "settings.h"
 
-/* The lifetime that the signed URL in a token states. The AWS CLI uses the same value. STS accepts
- * such a URL for 15 minutes, whatever this value is. */
+/* A token contains a signed URL for STS, and the URL states that it is valid for this many seconds.
+ * The AWS CLI uses the same value. STS ignores it, and accepts the URL for 15 minutes. */
 #define EKS_URL_LIFE_S 60
 
 /* --- names ---------------------------------------------------------------------------------- */

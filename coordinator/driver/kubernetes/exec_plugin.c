@@ -19,8 +19,10 @@
 
 enum {
     PLUGIN_MAX = 1024,
-    ENVIRONMENT_MAX = 1024,   /* the most environment variables that a program gets */
-    RUN_AGAIN_MS = 10 * 1000, /* the least time between runs if the API refuses every credential */
+    ENVIRONMENT_MAX = 1024, /* the most environment variables that a program gets */
+    /* If the API refuses a credential, the program is run again to get a new one, but at most once
+     * in this time. */
+    RUN_AGAIN_MS = 10 * 1000,
     /* A token is renewed this long before it expires, because the service that issues tokens may be
      * down at the moment of expiry. */
     EARLY_MS = 2 * 60 * 1000,
@@ -211,7 +213,7 @@ static void append_info(struct buffer *run, const struct kubeconfig *config, con
     if (config->exec.wants_cluster) {
         struct buffer encoded = {0};
         bool has_ca = ca != NULL && base64_encode(ca, BASE64_PLAIN, &encoded);
-        /* The formats s* and o* leave a member out if its value is NULL. */
+        /* In json_pack's format, s* and o* omit the JSON member if its value is NULL. */
         cluster = json_pack("{s:s, s:s*, s:s*, s:o*, s:s*}", "server", config->server,
                             "tls-server-name", config->server_name, "proxy-url", config->proxy,
                             "insecure-skip-tls-verify", config->insecure ? json_true() : NULL,

@@ -14,7 +14,8 @@
 #include "http/client.h"
 
 #define EXEC_API "client.authentication.k8s.io/"
-/* When a name isn't found, the error suggests the nearest among at most this many names. */
+/* If a context, cluster or user isn't found, the error suggests the most similar name in the
+ * kubeconfig. At most this many names are compared. */
 #define NAME_MAX_COUNT 64
 
 struct reader {
@@ -26,10 +27,11 @@ struct reader {
 
 /* --- messages ------------------------------------------------------------------------------- */
 
-/* Returns the YAML parser's finding on that line, or NULL. The parser only warns about a character
- * that looks like another character, because a name may really contain it. But if there is an error
- * on the same line, that character is the likely cause, so record_error shows the warning
- * instead. */
+/* Returns what the YAML parser has reported about `line`, or NULL. record_error shows this report
+ * in place of its own message for that line. The reason is that the parser warns of look-alike
+ * characters, such as a Cyrillic letter in place of a Latin one. Such a character is no error in
+ * itself, because a name may really contain it. But if its line has an error, the character is the
+ * likely cause. */
 static const struct finding *find_warning(const struct reader *reader, uint32_t line) {
     for (uint32_t i = 0; i < reader->findings.count; i++) {
         if (reader->findings.items[i].line == line) {
@@ -117,9 +119,10 @@ static bool read_bool(struct reader *reader, const struct yaml_node *mapping, co
     return is_true;
 }
 
-/* Finds the item called `name` in the list for `kind` ("contexts" for "context"), and returns the
- * mapping under the item's key `kind`. If there is no such item, records an error at `where` that
- * suggests the nearest name. */
+/* Looks up a context, cluster or user by its `name`. For example, if `kind` is "context", this
+ * finds the item with that name in the list `contexts:`, and returns the mapping under the item's
+ * key `context:`. If there is no such item, records an error at `where` that suggests the most
+ * similar name. */
 static const struct yaml_node *find_named(struct reader *reader, const char *kind, const char *name,
                                           const struct yaml_node *where) {
     char list_key[16], words[GUESS_SIZE];

@@ -11,7 +11,8 @@
 #define AUTOSCALERS "horizontalpodautoscalers"
 #define LABEL_SIZE (2 * URL_SIZE + 16)
 
-/* `arn` has the form arn:PARTITION:eks:REGION:ACCOUNT:cluster/NAME; settings.c has checked it. */
+/* Lists the permission and the host that a node needs to look up an EKS cluster. `arn` has the form
+ * arn:PARTITION:eks:REGION:ACCOUNT:cluster/NAME, which settings.c has checked. */
 static void list_eks_needs(const struct needs *needs, const struct kubernetes_location *location,
                            const char *arn) {
     const char *from = strstr(arn, ":eks:") + strlen(":eks:");

@@ -13,9 +13,9 @@
  * answered. */
 #define NO_REASON "no reason given"
 
-/* Reads the message of the server's Status object. The HTTP status 422 can mean that the patch has
- * invalid values, or that a `test` in the patch has failed. *ret_is_invalid is true in the first
- * case. */
+/* Copies into `words` the error message from the reply's body, a Kubernetes Status object. Also
+ * sets *ret_is_invalid, which tells the two meanings of HTTP status 422 apart. It is true if the
+ * patch has invalid values, and false if a `test` operation in the patch has failed. */
 static void read_status(const struct http_response *response, char words[WORDS_SIZE],
                         bool *ret_is_invalid) {
     json_t *status = json_loadb(response->body, response->body_size_bytes, 0, NULL);
@@ -25,9 +25,10 @@ static void read_status(const struct http_response *response, char words[WORDS_S
     json_decref(status);
 }
 
-/* Explains a 403. An RBAC refusal names the user to which the missing rule must be bound:
- * "deployments.apps "a" is forbidden: User "b" cannot patch resource ...". Webhooks and quotas also
- * refuse with 403, but without this wording. */
+/* Writes the error for HTTP status 403. If RBAC has refused the request, the error says which rule
+ * to add, and for which user. Such a refusal is recognized by its wording: `deployments.apps "a" is
+ * forbidden: User "b" cannot patch resource ...`. Webhooks and quotas also refuse with 403, but in
+ * other words, and their message is just passed on. */
 static void explain_forbidden(const struct kubernetes_location *location, const char *resource,
                               const char *words, struct kubernetes_refusal *ret) {
     const char *user = strstr(words, "User \"");
@@ -85,7 +86,9 @@ bool kubernetes_is_refused(const struct http_response *response,
     *ret = (struct kubernetes_refusal){.error = response->error};
     if (response->error.code != ERROR_OK) {
         ret->reply = response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT;
-        if (location->region[0] != '\0') { /* the region is empty if the settings were invalid */
+        /* Make the error retryable and name the cluster in it, unless the error is about invalid
+         * settings. That case is recognized by the empty region. */
+        if (location->region[0] != '\0') {
             ret->error = driver_error_as_retryable(&response->error);
             (void)error_prefix(&ret->error, "%s", cluster);
         }

@@ -39,10 +39,10 @@ static void check_choice(const struct service_reader *service_reader, const stru
     }
 }
 
-/* Checks that each region gets its own object to scale. `cluster: eks/NAME` means a different
- * cluster in each region, so Noctua's regions must then be AWS regions. With any other way to name
- * the cluster, some value must contain $region. Otherwise all regions share one object, which
- * causes a warning. */
+/* Checks that the section names a different Deployment or StatefulSet in each region. With
+ * `cluster: eks/NAME` it does, because each region has its own EKS cluster of that name. This only
+ * requires that Noctua's regions are AWS regions. In all other cases, this function warns unless
+ * some value contains $region, because all regions would scale the same object. */
 static void check_regions(const struct service_reader *service_reader, const struct yaml_node *node,
                           const char *settings) {
     const struct yaml_node *cluster = yaml_find(node, "cluster");

@@ -115,7 +115,9 @@ enum error_code kubernetes_settings_read(const char *settings, const char *regio
     if (!has_cluster || location.namespace[0] == '\0' || location.name[0] == '\0') {
         return error_set(error, ERROR_INVALID, "the settings name no cluster, or no object in it");
     }
-    /* The key `statefulset` is never on the first line of `settings`, so a newline precedes it. */
+    /* `settings` has one "KEY VALUE" line for each key, so search for a line that begins with
+     * `statefulset`. The search can include the preceding newline, because that key is never on the
+     * first line. */
     bool is_stateful = strstr(settings, "\nstatefulset ") != NULL;
     (void)TEXT_COPY(location.resource, is_stateful ? "statefulsets" : "deployments");
     *ret = location;

@@ -111,19 +111,23 @@ static const json_t *find_standstill(const json_t *object) {
     return find_condition(object, "Progressing", "False");
 }
 
-/* Finds out from a Deployment's conditions why pods are missing: the cluster refuses them, or the
- * rollout has passed its progress deadline (a "standstill"). A standstill may be left over from an
- * older rollout. So it counts only if it was recorded at or after `written`, the time when the
- * replica count was set. A StatefulSet has no conditions, so nothing is found for it. */
+/* Stores in `copies` why a Deployment lacks pods, and whether it is stuck. The Deployment's status
+ * conditions can show two reasons:
+ * - The cluster refuses to create the pods.
+ * - The rollout has passed its progress deadline (`standstill`). This condition may be left over
+ *   from an older rollout, so it is ignored if it is older than `written`, the time when the number
+ *   of replicas was last set.
+ *
+ * A StatefulSet has no conditions, so no reason is found for it. */
 static void find_obstacle(const json_t *object, const char *written, struct driver_copies *copies) {
     const json_t *obstacle = find_refusal(object);
     const json_t *standstill = find_standstill(object);
     if (obstacle == NULL && strcmp(json_member_text(standstill, "lastUpdateTime"), written) >= 0) {
         obstacle = standstill;
     }
-    /* Pods that exist but aren't ready count as starting, and then the object isn't stuck. But if
-     * the obstacle is the passed progress deadline, they have had minutes to start, and the object
-     * is stuck all the same. */
+    /* If the cluster refuses pods, the object is stuck only if no pod is starting. A pod is taken
+     * to be starting if it exists but isn't ready. If the progress deadline has passed, the object
+     * is stuck in any case, because such pods have already had minutes to start. */
     bool is_starting = number_in(object, "status", "replicas") > copies->ready;
     copies->is_stuck = obstacle != NULL && (obstacle == standstill || !is_starting);
     driver_copy_words(copies->obstacle, sizeof copies->obstacle,
@@ -164,12 +168,14 @@ static void count_copies(const struct kubernetes_reading *reading, struct driver
     const char *written = find_manager(object, "f:replicas", ret->manager);
     if (reading->autoscaler != NULL) {
         ret->floor = floor_of(reading->autoscaler);
-        /* Unless the object has 0 replicas, the autoscaler raises the replicas to its minimum
-         * (`floor`) within seconds. So that minimum already counts as requested. */
+        /* If the object has replicas, but fewer than the autoscaler's minimum (`floor`), the
+         * autoscaler will add the rest within seconds. So report that minimum as the requested
+         * number of copies (`asked`). */
         ret->asked = replicas > 0 && ret->floor > replicas ? ret->floor : replicas;
         ret->ceiling = number_in(reading->autoscaler, "spec", "maxReplicas");
-        /* An autoscaler never sets 0 replicas. So at 0, the manager to report is whoever wrote the
-         * object's replicas. Above 0, it is whoever wrote the autoscaler's minimum. */
+        /* ret->manager tells people who chose the number of copies. If the object has replicas,
+         * that is whoever wrote the autoscaler's minimum. At 0 replicas it remains whoever wrote
+         * the object's replicas, because an autoscaler never sets 0. */
         if (replicas > 0) {
             (void)find_manager(reading->autoscaler, "f:minReplicas", ret->manager);
         }
@@ -177,9 +183,9 @@ static void count_copies(const struct kubernetes_reading *reading, struct driver
     if (is_observed(object)) {
         ret->ready = number_in(object, "status",
                                is_stateful(object) ? "readyReplicas" : "availableReplicas");
-        /* Look for an obstacle only if the object's spec.replicas has reached the requested number.
-         * Until the autoscaler has raised it, the object's conditions describe a smaller number of
-         * replicas. */
+        /* If fewer copies are ready than requested, find out why. But skip that while the
+         * autoscaler has yet to raise spec.replicas to the requested number, because the object's
+         * status conditions then still refer to the smaller number. */
         if (ret->ready < ret->asked && replicas == ret->asked) {
             find_obstacle(object, written, ret);
         }
@@ -192,8 +198,9 @@ static const char *mark_of(const json_t *json) {
     return json_member_text(part_of(json, "metadata", "annotations"), MARK);
 }
 
-/* Whether a move of the same service has changed the object since the step with the ID `eid` was
- * decided. The object's annotation then names a step of a later epoch or a newer group. */
+/* Whether a later move of the same service has changed this object or autoscaler. "Later" is
+ * relative to the step with the ID `eid`. Noctua's annotation holds the ID of the last step that
+ * made a change, and the two IDs are compared by incarnation and epoch. */
 static bool is_marked_later(const json_t *json, const char *eid) {
     struct fence own;
     struct fence last;
@@ -214,8 +221,9 @@ static bool is_marked_restarted(const struct kubernetes_reading *reading, const 
     return text_equal(json_member_text(template_annotations(reading->object), RESTART_MARK), eid);
 }
 
-/* Whether the restart `eid` has finished: all pods come from the pod template that it has
- * annotated, no older pod is left, and all pods can serve. */
+/* Whether the restart by the step with the ID `eid` has finished. A restart writes that ID into an
+ * annotation of the pod template, which makes Kubernetes replace the pods. It has finished when all
+ * pods come from that template, no older pod is left, and all pods can serve. */
 static bool is_restarted(const struct kubernetes_reading *reading, const char *eid,
                          const struct driver_copies *copies) {
     const json_t *object = reading->object;
@@ -239,8 +247,10 @@ static const char *find_pods_left(const json_t *strategy) {
                : NULL;
 }
 
-/* Returns the largest replica count at which a rollout stops all pods at once. If maxUnavailable is
- * a percentage, a Deployment rounds the number of pods down, and a StatefulSet rounds it up. */
+/* Returns a number N such that a rollout stops all pods at the same time if the object has N
+ * replicas or fewer. For example, N is 2 for `maxUnavailable: 2`. If maxUnavailable is a
+ * percentage, a Deployment rounds the resulting number of pods down, and a StatefulSet rounds it
+ * up. */
 static uint32_t count_ended_at_once(const json_t *object) {
     const json_t *strategy = strategy_of(object);
     const json_t *most = part_of(strategy, "rollingUpdate", "maxUnavailable");
@@ -263,8 +273,9 @@ static struct restart_strategy read_strategy(const json_t *object) {
 static const char *find_restart_obstacle(const struct kubernetes_reading *reading,
                                          const struct kubernetes_want *want) {
     struct restart_strategy strategy = read_strategy(reading->object);
-    /* The restart may have begun already, under an earlier leader. In that case it isn't refused
-     * any more for the outage that it causes. */
+    /* A restart that stops all of several pods at once is refused, unless want->outage accepts that
+     * outage. But if this restart has already begun, for example under an earlier leader, it is too
+     * late to refuse it, so the outage is treated as accepted. */
     bool has_begun = is_marked_restarted(reading, want->eid);
     return restart_refusal(&strategy, replicas_of(reading),
                            has_begun ? RUN_OUTAGE_ACCEPT : want->outage);
@@ -298,12 +309,14 @@ static uint32_t floor_for(const struct kubernetes_want *want) {
     return want->number > 0 ? want->number : 1;
 }
 
-/* Whether a lowering must also lower the autoscaler's floor (minReplicas). A floor above the wanted
- * number must be lowered if the object has replicas and is to keep some. If the object has 0
- * replicas, or is lowered to 0, the autoscaler is inactive and its floor keeps no pod running. The
- * floor is then lowered only if the autoscaler has the annotation of a change by Noctua. Left as it
- * is, that floor would give a person who later starts one pod as many pods as the move asked
- * for. */
+/* Whether a lowering must also lower the autoscaler's minimum (minReplicas, the "floor"). That can
+ * only be so if the minimum is above the wanted number. There are then two cases:
+ * - The object has replicas, and is to keep some. The minimum must be lowered, or the autoscaler
+ *   would keep too many pods running.
+ * - The object has 0 replicas, or is lowered to 0. The autoscaler is then inactive, and its minimum
+ *   keeps no pod running. The minimum is lowered only if the autoscaler's annotation shows that
+ *   Noctua has changed it. For example, if a move had raised the minimum to 10 and it stayed there,
+ *   a person who later starts one pod would get 10. */
 static bool is_floor_too_high(const struct kubernetes_reading *reading,
                               const struct kubernetes_want *want) {
     bool stays_awake = want->number > 0 && replicas_of(reading) > 0;
@@ -311,10 +324,10 @@ static bool is_floor_too_high(const struct kubernetes_reading *reading,
            (stays_awake || mark_of(reading->autoscaler)[0] != '\0');
 }
 
-/* Whether the wanted number of replicas must be written to `part`: to the autoscaler's minimum, or
- * to the object itself. An autoscaler adjusts the object's replicas by itself, with two exceptions:
- * it never lowers them to 0, and it does nothing while they are 0. So an object that has an
- * autoscaler is written only in those two cases. */
+/* Whether the wanted number of replicas must be written to `part`, which is the autoscaler (its
+ * minimum) or the object. If the object has an autoscaler, Noctua normally writes only the minimum,
+ * and the autoscaler adjusts the object. Noctua writes such an object itself only to raise it from
+ * 0 replicas or to lower it to 0, because an autoscaler does neither. */
 static bool is_to_change(const struct kubernetes_reading *reading,
                          const struct kubernetes_want *want, enum kubernetes_part part) {
     uint32_t replicas = replicas_of(reading);
@@ -412,12 +425,15 @@ static void add_number(struct buffer *patch, const json_t *json, const char *key
     add_operation(patch, "add", path, value);
 }
 
-/* Appends two operations to the patch: a test that the annotation `key` still has its old value,
- * and the write of this step's eid to that annotation. If the annotation doesn't exist yet,
- * resourceVersion is tested instead, because no test for a missing annotation works on every
- * version of Kubernetes. But that test also fails after any update of the object's status. So a
- * raise omits it, unless the patch creates the whole map of annotations and could thereby erase
- * another writer's annotations. */
+/* Appends to the patch the write of this step's ID (want->eid) to the annotation `key`. Before the
+ * write comes a test, which makes the patch fail if somebody else has made a change since the read:
+ * - If the annotation exists, the patch tests that it still has its old value.
+ * - Otherwise the patch tests the object's resourceVersion, because no way to test for a missing
+ *   annotation works on every version of Kubernetes.
+ *
+ * A raise omits the test of resourceVersion, because any update of the object's status would make
+ * it fail. The exception is an object without any annotations. The patch then creates the whole map
+ * of annotations, and without the test it could erase one that somebody has just added. */
 static void add_mark(struct buffer *patch, const json_t *json, const json_t *annotations,
                      const char *path, const char *key, const struct kubernetes_want *want) {
     char value[2 * DRIVER_FENCE_MAX];
@@ -447,9 +463,10 @@ static void write_restart(const struct kubernetes_reading *reading,
     }
 }
 
-/* Whether a raise still has to write its eid to the annotation MARK. It does so even if the object
- * has enough replicas already. This protects the object from an earlier lowering whose patch
- * arrives late: that patch tests the annotation's old value, and so is refused. */
+/* Whether a raise still has to write its step's ID (want->eid) to the annotation MARK. A raise
+ * writes the ID even if the object has enough replicas already, to guard against the delayed patch
+ * of an earlier lowering. That patch requires the annotation's old value, so the API refuses it
+ * once the raise has written the new ID. */
 static bool is_to_mark(const json_t *json, const struct kubernetes_want *want) {
     return want->aim == CAPACITY_RAISED && json != NULL && !text_equal(mark_of(json), want->eid);
 }

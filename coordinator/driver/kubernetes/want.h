@@ -37,11 +37,15 @@ struct kubernetes_want {
 
 enum kubernetes_part { KUBERNETES_AUTOSCALER, KUBERNETES_OBJECT, KUBERNETES_PART_COUNT };
 
-/* Returns whether the autoscaler or the object (the Deployment or StatefulSet) is patched first
- * (`turn` 0) or second (`turn` 1). A raise begins with the autoscaler, so that its new minimum is
- * in place when the object leaves 0 replicas and the autoscaler becomes active. A lowering begins
- * with the object. Otherwise an active autoscaler could react to its lower minimum by changing the
- * object's replicas, and the object's patch, which tests the old number of replicas, would fail. */
+/* Returns which of the two is patched at position `turn` (0 for first, 1 for second): the
+ * autoscaler, or the object (the Deployment or StatefulSet).
+ *
+ * A raise patches the autoscaler first. An autoscaler becomes active when the object gets more than
+ * 0 replicas, and its new minimum must be in place by then.
+ *
+ * A lowering patches the object first. If the autoscaler's minimum were lowered first, the
+ * autoscaler could change the object's replicas. The object's patch would then fail, because it
+ * requires the old number of replicas. */
 enum kubernetes_part kubernetes_part_in_turn(enum capacity_aim aim, unsigned turn);
 
 /* Returns the autoscaler in `list` (autoscaling/v2 or v1) that scales the object, or NULL. */
@@ -66,22 +70,27 @@ struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading
 void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
                                   size_t size);
 
-/* Appends the JSON Patch for `part` (the object or its autoscaler), or nothing if that part needs
- * no change. kubernetes_interpret_reading must have accepted the reading. A raise never lowers a
- * number of replicas, and a lowering never raises one.
+/* Appends the JSON Patch that raises, lowers or restarts `part` (the object or its autoscaler).
+ * Appends nothing if that part needs no change. kubernetes_interpret_reading must have accepted the
+ * reading. A raise never lowers a number of replicas, and a lowering never raises one.
  *
- * The patch takes effect at most once, because it tests the old value of each number that it
- * replaces, and of the "mark": the annotation that names Noctua's last change. If there is no mark
- * yet, a lowering or a restart tests instead that the whole object is unchanged. A raise doesn't
- * need that test, because repeating it is harmless. A raise always writes its mark. If the cluster
- * has refused a Deployment's pods, a raise also makes the Deployment try again at once. */
+ * The patch takes effect at most once, because the API applies it only if these values are still as
+ * they were read:
+ * - Each number that the patch replaces.
+ * - The "mark", which is the annotation that names Noctua's last change.
+ * - If there is no mark yet: the whole object. A raise doesn't need this condition, because
+ *   repeating a raise is harmless.
+ *
+ * A raise writes its mark even if no number changes. If the cluster has refused a Deployment's
+ * pods, a raise also makes the Deployment try again at once. */
 void kubernetes_write_patch(const struct kubernetes_reading *reading,
                             const struct kubernetes_want *want, enum kubernetes_part part,
                             struct buffer *patch);
 
-/* quota.c: if the quotas in `list` don't let the object reach `number` pods, adds a caution to
- * `seen` that names the tightest quota. The estimate may miss a shortage, because it ignores init
- * containers, quotas that have scopes, and what a LimitRange or a webhook adds to a pod. */
+/* Estimates whether the ResourceQuotas in `list` let the object have `number` pods. If they don't,
+ * adds a sentence to seen->caution that names the quota with the least room. The estimate may miss
+ * a shortage, because it ignores init containers, quotas that have scopes, and what a LimitRange or
+ * a webhook adds to a pod. Defined in quota.c. */
 void kubernetes_check_quotas(const json_t *list, const json_t *object, uint32_t number,
                              struct capacity_seen *seen);
 

@@ -72,9 +72,10 @@ static const char *find_wrong_setting(const struct xml_document *document,
 
 /* --- parsing replies --- */
 
-/* Stores a health check from Route 53's list in `checks`, if the prefix of its CallerReference
- * shows that it is one of the latch's two checks. If several checks have the same prefix, the first
- * one with the right settings is kept. */
+/* Examines one health check (`node`) of Route 53's list, and stores it in `checks` if it is one of
+ * the latch's two checks. Those are recognized by the prefix of their CallerReference, the name
+ * that the setup script gave them. If several checks have the same prefix, the first one with the
+ * right settings is kept. */
 static void store_listed_check(const struct xml_document *document, const struct xml_node *node,
                                const struct latch_wanted *wanted, struct latch_checks *checks) {
     const char *reference = xml_child_text(document, node, "CallerReference");
@@ -190,9 +191,10 @@ static void send_request(struct checks_read *reading) {
              reading);
 }
 
-/* Sends the next request, or ends the read. First the remaining parts of the list of health checks
- * are fetched. Then the status of the latch's checks `proof` and `move` is fetched, skipping a
- * check that doesn't exist. */
+/* Sends the next request of a read of the latch's health checks, or ends the read if no request is
+ * left. The read first fetches the account's list of health checks, part by part. It then fetches
+ * the status of the latch's two checks, checks->proof and checks->move. If one of the two isn't in
+ * the list, it is skipped. */
 static void continue_checks_read(struct checks_read *reading) {
     struct latch_checks *checks = &reading->checks;
     if (reading->current_check == NULL && reading->marker[0] != '\0' &&

@@ -19,9 +19,10 @@ struct operation {
     char key[LATCH_KEY_SIZE];
     char region[AWS_REGION_SIZE]; /* the bucket's region */
     bool puts;                    /* true if the current request is a PUT, false if it is a GET */
-    /* These three are used only by a change that replaces the fence and nothing else. They hold the
-     * expected and the wanted fence. Such a change first reads the object, to compare its fence
-     * with the expected one, and to keep its keyword (EVICT or KEEP). */
+    /* The fence that a change expects, if `expects_fence` is true, and the fence that it writes.
+     * They are used only if the change replaces nothing but the fence. Such a change first reads
+     * the object, to check the expected fence, and to learn the keyword (EVICT or KEEP) that it
+     * must write back. */
     bool expects_fence;
     char fence_before[DRIVER_FENCE_MAX], fence_after[DRIVER_FENCE_MAX];
     /* The ETag that the object must have for the PUT to succeed. If it is "", the PUT succeeds only
@@ -121,8 +122,9 @@ static struct error describe_failure(const struct operation *op, const struct aw
     } else if (text_equal(reply->refusal.code, "PermanentRedirect")) {
         error.code = ERROR_INVALID; /* the bucket is in another region */
     } else if (error.code == ERROR_DENIED && reply->refusal.class != AWS_ERROR_DENIED) {
-        /* S3 denied the request, but not for lack of a permission. The cause, such as expired
-         * credentials or a wrong clock, may be corrected, so make the error retryable. */
+        /* S3 denied the request for a reason other than a missing permission, such as expired
+         * credentials or a wrong clock. Such a cause may go away, so use an error code that lets
+         * the caller retry. */
         error.code = ERROR_UNAVAILABLE;
     }
     (void)error_prefix(&error, "S3, bucket %s", op->target.bucket.id);
@@ -131,9 +133,10 @@ static struct error describe_failure(const struct operation *op, const struct aw
 }
 
 /* Handles the reply to a GET of the latch's object, including the reply that the object doesn't
- * exist. If the operation is a read, it ends here. Otherwise the operation is a change that
- * replaces only the fence. It sends its PUT if the object has the expected fence, and ends as
- * refused if not. */
+ * exist. Two kinds of operation send this GET:
+ * - A read, which now ends with what the object contains.
+ * - A change that replaces only the fence. If the object has the expected fence, the change now
+ *   sends its PUT. Otherwise it ends as refused. */
 static void handle_get_reply(struct operation *op, const struct http_response *response) {
     struct latch_object object = {.evicts = op->target.evicts};
     bool is_there = response->status == 200;
@@ -188,8 +191,8 @@ static void handle_put_reply(struct operation *op, const struct http_response *r
         sent.reply = response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT;
     } else if (status == 200) {
         sent.reply = DRIVER_REPLY_ACCEPTED;
-        /* S3 has no change IDs, so use a placeholder. The ID is never looked up, because a read of
-         * the object is enough to prove the change. */
+        /* S3 gives a write no ID, so change_id gets a placeholder. Nothing ever asks S3 about this
+         * ID, because reading the object shows whether the write has taken effect. */
         (void)TEXT_COPY(sent.change_id, "written");
     } else {
         bool is_refusal = status == 412 || status == 404 || status == 403 || status == 409;

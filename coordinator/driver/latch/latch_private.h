@@ -8,8 +8,8 @@
 #include "aws/client.h"
 #include "driver/latch.h"
 
-/* The driver. It is freed as soon as it begins to close, so each operation copies the members
- * that it needs. */
+/* The latch's driver. This struct is freed as soon as the driver begins to close, while operations
+ * may still be under way. So each operation keeps its own copy of the members that it needs. */
 struct latch {
     struct driver base;
     struct aws_client *aws;
@@ -22,9 +22,10 @@ bool latch_find_region(const struct latch_target *target, char region[AWS_REGION
 
 #define LATCH_MARKER_SIZE 256
 
-/* The settings that the latch's two Route 53 health checks should have. `move` and `proof` are the
- * prefixes of their CallerReferences, and `word` is the keyword that the check `move` searches
- * for. */
+/* The settings that the latch's two Route 53 health checks should have. The check "move" moves
+ * traffic when it finds the keyword `word` in the latch's object. The check "proof" only proves
+ * that Route 53 can read the object. The members `move` and `proof` identify the two checks: each
+ * is the prefix of the check's CallerReference, the name that its creator chose. */
 struct latch_wanted {
     char move[LATCH_REFERENCE_SIZE], proof[LATCH_REFERENCE_SIZE];
     char host[DNS_NAME_SIZE], path[LATCH_KEY_SIZE + 1], word[NAME_SIZE + 8];
@@ -38,7 +39,9 @@ enum error_code latch_parse_check_list(const char *body, size_t size_bytes,
                                        const struct latch_wanted *wanted,
                                        struct latch_checks *checks, char next[LATCH_MARKER_SIZE],
                                        struct error *error);
-/* Parses a reply to GetHealthCheckStatus, and adds its observations to the counts in `check`. */
+/* Parses a reply to GetHealthCheckStatus, which has one report from each of Route 53's checkers.
+ * Adds the number of reports to check->reports, and the number of successful ones to
+ * check->successes. */
 enum error_code latch_parse_check_status(const char *body, size_t size_bytes,
                                          struct latch_check *check, struct error *error);
 
@@ -62,12 +65,13 @@ void latch_object_read(const char *text, size_t size_bytes, const char *home,
 void latch_object_write(const struct latch_object *object, const char *home, const char *service,
                         char ret_text[LATCH_TEXT_MAX]);
 
-/* Builds the `state` of a latch's driver_reading. It consists of the keyword (EVICT-<home> or
- * KEEP-<home>) and the object's ETag. The next change sends that ETag as the condition of its
- * PUT. */
+/* Builds the `state` of a driver_reading, the text that describes what was read from a latch's
+ * object. It consists of the keyword (EVICT-<home> or KEEP-<home>) and the object's ETag. The ETag
+ * is included because the next change needs it: its PUT succeeds only if the object still has that
+ * ETag. */
 void latch_state_write(bool evicts, const char *home, const char *etag, struct driver_blob *ret);
-/* Extracts the object's ETag from a latch's state. The ETag is "" if the state wasn't read from S3,
- * but was built by latch_desired. */
+/* Extracts the object's ETag from a state that latch_state_write has built. The result is "" for a
+ * state from latch_desired, which describes a wanted object and not one that was read from S3. */
 void latch_state_etag(const struct driver_blob *state, char *etag, size_t size);
 
 #endif

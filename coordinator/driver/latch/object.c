@@ -1,8 +1,11 @@
-/* Reads and writes the text of a latch's S3 object, and the short form of it (keyword and ETag)
- * that is a driver_reading's `state`. Route 53's checkers search for the keyword anywhere in the
- * text: "EVICT-us-east-1" makes traffic leave that region. So this file also searches for the
- * keyword anywhere in the text. It never writes free text from a person into the object, because
- * such text could contain the keyword. All functions are pure. */
+/* Parses and writes the text of a latch's S3 object. Also converts between that object and the
+ * `state` of a driver_reading, which consists of the object's keyword and its ETag. All functions
+ * are pure.
+ *
+ * The keyword is a word such as "EVICT-us-east-1", which makes traffic leave that region. Route
+ * 53's health checkers search the text for the keyword, wherever it stands, so the parser here does
+ * the same. Noctua never writes a person's free text into the object, because such text could
+ * contain the keyword by accident. */
 #include "latch_private.h"
 
 #include <assert.h>

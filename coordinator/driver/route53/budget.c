@@ -14,8 +14,10 @@ enum {
     /* The rate isn't lowered below this many requests a second, because a move must progress even
      * while other programs use the account. */
     LEAST_PER_S = 2,
-    SLOW_MS = 10000,   /* how long the rate stays lowered after the last throttled request */
-    REFUSED_MS = 1000, /* throttled requests within this time count as one */
+    SLOW_MS = 10000, /* how long the rate stays lowered after the last throttled request */
+    /* If Route 53 throttles several requests within this time, the rate is lowered at most once for
+     * them. */
+    REFUSED_MS = 1000,
     QUESTIONS_LEAVE_S = 2,
     ONE_REQUEST = 1000,
 };
@@ -70,9 +72,10 @@ static struct route53_account *refill_account(struct route53_budget *budget, con
     return account;
 }
 
-/* Returns how many thousandths of a request the account's bucket must hold before a request of this
- * priority may be sent. A request of the lowest priority must leave as much in the bucket as it
- * gains in QUESTIONS_LEAVE_S seconds, as a reserve for more urgent requests. */
+/* Returns how full the account's bucket must be, in thousandths of a request, before a request with
+ * the priority `need` may be sent. Normally one request's worth is enough. The lowest priority
+ * (ROUTE53_QUESTION) must also leave a reserve for more urgent requests: QUESTIONS_LEAVE_S seconds'
+ * worth, which is 16 requests at 8 a second. */
 static uint64_t required_millirequests(const struct route53_account *account,
                                        enum route53_need need) {
     uint32_t left = need == ROUTE53_QUESTION ? account->requests_per_s * QUESTIONS_LEAVE_S : 0;
@@ -98,9 +101,10 @@ bool route53_budget_take(struct route53_budget *budget, const char *role_arn,
     return true;
 }
 
-/* The first throttled request only empties the bucket, and doesn't lower the rate. The cause may
- * just be that the previous leader has emptied Route 53's own bucket, and then the usual rate is
- * still right. If another request is throttled within SLOW_MS, the rate is halved. */
+/* When Route 53 throttles a request for the first time, this function empties the account's bucket,
+ * but keeps its refill rate. The rate may well be right: the previous leader may just have used up
+ * the burst of requests that Route 53 allows. The rate is halved only if Route 53 throttles another
+ * request within SLOW_MS. */
 void route53_budget_refused(struct route53_budget *budget, const char *role_arn, uint64_t now_ms) {
     struct route53_account *account = refill_account(budget, role_arn, now_ms);
     uint64_t since_ms = account->refused_ms == 0 ? SLOW_MS : now_ms - account->refused_ms;

@@ -22,8 +22,9 @@
 enum route53_need {
     ROUTE53_CHANGE,
     ROUTE53_READING,
-    /* Polling a change's status, or a GET from route53_get. Such a request waits unless the
-     * account's budget would still have a reserve for the two purposes above. */
+    /* The lowest priority: a read that polls a change's status, or a GET from route53_get. Such a
+     * request is sent only if it leaves a reserve in the account's budget of requests, so that it
+     * doesn't hold up changes and other reads. */
     ROUTE53_QUESTION,
     ROUTE53_NEED_COUNT
 };
@@ -36,8 +37,8 @@ struct route53_account {
     uint64_t millirequests;
 };
 
-/* A token bucket for each AWS account. A zeroed struct is a budget from which nothing has been
- * used. Times are CLOCK_BOOTTIME. */
+/* Limits the rate of requests, with one token bucket for each AWS account. A zeroed struct is ready
+ * for use, and every account then starts with a full bucket. Times are CLOCK_BOOTTIME. */
 struct route53_budget {
     struct route53_account accounts[ROUTE53_ACCOUNT_MAX];
 };
@@ -81,10 +82,13 @@ struct route53_call {
     /* For a read: the ID of the change whose status must still be fetched with GetChange, or "". */
     char change_id[DRIVER_CHANGE_ID_MAX];
     enum driver_sync sync;
-    bool asks_for_sync; /* the caller passed a change_id */
+    /* True if the read's caller passed a change_id, and so wants to know whether that change has
+     * reached Route 53's name servers. */
+    bool asks_for_sync;
     struct route53_reader *reader;
-    /* Several reads of a zone can share one request for the zone's listing of records. This is the
-     * call that has sent the request for which this read is waiting. It may be this call itself. */
+    /* Several reads of a zone can share one request that lists the zone's records. `listing` points
+     * to the call that sent the request whose reply this read is waiting for. If this read sent the
+     * request, it points to this call itself. */
     const struct route53_call *listing;
     struct route53_query query; /* the query of the listing request that this call sends */
     bool saw_beginning; /* the call has already received the first part of the zone's listing */

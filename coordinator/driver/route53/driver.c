@@ -61,8 +61,8 @@ static void deliver_result(struct route53_call *call) {
     free(call);
 }
 
-/* The call's callback doesn't fire here, but in the next run of run_queue(). A callback may modify
- * the queue, and the caller of this function may be iterating over the queue. */
+/* Marks the call as finished. Its callback isn't called here, but in the next run of run_queue(),
+ * because the callback may modify the queue while this function's caller is iterating over it. */
 void route53_call_end(struct route53_call *call, const struct error *error) {
     call->state = CALL_OVER;
     call->end = *error;

@@ -66,8 +66,9 @@ enum error_code route53_write_pairs(const struct driver_blob *as_read, const cha
             add_change(changes, "DELETE", record_json(record, "", "", record->health_check_id));
             add_change(changes, "CREATE",
                        record_json(record, "PRIMARY", "primary", health_check_id));
-            /* The SECONDARY set gets no health check. If such a check failed, Route 53 would go
-             * back to the PRIMARY set. */
+            /* The SECONDARY set gets no health check. If it had one and that check failed, Route 53
+             * would send the traffic back to the PRIMARY set, although the latch has moved it
+             * away. */
             add_change(changes, "CREATE", record_json(record, "SECONDARY", "secondary", ""));
         }
     }

@@ -26,12 +26,13 @@ struct wanted_record {
     uint32_t name;                       /* index in the reader's `names` */
     bool found;                          /* this pass has found the record */
     struct zone_record record;
-    /* `is_half` is true if the record is simple in the spec, but a failover pair in the zone.
-     * `record` then holds one set of the pair. `has_second` is true once `second` holds the other
-     * set. */
+    /* `is_half` is true if the spec describes a simple record, but the zone has a failover pair (a
+     * PRIMARY and a SECONDARY record set) in its place. The set that is read first goes into
+     * `record`. The other set goes into `second`, and `has_second` then becomes true. */
     bool is_half, has_second;
     struct zone_record second;
-    /* This pass saw other sets of this name and type that the target doesn't list. */
+    /* True if the zone has other record sets with this record's name and type, which the target
+     * doesn't list. Such sets share their TTL with this record. */
     bool ttl_is_shared;
     bool traffic_is_shared; /* one of those other sets has a weight above 0 */
     /* For the message about a missing record: another record set that this pass found with the
@@ -48,15 +49,16 @@ struct route53_reader {
     uint32_t fence_name; /* index in `names` */
     /* The TXT and CNAME sets that this pass found at the fence's name. */
     struct zone_records *fences;
-    /* A problem that this pass found and that prevents every change, such as a record set that
-     * Noctua couldn't write back. It becomes the reading's `obstacle`. */
+    /* Why the zone's records must not be changed, for example because a record set has a form that
+     * Noctua couldn't write back. ERROR_OK if no such problem was found. The message is reported in
+     * driver_reading.obstacle. */
     struct error refused;
     /* True if a part of the listing ended in the middle of one name's record sets. `continuation`
      * is then the query that fetches the rest. */
     bool continued;
     struct route53_query continuation;
-    /* `pages` counts the parts of the listing that this pass has used, and `passes` counts the
-     * finished passes. */
+    /* A "pass" is one round of fetching all wanted DNS names. `pages` counts the replies that the
+     * current pass has used, and `passes` counts the finished passes. */
     uint32_t pages, passes;
     struct driver_reading now, before; /* the snapshots of this pass and of the previous pass */
 };
@@ -69,9 +71,9 @@ static int compare_names(const char *a, const char *b) {
     while (left > 0 && right > 0) {
         unsigned char x = (unsigned char)a[--left], y = (unsigned char)b[--right];
         if (x != y) {
-            /* This compares a label's characters from the right, whereas Route 53 compares them
-             * from the left. A wrong order can cost more requests, but can't make the reading
-             * wrong. */
+            /* This isn't exactly Route 53's order, which compares the characters within a label
+             * from the left, and not from the right. The difference can cost more requests, but
+             * never changes which records are read. */
             return x == '.' ? -1 : y == '.' ? 1 : x < y ? -1 : 1;
         }
     }
@@ -278,9 +280,12 @@ static enum error_code store_pair_set(struct route53_reader *reader,
                : read_set(reader, page, set, &wanted->second, &wanted->has_second, error);
 }
 
-/* Stores the record set if it holds the fence or is one of the target's records. For any other set,
- * notes in the target's records of the same name whether the set stands in their place, or shares
- * their TTL or traffic. `name` is the index of the set's name in reader->names. */
+/* Handles one record set of the zone's listing. `name` is the index of the set's DNS name in
+ * reader->names. The set is stored if it holds the fence or is one of the target's records.
+ *
+ * Any other set can still matter to a record of the target that has the same DNS name. It may be
+ * what the zone has instead of that record, or it may share the record's TTL or traffic. This is
+ * noted in the record's `instead`, `ttl_is_shared` and `traffic_is_shared`. */
 static enum error_code store_set(struct route53_reader *reader,
                                  const struct route53_listing_part *page,
                                  const struct xml_node *set, uint32_t name, struct error *error) {
@@ -335,13 +340,15 @@ static enum error_code store_set(struct route53_reader *reader,
     return ERROR_OK;
 }
 
-/* How many of the record sets with one DNS name are in one part (one reply) of a zone's listing. If
- * a reply ends in the middle of a name's sets, a "continuation" query fetches the rest. */
+/* Says whether one reply of a zone's listing contains all, some or none of the record sets that
+ * have a given DNS name. A reply may end in the middle of a name's sets. The query that then
+ * fetches the rest is called a "continuation". */
 enum coverage {
     COVERS_NOTHING, /* no sets, or only a fragment that the reader can't use */
     COVERS_PART,    /* the first sets, or the next sets of a continuation; more follow */
-    COVERS_REST,    /* the remaining sets of a continuation */
-    COVERS_ALL,     /* all sets, or proof that the name has none */
+    /* The reply to a continuation, with all of the name's sets that were still missing. */
+    COVERS_REST,
+    COVERS_ALL, /* all sets, or proof that the name has none */
 };
 
 static bool is_same_query(const struct route53_query *a, const struct route53_query *b) {
@@ -349,10 +356,12 @@ static bool is_same_query(const struct route53_query *a, const struct route53_qu
            strcmp(a->identifier, b->identifier) == 0;
 }
 
-/* Returns how many of the record sets with the DNS name reader->names[name] are in `page`, the
- * reply to `query`. `listed` says whether the reply has any set with that name. A query that has a
- * type starts in the middle of one name's sets. Its reply is of use for that name only if the query
- * is the one that this reader needs to continue the name (reader->continuation). */
+/* Returns whether `page`, the reply to `query`, contains all, some or none of the record sets with
+ * the DNS name reader->names[name]. `listed` says whether the reply has any set with that name.
+ *
+ * If the query has this name and also a record type, the reply starts in the middle of the name's
+ * sets. That is of use only if this reader already has the earlier sets, which is so if the query
+ * equals reader->continuation. */
 static enum coverage find_coverage(const struct route53_reader *reader, uint32_t name,
                                    const struct route53_query *query,
                                    const struct route53_listing_part *page, bool listed) {
@@ -418,9 +427,10 @@ static enum error_code store_sets(struct route53_reader *reader,
     return code;
 }
 
-/* Prepares to store the record sets of one part of the listing. For each unfinished DNS name that
- * the part covers, discards the sets that were stored earlier, unless the part continues them.
- * Returns false if the part covers no unfinished name, and so is of no use. */
+/* Prepares to store the record sets of one reply of the zone's listing. It looks at each DNS name
+ * that isn't completely read yet, and about which the reply has information. The sets stored
+ * earlier for such a name are discarded, unless this reply is the continuation of those sets.
+ * Returns false if there is no such name, in which case the reply is of no use. */
 static bool prepare_names(struct route53_reader *reader, const struct route53_query *query,
                           const enum coverage coverages[NAME_COUNT_MAX]) {
     bool of_use = false;
@@ -470,8 +480,9 @@ static void describe_missing(struct route53_reader *reader, const struct wanted_
         is_other ? "make the spec and the zone agree" : "create it there");
 }
 
-/* Puts the fence that this pass found into the snapshot reader->now. This is done even if a problem
- * with the records, such as a missing record, prevents changes. */
+/* Parses the fence from the record sets in reader->fences, and stores it in the reading that is
+ * being built (reader->now). The fence is reported even if the records can't be changed, for
+ * example because one is missing. */
 static enum error_code take_fence_snapshot(struct route53_reader *reader, struct error *error) {
     struct driver_reading *now = &reader->now;
     struct error refused = {ERROR_OK, ""};
@@ -528,7 +539,9 @@ static enum error_code take_snapshot(struct route53_reader *reader, struct error
                    summary.data == NULL ? "" : summary.data);
     (void)text_clean(reader->now.summary);
     buffer_finish(&summary);
-    free(records); /* without their values, which the reader still owns */
+    /* Free only the list. Its records are shallow copies, and their values still belong to the
+     * reader. */
+    free(records);
     return code;
 }
 

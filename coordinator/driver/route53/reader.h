@@ -15,7 +15,8 @@
 #include "record.h"
 #include "xml_bodies.h"
 
-#define ROUTE53_PAGE_MAX 100 /* the most listing replies that one pass over the names may use */
+/* The most replies that the reader may use to fetch all wanted DNS names once. */
+#define ROUTE53_PAGE_MAX 100
 #define ROUTE53_PASS_MAX 5
 #define ROUTE53_PAGE_ITEMS "300"
 
@@ -37,12 +38,12 @@ void route53_reader_destroy(struct route53_reader *reader); /* accepts NULL */
  * that query is certain to give this reader something that it still lacks. */
 void route53_reader_next(const struct route53_reader *reader, struct route53_query *ret_query);
 
-/* Gives the reader one part of a listing, and sets *ret_done when the reading is complete. Fails
- * with ERROR_UNAVAILABLE if the zone keeps changing.
+/* Gives the reader one part of a zone's listing (`page`), and sets *ret_done when the reading is
+ * complete. Fails with ERROR_UNAVAILABLE if the zone keeps changing.
  *
- * `query` is the query that fetched the part. It may come from another reader, because readers of
- * the same zone may share parts. But the request must have been sent after this reader was created,
- * and after this reader took its previous part. */
+ * `query` is the query that fetched the part. Readers of the same zone may share a part, so the
+ * query may be another reader's. But the part must be fresh: its request must have been sent after
+ * this reader was created, and after this reader was given its previous part. */
 enum error_code route53_reader_take(struct route53_reader *reader,
                                     const struct route53_query *query,
                                     const struct route53_listing_part *page, bool *ret_done,

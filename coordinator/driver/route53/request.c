@@ -112,7 +112,8 @@ static void retry_or_give_up_read(struct route53_call *call, const struct aws_re
     give_up_read(call, reply);
 }
 
-/* Handles the reply to GetChange. The read then continues with the zone's listing. */
+/* Handles the reply to GetChange, which says whether a change has reached all of Route 53's name
+ * servers. After that, the read goes on to list the zone's records. */
 static void on_get_change_reply(void *context, const struct aws_reply *reply) {
     struct route53_call *call = context;
     const struct http_response *http = reply->http;
@@ -135,9 +136,9 @@ static void on_get_change_reply(void *context, const struct aws_reply *reply) {
     route53_call_again(call, 0);
 }
 
-/* Handles the reply to a GET from route53_get. If Route 53 throttled the GET, the account's request
- * budget (budget.c) isn't reduced. Requests about health checks have a rate limit of their own, and
- * exceeding that limit must not slow down changes of records. */
+/* Handles the reply to a GET from route53_get. Unlike other requests, a GET that Route 53 has
+ * throttled doesn't make the driver slow down (budget.c). Route 53 has a separate rate limit for
+ * requests about health checks, and exceeding that limit must not delay changes of records. */
 static void on_get_reply(void *context, const struct aws_reply *reply) {
     struct route53_call *call = context;
     struct error error = reply->error;
@@ -214,14 +215,15 @@ static bool waits_for_listing(const struct route53_call *call) {
            call->change_id[0] == '\0';
 }
 
-/* Lets other reads share the request for the zone's listing that `sender` is about to send. A read
- * joins if it is waiting for a listing of the same zone with the same IAM role. It can't get stale
- * records, because the request starts after the read was requested.
+/* `sender` is a read that is about to request the zone's listing of records. This function lets
+ * every other read share that request if it waits to list the same zone with the same IAM role.
+ * Those reads get no stale records, because the request is sent after they began. Returns the
+ * latest deadline among all these reads.
  *
- * Also chooses sender->query. A shared request starts at the beginning of the zone, because a small
- * zone fits into one reply. If no read joins, or one of the reads has already received the zone's
- * beginning, the request starts where the sender's reader needs it to. Returns the latest deadline
- * among the reads. */
+ * Also sets sender->query, which says where the listing starts:
+ * - At the beginning of the zone, if the request is shared and none of its reads has received the
+ *   beginning yet. A small zone fits into one reply, which then serves all reads.
+ * - Otherwise at the next DNS name that `sender` needs. */
 static uint64_t share_listing(struct route53_call *sender) {
     uint64_t deadline_ms = sender->deadline_ms;
     bool all_new = !sender->saw_beginning;
@@ -265,8 +267,9 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     struct buffer *path = &request->path;
     uint64_t now = route53_now_ms(call->owner);
     uint64_t deadline_ms = call->deadline_ms;
-    /* Send nothing once the driver is closing. The AWS client doesn't cancel this request yet,
-     * because the driver closes the client only in the next iteration of the loop. */
+    /* Send nothing once the driver is closing. This has to be checked here, because the AWS client
+     * would still send the request: the driver closes that client only in the next iteration of the
+     * event loop. */
     if (call->owner->closing) {
         return error_set(error, ERROR_CANCELLED, "cancelled");
     }

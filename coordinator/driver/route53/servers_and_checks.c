@@ -15,9 +15,9 @@
 
 #define HEALTHY_ABOVE_PERCENT 18
 
-/* Every private zone lists four reserved name servers, including this one, which answer no
- * queries. Source: Route 53 developer guide, "Considerations when working with a private hosted
- * zone". */
+/* A zone that lists this name server is private. Every private zone lists the same four reserved
+ * name servers, which answer no queries. Source: Route 53 developer guide, "Considerations when
+ * working with a private hosted zone". */
 #define PRIVATE_SERVER "ns-0.awsdns-00.com"
 
 /* --- name servers --- */
@@ -86,8 +86,9 @@ static void finish_check_read(struct check_reading *reading, enum set_check_resu
     free(reading);
 }
 
-/* Passes a temporary error or a cancellation to the callback as an error. Any other error
- * becomes the result SET_CHECK_UNREAD. */
+/* Ends the read of a health check after a failure. If the error is temporary or a cancellation, the
+ * callback gets the error. After a lasting error, such as a missing permission, the callback
+ * instead gets the result SET_CHECK_UNREAD, with a text that says why the check can't be read. */
 static void fail_check_read(struct check_reading *reading, const struct error *error) {
     char what[REASON_SIZE];
     if (error_retryable(error->code) || error->code == ERROR_CANCELLED) {
@@ -142,8 +143,10 @@ static void request_health_check(struct check_reading *reading, const char *suff
     route53_get(reading->route53, &reading->zone, path, on_got, reading);
 }
 
-/* Handles the reply to GetHealthCheck. Route 53 treats a disabled check as healthy. Only HTTP,
- * HTTPS and TCP checks have checkers whose status can be read. */
+/* Handles the reply to GetHealthCheck, which has the check's settings. If the check is disabled,
+ * the read ends here, because Route 53 treats a disabled check as healthy. For an HTTP, HTTPS or
+ * TCP check, the status of its checkers is requested next. Other types have no such status, so they
+ * are reported as not verified. */
 static void on_settings(void *context, const struct error *error, const struct buffer *body) {
     struct check_reading *reading = context;
     struct xml_document document;

@@ -39,10 +39,13 @@ static enum error_code write_fence(struct buffer *body, const char *action,
     return code;
 }
 
-/* Writes the DELETE of the expected fence. If the change has a fence_form (the fence's record sets
- * exactly as they were read), the DELETE repeats those sets, so that it matches the zone. Fails
- * unless those sets hold the expected fence, and are all TXT or CNAME sets with the fence's name.
- * This ensures that no other record can be deleted. */
+/* Appends the DELETE of the fence that the change expects. Route 53 deletes only a record set that
+ * matches exactly. So if change->fence_form has the fence's record sets as they were read, the
+ * DELETE repeats those sets.
+ *
+ * The sets from fence_form are checked first, so that no other record can be deleted. They must
+ * contain the expected fence, and each must be a TXT or CNAME set with the fence's DNS name.
+ * Otherwise this function fails. */
 static enum error_code delete_fence(struct buffer *body, const struct zone_target *target,
                                     const struct driver_change *change, struct error *error) {
     const char *form = change->fence_form;
