@@ -36,8 +36,8 @@ static bool has_lease_policy(const struct state *state, uint32_t service) {
 }
 
 /* Returns whether the move is still preparing the destination, so that users aren't affected yet.
- * If the origin fails while a switchover prepares, a failover replaces the switchover. Such an
- * outage therefore raises the usual alarms. */
+ * The old region may fail while a switchover prepares. That needs no special alarm: a failover then
+ * replaces the switchover, and the outage raises the usual alarms. */
 static bool only_prepares(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -106,7 +106,8 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
     } else if (has_lease_policy(state, service)) {
         concern_say(text, "; no region has the lease");
     }
-    /* The move leads back to the region where the users are. */
+    /* If the open move's destination is the region where the users already are, as in an undo, warn
+     * that writes may not work there yet. */
     if (is_open_move(execution) && execution->to == users) {
         if (is_step_open(execution, STEP_PROMOTE)) {
             concern_say(text, "; the primary may still be in %s",
@@ -202,8 +203,8 @@ static void find_turn(const struct course_context *context) {
     }
 }
 
-/* Describes an undo or a redirection of the move that is due, and the gate or missing approval that
- * blocks it, if any. */
+/* Describes the turn that is due: Noctua wants to undo the move, or to redirect it to another
+ * region. If a gate or a missing approval blocks the turn, the description says so. */
 static void describe_turn(const struct course_context *context) {
     struct course *course = context->course;
     const char *turn_region = document_region_name(context->state, course->turn_to);
@@ -234,12 +235,13 @@ static void describe_turn(const struct course_context *context) {
                 turn_region, when);
 }
 
-/* Returns why one of the move's next steps must wait, given the recent health of the origin and the
- * destination. Returns HOLD_NONE if no step must wait for such a reason.
+/* Returns why one of the move's next steps must wait because of the recent health of the old region
+ * and of the destination. For example, the destination is down. Returns HOLD_NONE if no step must
+ * wait for such a reason.
  *
- * While a promotion or the runbook `before_switch` is under way, the steps that come after it are
- * ignored. The promotion or the runbook may be just what the destination needs to pass its
- * checks. */
+ * While a promotion or the runbook `before_switch` is under way, the later steps aren't examined.
+ * The destination may be failing its checks only because that promotion or runbook hasn't finished
+ * yet. */
 static enum move_hold find_hold(const struct course_context *context) {
     const struct execution *execution = context->execution;
     bool is_at_work = false;
@@ -299,8 +301,8 @@ static void say_way_out(const struct course_context *context) {
     }
 }
 
-/* Returns the pause that holds the move. Returns NULL if there is no pause, or if the move was told
- * to skip the gate `paused`. */
+/* Returns the pause that keeps the move from starting new steps. Returns NULL if there is no pause,
+ * or if the move was ordered with the gate `paused` skipped. */
 static const struct override *find_pause(const struct course_context *context) {
     bool is_skipped = (context->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) != 0;
     return is_skipped ? NULL

@@ -71,8 +71,8 @@ static const struct move *find_replaced_move(const struct state *state, const ch
     return before.kind == ENDING_NONE || before.kind == ENDING_ENDED ? NULL : before.move;
 }
 
-/* Returns the epoch of an earlier move for which the receiver has had some messages, but not the
- * final message. Returns 0 if there is no such move. */
+/* Returns the epoch of an earlier move whose series of messages to `receiver` is unfinished: some
+ * messages were sent, but not the final one. Returns 0 if there is no such move. */
 static uint64_t find_open_thread(const struct service *s, const char *receiver) {
     for (uint32_t i = 0; i < s->told_count; i++) {
         const struct told *told = &s->told[i];

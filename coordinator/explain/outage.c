@@ -38,9 +38,9 @@ static const struct report_opinion *own_opinion(const struct facts *facts, uint3
     return is_own ? &own->opinions[service][region] : NULL;
 }
 
-/* Returns true if this node has seen the region down for UNHEARD_MS, and the log still doesn't say
- * so. This happens when leaders change every few seconds: they keep in touch with the node, but
- * commit nothing, so the committed verdict is out of date. */
+/* Returns true if this node has seen the region down for UNHEARD_MS, but that opinion still isn't
+ * committed to the log. This happens when the leader changes every few seconds. Each new leader is
+ * in contact with this node, but commits nothing, so the committed verdict is out of date. */
 static bool own_opinion_is_uncommitted(const struct facts *facts, uint32_t service,
                                        uint32_t region) {
     uint32_t node = state_find_node_name(facts->state, facts->node);
@@ -116,15 +116,16 @@ static enum outage_stage outage_stage_of(const struct outage *outage,
         return OUTAGE_BLOCKED;
     }
     if (!is_voted_down(outage) && looks_down(outage)) {
-        return OUTAGE_UNDECIDED; /* confirm window open, but too few votes are left */
+        /* The confirm window is still open, but too few regions now vote the region down. */
+        return OUTAGE_UNDECIDED;
     }
     return suspect->note == NOTE_ASKED && !suspect->approved ? OUTAGE_ASKS : OUTAGE_CONFIRMING;
 }
 
-/* Returns the log index at which the outage began. That is the last entry at which the active
- * region was still up in the opinion of a node that sees it down now. If the entry SUSPECT, which
- * opened the confirm window, is earlier, its index is returned instead. Returns UINT64_MAX if no
- * node sees the region down and no confirm window is open.
+/* Returns the log index at which the outage began. Each node that sees the active region down now
+ * has a last log index at which it saw the region alive; the result is the highest of these. If the
+ * SUSPECT entry that opened the confirm window is earlier, the result is that entry's index
+ * instead. Returns UINT64_MAX if no node sees the region down and no confirm window is open.
  *
  * The start of the window alone would be misleading, because one outage can have several windows. A
  * new spec, or a move that was decided but never began, closes the window, and a new one opens. */
@@ -160,7 +161,9 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
     if (!service_is_managed(s) || s->active >= facts->state->spec.region_count) {
         return false;
     }
-    /* Without a quorum an open move stands still, so it doesn't deal with the outage. */
+    /* Report no outage if an open move is already taking the service out of the region. The
+     * exception is a node without a quorum: the move can't advance then, so the outage is
+     * reported. */
     if (move_is_leaving_region(facts, service) && !node_is_alone(facts)) {
         return false;
     }
@@ -452,9 +455,10 @@ static uint32_t observing_nodes(const struct facts *facts, uint32_t service) {
     return nodes;
 }
 
-/* Returns how many more regions could lose their nodes, with enough observers left to vote the
- * service's active region down. Returns -1 if there are too few observers already. A node that is
- * still making its first probes counts as able to vote. */
+/* Returns how many more regions could stop voting, while those that remain could still vote the
+ * service's active region down. For example, the result is 1 if three regions vote and two votes
+ * are needed. Returns -1 if too few regions vote already. A node that is still making its first
+ * probes counts as able to vote. */
 static int spare_observers(const struct facts *facts, uint32_t service) {
     assert(service < facts->state->spec.service_count);
     const struct state *state = facts->state;

@@ -253,8 +253,8 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     if (error == CORE_OK) {
         hash_plan(facts, ret);
     }
-    /* If a gate rules out every plan, that is no error: the preview is still valid, and its failing
-     * gates show why it has no plan. */
+    /* CORE_GATE means that a failing gate made it impossible to plan the move. Don't return that as
+     * an error: the preview is still valid, and its failing gates show why it has no plan. */
     return error == CORE_GATE && ret->failing != 0 ? CORE_OK : error;
 }
 
@@ -317,7 +317,8 @@ bool preview_automatic_or_lagging(const struct facts *facts, uint32_t service,
     enum gate why_not[REGION_MAX];
     uint32_t to = policy_choose_destination(facts->state, document_policy_input(facts, &own_input),
                                             service, why_not);
-    /* The home region comes first, and then the targets. */
+    /* Look for a region that is refused for its replication lag: first the home region, then the
+     * regions in the spec's `targets`. */
     for (uint32_t i = 0; to == NONE_INDEX && i <= spec->target_count; i++) {
         uint32_t region = i == 0 ? spec->home : spec->targets[i - 1];
         if (why_not[region] == GATE_REPLICATION_LAG) {

@@ -58,9 +58,10 @@ const char *reach_member_trouble(const struct facts *facts, uint32_t node, uint3
         return NULL;
     }
     const struct mongo_facts *own = &report->mongo[service];
-    /* Nodes query a member at different moments, so one node is always the first to notice that the
-     * member has died. A failure therefore counts only if another node got an answer more than one
-     * round of queries after this node's last answer. */
+    /* Don't mistake a member that has just died for one that only this node can't reach. Nodes
+     * query a member at different moments, so one node is always the first to get no answer. This
+     * node's failure is therefore reported only if another node got an answer more than `round_ms`
+     * (one round of queries) after this node's last answer. */
     const struct spec_mongo *spec = &facts->state->spec.services[service].mongo;
     uint64_t round_ms = (uint64_t)spec->interval_ms + spec->timeout_ms + REPORT_INTERVAL_MS;
     const char *seed_trouble = NULL;
@@ -72,8 +73,9 @@ const char *reach_member_trouble(const struct facts *facts, uint32_t node, uint3
         }
         seed_trouble = fails ? asked->trouble : seed_trouble;
     }
-    /* A node that has never read the replica set's config knows only the seeds, the hosts in the
-     * spec's `uri`. So its error with a seed is returned for every member. */
+    /* A node that has never read the replica set's config doesn't know the members. It has only
+     * tried the seeds, which are the hosts in the spec's `uri`. For such a node, return the error
+     * that it got from a seed, whichever member the caller asks about. */
     return own->member_total == 0 ? seed_trouble : NULL;
 }
 
@@ -98,9 +100,9 @@ bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
         by_node.voters += member->votes && is_reached;
         by_node.electable += is_electable && is_reached;
     }
-    /* The node counts as unable in two cases. Either some node reaches a member that could be
-     * promoted, and this node reaches none. Or all nodes together reach a majority of the voting
-     * members, and this node alone doesn't. */
+    /* This node couldn't promote a member in two cases. In the first, it reaches no member that
+     * could be promoted, although another node does. In the second, it reaches no majority of the
+     * voting members, although all nodes together do. */
     uint32_t need = mongo_vote_majority(voters);
     return (by_any.electable > 0 && by_node.electable == 0) ||
            (by_any.voters >= need && by_node.voters < need);

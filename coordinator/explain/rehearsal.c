@@ -54,10 +54,12 @@ static uint32_t heard_by(const struct facts *facts, uint32_t survivors, uint32_t
     return heard;
 }
 
-/* Builds the policy's input as the node `leader` would have it: with that node's clock, and with
- * the reports and votes of only the nodes in `heard`. `leader` is NONE_INDEX if no node survives.
- * If the node that runs this code isn't the real leader, it has only its own report. That report
- * then stays in the input even if its node isn't in `heard`. */
+/* Builds the policy's input as the node `leader` would have it after the region's death: with that
+ * node's clock, and with only the reports and votes of the nodes in `heard`. `leader` is NONE_INDEX
+ * if no node survives.
+ *
+ * When this code runs on a follower, the only report available is the follower's own. That report
+ * is kept in the input even if the follower isn't in `heard`. */
 static void build_leader_input(const struct facts *facts, uint32_t leader, uint32_t heard,
                                struct policy_input *ret) {
     const struct state *state = facts->state;
@@ -150,7 +152,8 @@ static uint32_t gates_failing_by_layout(const struct mongo_facts *set, uint32_t 
     return document_set_stalls_without(set, lost) ? GATE_BIT(GATE_MONGO_DATA) : 0;
 }
 
-/* Replaces a gate's result with one that doesn't fail. */
+/* Sets the gate's result to `result`, which is "pass" or "not applicable", and removes the gate
+ * from the failing gates. */
 static void overrule_gate(struct rehearsal *rehearsal, enum gate gate, enum gate_result result) {
     rehearsal->gates[gate].result = result;
     rehearsal->failing &= ~GATE_BIT(gate);
@@ -217,8 +220,8 @@ static uint32_t count_obstacles(const struct rehearsal *rehearsal) {
 }
 
 /* Predicts the failover with each node in `candidates` as the leader, and keeps the result that has
- * the fewest obstacles. Taking the best is realistic: whichever node is elected hands the
- * leadership over if another node reaches more systems and has a correct clock
+ * the fewest obstacles. It is realistic to assume the best leader. If a worse node is elected, it
+ * hands the leadership over to a node that reaches more systems and has a correct clock
  * (handover/heir.h). */
 static void rehearse_under_best(const struct facts *facts, uint32_t service, uint32_t to,
                                 uint32_t candidates, struct rehearsal *ret) {

@@ -14,10 +14,12 @@ static bool waits(const struct execution *execution, uint32_t i) {
            (step->phase != STEP_WAITING || step_can_start(execution, i));
 }
 
-/* Returns whether step `i` of service `s` is expected to end quickly. Steps that wait for a lease
- * or for capacity aren't, because they may take as long as the spec allows. Neither is the
- * readmission of a member, which may have to copy all data first. A step that is held back by the
- * regions' recent health is also left out, because a separate concern reports it. */
+/* Returns whether step `i` of service `s` is expected to end quickly, so that a long wait is worth
+ * reporting. Returns false for:
+ * - a step that waits for a lease or for capacity, which may take as long as the spec allows;
+ * - the readmission of a member, which may have to copy all data first;
+ * - a step that must wait because of a region's recent health, which another concern reports;
+ * - every step while the move is still preparing its destination. */
 static bool should_be_quick(const struct state *state, uint32_t s, uint32_t i) {
     const struct execution *execution = &state->services[s].execution;
     enum step_kind kind = execution->steps[i].kind;

@@ -24,8 +24,8 @@ struct row {
     struct concern_kind kind;
     enum subject subject;
     concern_test *holds;
-    /* The concern's sentence is the service's name followed by this text. If this is NULL, `holds`
-     * writes the sentence itself. */
+    /* The concern's sentence is the service's name followed by `predicate`. If `predicate` is NULL,
+     * the row's function (`holds`) writes the whole sentence. */
     const char *predicate;
 };
 

@@ -10,9 +10,9 @@
 #include "explain/document_parts.h"
 #include "explain/outage.h"
 
-/* How long the alarm `errors` waits before it is sent. Its text says whether a standby is better
- * than the active region, and the wait gives the last node's opinion of the standby time to
- * arrive. */
+/* How long the alarm `errors` waits before it is sent. The alarm's text says whether a standby is
+ * better than the active region. The nodes' opinions of the standby arrive one after the other, so
+ * the alarm waits until all of them should have arrived. */
 #define ERRORS_PAGE_AFTER_MS 3000
 
 static bool is_standby(const struct state *state, uint32_t service, uint32_t region) {
@@ -20,9 +20,10 @@ static bool is_standby(const struct state *state, uint32_t service, uint32_t reg
            spec_may_serve(&state->spec, service, region);
 }
 
-/* Whether errors can move the service automatically, which is so if some node's opinion of the
- * active region is ERRORS_TOO_MANY. A node only has that opinion if the failing check has the key
- * `errors` in the spec. That key is what allows a move because of errors. */
+/* Whether failed probes in a region that still answers can start an automatic failover of this
+ * service. The spec allows that only for checks that have the key `errors`, and only such a check
+ * can give a node the opinion ERRORS_TOO_MANY. So it is enough to look for a node with that opinion
+ * of the active region. */
 static bool errors_may_move_service(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool moves = false;
@@ -74,8 +75,8 @@ static void say_why_no_standby_helps(const struct facts *facts, uint32_t service
     }
 }
 
-/* Whether many probes of the active region fail. This concern holds, and its alarm stays open,
- * until the region is well again, even if confirm windows open and close in the meantime. */
+/* Whether many probes of the active region fail. The concern lasts, and its alarm stays open, until
+ * the region is well again, even if confirm windows open and close in the meantime. */
 bool concern_errors(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];

@@ -13,9 +13,8 @@
 #include "explain/document_parts.h"
 #include "explain/ending.h"
 
-/* After a DNS zone has accepted a change, it may take this long to report that the change has
- * reached all its name servers before the step counts as late. Route 53 usually needs less than 60
- * s. */
+/* How long a DNS step may wait for an accepted change to reach all of the zone's name servers.
+ * After that, the step is reported as late. Route 53 usually needs less than a minute. */
 #define SYNC_LATE_MS 180000
 /* Followers wait this much longer than the leader before they report a step that makes no progress.
  * The leader should report it first, because only the leader knows why the step waits. */
@@ -32,13 +31,15 @@ static uint32_t region_left(const struct execution *execution) {
 /* --- an operation that stopped --- */
 
 /* Returns the step that has stopped the operation, or NULL if there is none. That is the first step
- * that was refused or has an unknown result, not counting steps marked `continue_on_failure`. In an
- * open operation, such a step holds everything up until a person acts. While the operation is being
- * cancelled, a refused step holds nothing up, so only a step with an unknown result counts. */
+ * that was refused or has an unknown result; steps marked `continue_on_failure` are ignored. An
+ * open operation can't get past such a step until a person acts. A refused step doesn't block a
+ * cancellation, though. So while the operation is being cancelled, only a step with an unknown
+ * result is returned. */
 static const struct step *find_failed_step(const struct execution *execution) {
     bool open = execution_is_open(execution);
-    /* No step of an automatic repair counts as failed. The leader regularly inspects the DNS
-     * records, and so finds whatever such a repair has left wrong. */
+    /* An automatic repair is skipped here, so its failed steps are never reported as such. The
+     * leader regularly inspects the DNS records, and that inspection reports whatever the repair
+     * has left wrong. */
     for (uint32_t i = 0; !execution_is_own_repair(execution) && i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool refused =

@@ -75,8 +75,8 @@ static bool say_lost_majority(const struct facts *facts, const struct outage *ou
     return true;
 }
 
-/* Says why the service doesn't move by itself, and which command would move it. Returns false, and
- * says nothing, if nothing holds the move. */
+/* Adds to the concern why the service doesn't move by itself, and which command would move it.
+ * Returns false, and adds nothing, if nothing blocks the move. */
 static bool say_why_service_stays(const struct facts *facts, const struct outage *outage,
                                   struct concern *concern) {
     const char *name = outage_service_name(facts, outage);
@@ -114,7 +114,8 @@ static void say_approval(const struct facts *facts, const struct outage *outage,
     concern_offer(concern, "", concern->command);
 }
 
-/* Returns the time that is left of the window, rounded up to whole seconds. */
+/* Returns the time that is left of a confirm window that has been open for `held_ms`. The result is
+ * in milliseconds, but rounded up to whole seconds. */
 static uint64_t seconds_left_ms(uint64_t window_ms, uint64_t held_ms) {
     return held_ms < window_ms ? (window_ms - held_ms + 999) / 1000 * 1000 : 0;
 }
@@ -205,9 +206,9 @@ static uint64_t overdue_ms(const struct facts *facts, uint32_t service) {
     return end_ms > OVERDUE_AFTER_MS ? end_ms : OVERDUE_AFTER_MS;
 }
 
-/* Whether the open confirm window may last longer than the spec's `confirm`. That happens after
- * false alarms, or if the probes are slow. In that case people must be paged about the outage
- * before the window ends. */
+/* Whether the open confirm window may last longer than the spec's `confirm`. Noctua lengthens the
+ * window after false alarms, or if the probes are slow. The caller then pages people about the
+ * outage without waiting for the window's end. */
 static bool window_outlasts_confirm(const struct facts *facts, const struct outage *outage) {
     const struct spec_policy *policy = &facts->state->spec.services[outage->service].policy;
     return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 &&
@@ -227,9 +228,10 @@ bool concern_down(const struct facts *facts, uint32_t service, struct concern *c
     if (concern->hidden && (outage.stage != OUTAGE_CONFIRMING || outage.down_nodes == 0)) {
         return false;
     }
-    /* This concern also holds during a confirm window, though hidden from people. An alarm is only
-     * sent once its concern has lasted without a break. Holding on keeps that time counting while
-     * confirm windows open and close, or the quorum comes and goes. */
+    /* During a confirm window this concern is hidden from people, but the function still returns
+     * true. The reason is that an alarm is only sent once its concern has lasted for
+     * `page_after_ms` without a break. Returning false would restart that time whenever a confirm
+     * window opens or the quorum returns, and the alarm might never be sent. */
     bool is_usual = concern->hidden && !window_outlasts_confirm(facts, &outage);
     concern->page_after_ms = is_usual ? overdue_ms(facts, service) : DOWN_PAGE_AFTER_MS;
     concern_describe_outage(facts, &outage, concern);
@@ -240,7 +242,7 @@ bool concern_approval(const struct facts *facts, uint32_t service, struct concer
     return outage_is_in_stage(facts, service, OUTAGE_ASKS, concern);
 }
 
-/* Whether the active region is suspected. This concern holds, and its alarm stays open, for as long
+/* Whether the active region is suspected. The concern lasts, and its alarm stays open, for as long
  * as the confirm window is open. */
 bool concern_suspect(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
@@ -249,9 +251,9 @@ bool concern_suspect(const struct facts *facts, uint32_t service, struct concern
         return false;
     }
     concern->hidden = outage.stage != OUTAGE_CONFIRMING;
-    /* If a region fails only some of its probes, several failures in a row open a confirm window
-     * again and again. The alarm `errors` already pages people about that region, so raise no alarm
-     * for these windows. */
+    /* In a region that fails only some of its probes, a few probes often fail in a row by chance,
+     * and each time a confirm window opens. Raise no alarm for such a window, because the alarm
+     * `errors` already pages people about that region. */
     if (!outage.of_errors && errors_are_seen(facts->state, service, outage.region)) {
         concern->alarm = ALARM_NONE;
     }

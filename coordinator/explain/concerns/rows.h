@@ -57,7 +57,8 @@ void concern_advise(struct concern *concern, const char *command);
  * Records where these parts are, so that nobody has to search the sentence for them. `purpose` must
  * be a string constant. */
 void concern_offer(struct concern *concern, const char *purpose, const char *command);
-/* Appends `words` to the concern's sentence, and ends the sentence with the concern's command. */
+/* Appends `words` to the concern's sentence, and then ends the sentence with ". PURPOSE: COMMAND",
+ * like concern_offer. The command is the one that is already set in the concern. */
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
 
 /* Whether a person's move to region `to` would be accepted now, without skipping a gate. */

@@ -68,9 +68,10 @@ void concern_advise_on_target(const struct facts *facts, uint32_t service,
     }
 }
 
-/* Returns why the step was refused. Log entries from below feature level 4 carry no cause, so for
- * those entries the cause is recognised from the sentence. These three fragments are frozen: they
- * describe what released versions have stored, and must not follow a rewording of the messages. */
+/* Returns why the step was refused. A log entry that was written below feature level 4 has no code
+ * for the cause, so the cause is recognised from the text in step->detail. Never change the three
+ * strings that are searched for here, even if today's error messages are reworded. They must match
+ * the texts that released versions have stored. */
 static enum step_cause cause_of_refusal(const struct step *step) {
     if (step->cause != STEP_CAUSE_UNRECORDED) {
         return step->cause;
@@ -96,10 +97,10 @@ void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
     if (facts->target != NULL && of_zone) {
         facts->target(facts->readings_context, spec->name, zone->id, &target);
     }
-    /* In two cases a plain repair would only fail again. Either the step was refused before it had
-     * recorded the zone's fence (in its INTENT log entry), or the step that the zone refused was
-     * itself part of a repair. Then a missing or wrong fence needs an adoption, and wrong records
-     * need a correction by hand. */
+    /* `was_hopeless` is true if a plain repair would only be refused again. That is so if the step
+     * was refused even before it could read and log the zone's fence (in its INTENT entry), or if
+     * the refused step was itself part of a repair. The advice is then an adoption if the fence is
+     * missing or wrong, and otherwise a correction of the records by hand. */
     bool was_hopeless = step->phase == STEP_REFUSED && !execution->cancelled &&
                         (step->fence_before[0] == '\0' || execution->kind == EXECUTION_REPAIR);
     bool of_fence = cause == STEP_CAUSE_NO_FENCE || cause == STEP_CAUSE_WRONG_FENCE;

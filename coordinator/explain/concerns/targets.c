@@ -116,8 +116,9 @@ bool concern_records_repaired(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* Whether a zone's name servers send users to a region that isn't active, although the records
- * aren't known to be wrong: they name the active region, or the leader hasn't read them yet. */
+/* Whether a zone's name servers send users to a region that isn't active, and wrong records aren't
+ * the known cause. Either the zone's records name the active region, or the leader hasn't read them
+ * yet. A failing Route 53 health check can cause such answers, for example. */
 bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     const struct service *s = &facts->state->services[service];
@@ -254,10 +255,9 @@ bool concern_unprepared(const struct facts *facts, uint32_t service, struct conc
     return true;
 }
 
-/* Whether a failover of the service would fail now, as `noctuactl ready` judges it. `ready` can't
- * pass before the leader has read the service's targets, even if nothing is wrong. So this concern
- * doesn't hold until the leader has read them, which it does within seconds of its election and of
- * each move. */
+/* Whether a failover of the service would fail now, as `noctuactl ready` judges it. The result is
+ * false until the leader has read the service's targets, because before that `ready` fails even if
+ * nothing is wrong. The leader reads them within seconds of its election and of each move. */
 bool concern_not_ready(const struct facts *facts, uint32_t service, struct concern *concern) {
     char why[REASON_SIZE];
     if (facts->policy == NULL || !document_should_be_ready(facts, service) ||

@@ -56,11 +56,13 @@ bool concern_turn_approval(const struct facts *facts, uint32_t service, struct c
     return move_waits_for(facts, service, COURSE_APPROVAL, concern);
 }
 
-/* Whether the service's open move is stuck: its destination is in trouble, or the move has made no
+/* Whether the service's open move is stuck: its destination is unhealthy, or it has made no
  * progress for a minute. Invariant 30 (docs/internals/protocol.md) demands that a person is paged
- * about such a move. If `has_switched` is true, only a move that is past its `switch` step counts;
- * otherwise only a move that is before it. Returns false for a move that merely makes no progress
- * if concern_step_waits already reports that move. */
+ * about such a move.
+ *
+ * `has_switched` selects the moves to examine: those past their `switch` step if true, and those
+ * before it if false. If the only problem is the lack of progress, and concern_step_waits already
+ * reports that, the result is false, so that people aren't paged twice. */
 static bool move_waits(const struct facts *facts, uint32_t service, bool has_switched,
                        struct concern *concern) {
     uint64_t stalled_ms = facts->waiting[service].stalled_ms;

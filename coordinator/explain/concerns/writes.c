@@ -11,10 +11,11 @@
  * an election in the replica set to end, and for each node to try the new primary. */
 #define PAGE_AFTER_MS 15000
 
-/* Whether some node sees the active region degraded or down. Always false on a follower. The caller
- * uses this to make sure that the replica set really has no primary. Seeing no primary isn't
- * enough: a node that can't log in, or hasn't asked the set yet, sees none either. But such a
- * node's check doesn't fail. */
+/* Whether some node sees the active region degraded or down. Always false on a follower.
+ *
+ * The caller uses this to confirm that the replica set really has no primary. A node that can't log
+ * in to the set, or hasn't queried it yet, also sees no primary. But only a primary that is really
+ * missing makes the node's check fail, and so changes its opinion of the region. */
 static bool some_node_sees_check_fail(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];

@@ -13,9 +13,10 @@
 #include "base/text.h"
 #include "core/capacity.h"
 
-/* For this long after a move, it is reported if an autoscaler runs fewer copies than the move asked
- * for. After that, the autoscaler may scale down with the load, provided that its maximum is at
- * least the number of copies that the move asked for. */
+/* For this long after a move, Noctua warns if an autoscaler runs fewer copies than the move asked
+ * for. Later, scaling down is taken as a normal reaction to low load, and gets no warning. That
+ * requires that the autoscaler's maximum still allows the number of copies that the move asked
+ * for. */
 #define FLOOR_WATCHED_MS (UINT64_C(24) * 3600 * 1000)
 
 struct copies_facts document_read_copies(const struct facts *facts, uint32_t service,

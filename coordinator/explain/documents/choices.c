@@ -70,7 +70,8 @@ static void append_failover(const struct state *state, uint32_t service, uint32_
         (void)document_members_by_region(state, set, dead, ",", &members);
     }
     if (members.failed) {
-        /* An incomplete list would declare other members dead than intended. */
+        /* Memory ran out, so the list of members may be incomplete. Give no command at all, because
+         * it would declare the wrong set of members dead. */
         line->failed = true;
     } else {
         ADVICE_APPEND(line, failover, state->services[service].name,
@@ -87,7 +88,7 @@ struct reading {
     /* The gates that fail, as bits. The gate mongo_election is never included: it only gives the
      * set time to elect a primary, so it passes by itself after a while. */
     uint32_t failing;
-    uint64_t early_ms; /* how much longer mongo_election holds the move */
+    uint64_t early_ms; /* how much longer the gate `mongo_election` will block the move */
 };
 
 /* Evaluates the gates of a person's failover to the region, and stores the result in *ret. If the
@@ -248,7 +249,9 @@ static void say_silent_voters(const struct stuck *stuck) {
     document_append(stuck->choices, document_take_line(&line));
 }
 
-/* Whether the replica set blocks the move, or is a reason why the move has no destination. */
+/* Whether the replica set blocks the move, because it has no member to promote or that member lags
+ * too much. If the move has no destination, returns whether some region was refused for one of
+ * these two reasons. */
 static bool set_blocks_move(const struct facts *facts, const struct move_preview *move) {
     const uint32_t of_member = GATE_BIT(GATE_MONGO_MEMBER) | GATE_BIT(GATE_REPLICATION_LAG);
     struct policy_input nothing;

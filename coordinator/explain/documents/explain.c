@@ -27,14 +27,14 @@ struct story {
     const struct move_preview *move;  /* `asked` if there is such a move, else `automatic` */
     struct outage outage;
     bool is_down; /* the active region is down, or looks down */
-    /* No standby qualifies, and the destination of `automatic` is one that is refused for its
-     * replication lag. */
+    /* True if no standby is fit for an automatic failover, but one is refused because of its
+     * replication lag. `automatic` then previews the failover to that standby. */
     bool lags;
     /* The newest event that ended a suspicion or a move of the service, or NULL. */
     const struct event *last;
     bool of_execution; /* true if the open or last execution is being explained */
-    /* If a move that mode `observe` only recorded is being explained, this is that move. Otherwise
-     * it is NULL. */
+    /* In mode `observe`, Noctua only records the moves that it would have made. If such a move is
+     * being explained, this is its record. Otherwise it is NULL. */
     const struct move *would_have;
     const struct gate_reading *gates; /* the gates of the move that is being explained */
     uint32_t failing;                 /* the bits of the failing gates among `gates` */
@@ -86,8 +86,9 @@ static void init_story(struct story *story, const struct facts *facts, uint32_t 
     story->last = find_last_ending(facts->state, s->name);
     bool ended_last = story->last != NULL && story->last->kind != EVENT_UNSUSPECT;
     story->is_down = outage_judge(facts, service, &story->outage);
-    /* During an outage, explain the outage rather than the last execution. The exception is a move
-     * that was decided during this outage and has lapsed (it ended before anything was sent). */
+    /* During an outage, explain the outage rather than the last execution. The exception is when a
+     * move was decided during this same outage, but lapsed: it ended before any request was sent.
+     * That lapsed move is then explained. */
     bool has_lapsed = ended_last && story->last->kind == EVENT_LAPSED &&
                       story->last->index > story->outage.since_index;
     bool has_errors = service_is_managed(s) && errors_are_seen(facts->state, service, s->active);

@@ -230,11 +230,13 @@ static bool service_matches(const struct history_query *query, const char *servi
            text_equal(query->service, service);
 }
 
-/* An operation such as a repair may have finished its own steps, but stay open to finish scaling up
- * the copies that an earlier move asked for. If the query asks for the epoch of such an operation,
- * appends a row for it with the result "done". The history only gets its real row when the
- * operation ends, but a command with `--wait` needs a row now, because it takes its exit status
- * from that row. */
+/* Appends a provisional row with the result "done" for an operation that has finished its own
+ * steps, but is still open. For example, a repair may stay open to finish scaling up the copies
+ * that an earlier move asked for. The row is only appended if the query asks for that operation's
+ * epoch.
+ *
+ * A command with `--wait` needs this row, because it takes its exit status from the history. The
+ * operation's real row only appears there when the operation ends. */
 static void append_done_but_raising(const struct state *state, const struct history_query *query,
                                     json_t *rows) {
     uint32_t service =

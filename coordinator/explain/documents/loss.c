@@ -68,10 +68,11 @@ static json_t *loss_text(enum mongo_case kind, const struct mongo_loss *loss, bo
     }
 }
 
-/* Describes the writes that an adoption loses if the only members that answer are those that an
- * earlier forced reconfiguration left out. Returns NULL for any other adoption. The adoption makes
- * the config of those members win over the forced config. So when the members with the forced
- * config return, they roll back what they have written since. */
+/* Describes the writes that an adoption would lose in one special case, and returns NULL in all
+ * others. The case is that an earlier forced reconfiguration left some members out, and now only
+ * those members answer. The adoption would make their old config win over the forced config. When
+ * the other members return, they would roll back everything written since the forced
+ * reconfiguration. */
 static json_t *loss_of_adoption(const struct facts *facts, uint32_t service) {
     if (!document_read_target(facts, service, NULL).of_old_side) {
         return NULL;

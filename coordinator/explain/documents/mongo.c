@@ -74,7 +74,8 @@ bool document_is_left_out(const struct mongo_facts *set, const char *host) {
 
 bool document_would_impose(const struct left_out *left_out, const struct mongo_view *view) {
     if (view->primary == NONE_INDEX) {
-        return false; /* without a primary, nothing is written that could be lost */
+        /* Without a primary, the set accepts no writes that the member's return could roll back. */
+        return false;
     }
     const struct mongo_member *primary = &view->facts.members[view->primary];
     return primary->version >= MONGO_TERM_FIRST_VERSION && left_out->known_term > primary->term;
@@ -181,9 +182,9 @@ struct failing_writes document_failing_writes(const struct facts *facts, uint32_
             failing = (struct failing_writes){failing.node_count + 1, trouble};
         }
     }
-    /* Every node that is able to write makes a successful test write (`write_check`) at least once
-     * in `round_ms`. So the failures only count if no node's test write has succeeded for that
-     * long, plus the time that a node needs to report it. */
+    /* Report the failures only if no node's test write (`write_check`) has succeeded lately. A node
+     * that is able to write succeeds at least once in `round_ms`, and then needs up to
+     * REPORT_INTERVAL_MS to report it. So "lately" is the sum of these two times. */
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     uint64_t round_ms = (uint64_t)MONGO_CANARY_MS + mongo->interval_ms + mongo->timeout_ms;
     return view->facts.write_age_ms > round_ms + REPORT_INTERVAL_MS

@@ -317,7 +317,8 @@ static void unit_text(enum gate gate, uint64_t amount, char text[GATE_TEXT_SIZE]
     }
 }
 
-/* Writes an amount followed by its age, if the age is known: "94s (51s old)". */
+/* Writes a gate's amount, followed by an age and `word` if the age is known. For example, "94s (51s
+ * old)" is a replication lag of 94 s that was measured 51 s ago. */
 static void aged_text(enum gate gate, uint64_t amount, uint64_t age_ms, const char *word,
                       char text[GATE_TEXT_SIZE]) {
     char value[GATE_TEXT_SIZE];
@@ -430,7 +431,9 @@ json_t *document_gates(const struct gate_reading gates[GATE_COUNT]) {
             document_gate_value(gate, &gates[gate], value);
             document_gate_limit(gate, &gates[gate], limit);
         } else if (gate_is_of_set(gate) && gate != GATE_REPLICATION_LAG) {
-            continue; /* the other gates about the replica set are listed only if they apply */
+            /* Omit a gate about the replica set if it doesn't apply. Only `replication_lag` is
+             * always listed. */
+            continue;
         }
         json_t *row = json_object();
         document_set(row, "gate", document_text(gate_word(gate)));

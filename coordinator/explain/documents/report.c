@@ -22,10 +22,9 @@ static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
 
 /* --- outages --- */
 
-/* Returns outage number `n`, or NULL if `n` is past the last outage. Callers count `n` up from 0 to
- * visit all outages. The first records are the open outages, one record for each service; if a
- * service has no open outage, the `service` name in its record is empty. The outages that have
- * ended follow, newest first. */
+/* Lets a caller visit all outages, by counting `n` up from 0 until the result is NULL. First comes
+ * one record for each service, with that service's open outage. If the service has no open outage,
+ * the `service` name in its record is empty. The outages that have ended follow, newest first. */
 static const struct outage_record *outage_at(const struct state *state, uint64_t n) {
     if (n < state->spec.service_count) {
         return &state->services[n].outage;
@@ -172,7 +171,8 @@ static void add_tally(struct run_tally *sum, const struct run_tally *tally) {
     sum->missed += tally->missed;
 }
 
-/* The percentage is rounded down, so that only a perfect record shows 100 %. */
+/* Returns the numbers of good, bad and missed runs as JSON, with the percentage of good runs. The
+ * percentage is rounded down, so that 100 means that every run was good. */
 static json_t *tally_object(const struct run_tally *tally) {
     uint64_t total = (uint64_t)tally->good + tally->bad + tally->missed;
     json_t *object = json_object();

@@ -15,9 +15,10 @@
  * returns JSON null. */
 json_t *document_worst_check(const struct facts *facts, uint32_t service, uint32_t region);
 
-/* Appends a sentence for each check that some node can't make, because of a file, a login or an
- * answer that the node can't read. The sentence says which nodes are affected, why, and what to do.
- * If `with_set` is true, the check `mongo`, which tests the replica set, is included. */
+/* Appends a sentence for each check that some node can't carry out, for example because a file is
+ * missing, a login fails, or the answer is unreadable. The sentence says which nodes are affected,
+ * why, and what to do. If `with_set` is true, the check `mongo`, which tests the replica set, is
+ * included. */
 void document_append_unmade_checks(const struct facts *facts, uint32_t service, bool with_set,
                                    json_t *sentences);
 
@@ -94,11 +95,13 @@ json_t *document_forced(const struct facts *facts, const struct move_preview *pr
 uint32_t document_members_by_region(const struct state *state, const struct mongo_facts *facts,
                                     uint32_t bits, const char *separator, struct buffer *text);
 
-/* Appends to `choices` what a person can do if the replica set keeps the service from moving: for
- * each region a command to paste, and the writes that may be lost. A set that has lost its majority
- * always counts as such an obstacle. If `is_calm` is false, which means that a move is wanted now,
- * it is also an obstacle if the destination of `move` has no member that is current enough to be
- * promoted. Returns false, and appends nothing, if the set is no obstacle. */
+/* If the replica set keeps the service from moving, appends to `choices` what a person can do: for
+ * each region a command to paste, and the writes that may be lost. Otherwise returns false, and
+ * appends nothing.
+ *
+ * A set that has lost its majority is always such an obstacle. The caller passes false for
+ * `is_calm` if a move is wanted now. The set is then also an obstacle if the destination of `move`
+ * has no member that is up to date enough to be promoted. */
 bool document_append_set_choices(const struct facts *facts, const struct move_preview *move,
                                  bool is_calm, json_t *choices);
 

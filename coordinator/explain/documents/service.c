@@ -157,7 +157,9 @@ static json_t *half_moved_sentence(const struct state *state, uint32_t service) 
     bool leased = state->spec.services[service].policy.lease_ms > 0;
     const char *lease = leased && s->promoted_away ? " No region has the lease until then." : "";
     const char *to = document_region_name(state, execution->to);
-    if (execution->to == execution->from) { /* a readmission or repair has followed the move */
+    /* If the last execution's two regions are equal, it isn't the unfinished move, but a later
+     * readmission or repair. The direction of that move is then no longer known. */
+    if (execution->to == execution->from) {
         return document_format(
             "Half-moved by an earlier epoch: continue with --to %s, or with another region.%s", to,
             lease);

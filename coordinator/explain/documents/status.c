@@ -83,10 +83,16 @@ const char *document_service_state(const struct facts *facts, uint32_t service) 
 
 /* What would happen to a service if its active region died now. */
 struct next {
-    json_t *words;        /* for people; NULL while the service moves */
-    const char *action;   /* "move", "ask" (for approval), "wait" (for approval) or "stay" */
-    const char *obstacle; /* for "stay": the name of a gate, or another code */
-    uint64_t in_ms;       /* for "move" and "ask", in whole seconds; otherwise UINT64_MAX */
+    json_t *words; /* the prediction as text for people; NULL while the service moves */
+    /* The prediction as a code: "move" (Noctua would move the service), "ask" (it would ask for
+     * approval), "wait" (it is already waiting for approval) or "stay". */
+    const char *action;
+    /* Why the service would stay, if `action` is "stay": a gate's name, or a code such as
+     * "no_quorum". */
+    const char *obstacle;
+    /* The time until Noctua would move or ask, rounded to whole seconds. UINT64_MAX if `action` is
+     * neither "move" nor "ask". */
+    uint64_t in_ms;
 };
 
 static struct next stays(const char *obstacle, const char *words) {
@@ -259,7 +265,8 @@ static bool records_lag(const struct service *s) {
 }
 
 /* Whether the leader's last reading of one of the service's zones shows that records may point to
- * this region. A finding that names no region of the spec counts for every region. */
+ * this region. If a zone's records point to something that isn't a region of the spec, the result
+ * is true for every region in which the service may run. */
 static bool zone_may_point_to(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct spec *spec = &facts->state->spec;
     for (uint32_t z = 0; facts->target != NULL && z < spec->services[service].zone_count; z++) {

@@ -71,8 +71,9 @@ static bool time_earlier_steps(const struct state *state, const struct execution
             if (event->kind == EVENT_STEP_DONE) {
                 done_wall_ms[i] = event->wall_ms;
             } else if (done_wall_ms[i] >= event->wall_ms) {
-                /* The outer loop goes back in time, so this value is overwritten until the step's
-                 * oldest event, its start, is reached. */
+                /* This is an earlier event of a step whose end is known. The outer loop visits
+                 * events from newest to oldest, so the last value stored here is measured from the
+                 * step's first event. That is the step's whole duration. */
                 ret_ms[i] = done_wall_ms[i] - event->wall_ms;
             }
         }

@@ -24,8 +24,9 @@ json_t *document_status_for_http(const struct facts *facts) {
 }
 
 /* Whether the event's `detail` may contain the output of a runbook's program. An event about a run
- * doesn't say which step its detail came from. So the detail counts as a program's, unless it is an
- * exact copy of the text or the detail of one of the run's steps that runs no program. */
+ * doesn't say which step its detail came from, so the function assumes that it came from a program.
+ * The detail is only known to be safe if it exactly equals the text or the detail of a step of the
+ * run that runs no program. */
 static bool may_quote_output(const struct state *state, const struct event *event) {
     if (event->kind != EVENT_RUN_ASKS && event->kind != EVENT_RUN_ENDED) {
         return false;

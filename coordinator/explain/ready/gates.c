@@ -132,8 +132,9 @@ static json_t *rehearsed_value(const struct ready *ready, enum gate gate, const 
 }
 
 /* Adds the row for one gate to the output of `noctuactl ready`. The row normally shows the gate as
- * it would be after the active region's death. But if the gate already fails in `today`, with that
- * region alive, the row shows this present result, because it blocks an operator's move as well. */
+ * it would be after the active region's death. `today` is the preview of an operator's failover
+ * now, with that region alive. If the gate already fails in `today`, the row shows that failure
+ * instead, because it blocks an operator's move as well. */
 static void add_gate(struct ready *ready, const struct move_preview *today, enum gate gate) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     bool fails_today = (today->failing & GATE_BIT(gate)) != 0;
@@ -171,9 +172,9 @@ static void add_quorum(struct ready *ready) {
               ready_pass_if(rehearsal->leaders != 0));
 }
 
-/* Returns how many more services a region can take before it reaches its `max_active`.
- * `target_ready` is the result of the gate of that name for a move to the region. Returns
- * UINT32_MAX if the region has no limit. */
+/* Returns how many more services may become active in a region before it reaches its `max_active`,
+ * or UINT32_MAX if it has no such limit. The numbers come from the gate `target_ready`, which
+ * enforces that limit; the argument is this gate's result for a move to the region. */
 static uint32_t room_in_region(const struct gate_reading *target_ready) {
     return target_ready->limit == UINT64_MAX ? UINT32_MAX
            : target_ready->result == GATE_FAIL
@@ -196,7 +197,9 @@ static void add_room(struct ready *ready) {
                    spec_may_serve(&state->spec, s, rehearsal->to);
     }
     if (room == 0) {
-        return; /* the row of the gate `target_ready` fails already */
+        /* The gate `target_ready` already has a failing row that says that the destination is
+         * full. */
+        return;
     }
     for (uint32_t r = 0; r < state->spec.region_count && room < leaving; r++) {
         struct rehearsal elsewhere;

@@ -20,10 +20,9 @@ static void add_reach_failure(struct ready *ready, const char *what, uint32_t no
     ready_add(ready, what, document_take_line(&line), "every node", result);
 }
 
-/* `nodes` are nodes that can't reach something which a leader needs to finish the move. Returns
- * whether that is a failure or only a warning. It is a failure if two things hold: one of these
- * nodes could be elected leader, and even the best suited surviving node couldn't finish the
- * move. */
+/* Returns whether `noctuactl ready` should fail or only warn, given that `nodes` can't reach
+ * something which a leader needs to finish the move. It fails if one of these nodes could be
+ * elected leader, and even the best suited surviving node couldn't finish the move. */
 static enum ready_result result_if_needed(const struct ready *ready, uint32_t nodes) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     return rehearsal->lacks_reach && (nodes & rehearsal->leaders) != 0 ? READY_FAIL : READY_WARNING;

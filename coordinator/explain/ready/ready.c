@@ -79,10 +79,12 @@ static void add_secrets(struct ready *ready) {
     }
 }
 
-/* Warns of two faults of a node outside the active region that would only show when that region
- * dies. The first is a full disk, which does no harm while the idle group writes nothing. The
- * second concerns the node's `control` hosts, which it contacts to test whether it is cut off
- * itself. If most of them are in the active region, they die with it, and the node stops voting. */
+/* Warns of two faults of a node outside the active region. Both go unnoticed until that region
+ * dies.
+ *
+ * The first is a full disk: an idle group writes nothing, but a failover must write to the log. The
+ * second is that most of the node's control hosts are in the active region. When they die with that
+ * region, the node concludes that its own network is broken, and stops voting. */
 static void add_survivor(struct ready *ready, uint32_t node, const struct report *report) {
     const struct state *state = ready->facts->state;
     uint32_t lost = ready->rehearsal->lost;
@@ -195,8 +197,9 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
     return preview_move(facts, service, EXECUTION_FAILOVER, to, 0, ret);
 }
 
-/* How many rows of the output of `noctuactl ready` fail: among the rows about the quorum and the
- * gates (`rehearsal`), among the rows about the latch, and in all. */
+/* The numbers of failing rows in the output of `noctuactl ready`. `rehearsal` counts the rows about
+ * the quorum and the gates, `latch` counts the rows about the latch, and `all` counts every failing
+ * row. */
 struct failures {
     uint32_t rehearsal, latch, all;
 };

@@ -20,7 +20,8 @@ enum ready_result {
 struct ready {
     const struct facts *facts;
     uint32_t service;
-    const struct rehearsal *rehearsal; /* its `to` is never NONE_INDEX */
+    /* The simulated failover; it always has a destination here. */
+    const struct rehearsal *rehearsal;
     json_t *rows;
     uint32_t failures; /* the number of failing rows */
     /* The names of the failing rows, such as "quorum, target_healthy", for the text of the alarm

@@ -112,8 +112,9 @@ static void add_write_concern(struct ready *ready, const struct mongo_facts *set
         ready_add(ready, "mongo write concern", document_text("set"), "set", READY_PASS);
         break;
     case MONGO_CONCERN_UNSET:
-        /* The command names the write concern that MongoDB already uses implicitly for this set, so
-         * the application's writes behave as before. */
+        /* The advised command sets the default write concern to the value that MongoDB already uses
+         * implicitly for this set. So running the command doesn't change how the application's
+         * writes behave. */
         ready_add(
             ready, "mongo write concern",
             document_format("none: the set may refuse a forced config, as it has an arbiter. In "

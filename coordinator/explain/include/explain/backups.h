@@ -10,8 +10,10 @@
 
 struct backup_verdict {
     const struct spec_backup *spec;
-    struct backup_facts found; /* here `age_ms` is the age now, not at the listing */
-    bool is_listed;            /* a listing has succeeded, so the next two members are valid */
+    /* What the last listing of the bucket found, with `age_ms` advanced to the present. */
+    struct backup_facts found;
+    /* True once a listing has succeeded; only then are `is_late` and `is_small` valid. */
+    bool is_listed;
     bool is_late, is_small;
     bool is_unread; /* the last listing failed */
 };
@@ -24,9 +26,10 @@ void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
 bool backups_are_pending(const struct facts *facts, uint32_t service, enum alarm alarm);
 
 #define BACKUP_TEXT_SIZE 400
-/* Writes to `text` the description of the problem that `alarm`, one of the alarms about backups,
- * stands for. If `alarm` is ALARM_NONE, it describes the backup's worst problem, or the newest
- * object in the bucket if there is no problem. Returns `text`. */
+/* Writes a description of the backup to `text`, and returns `text`. `alarm` selects the problem to
+ * describe: the backup is late, is too small, or can't be listed. With ALARM_NONE, the text
+ * describes the backup's worst problem, or the newest object in the bucket if there is no
+ * problem. */
 char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
                       char text[BACKUP_TEXT_SIZE]);
 

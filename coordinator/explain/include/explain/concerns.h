@@ -54,19 +54,23 @@ struct concern {
 
     enum alarm alarm;       /* ALARM_NONE if this node raises no alarm for the concern */
     uint32_t page_after_ms; /* how long the concern must last without a break before it pages */
-    /* Lets an alarm that is already open page again: it does so when `news` is greater than it was
-     * at the alarm's last page. If `news` stays 0, the alarm never pages again. */
+    /* Lets an open alarm page people a second time, when something new has happened. The alarm
+     * pages again whenever `news` is greater than it was at the alarm's last page. If `news` stays
+     * 0, the alarm pages only once. */
     uint64_t news;
     /* True if a person has already rejected or vetoed the failover for this outage. The concern
      * then pages only if no other alarm has paged for the outage. */
     bool told_once;
-    bool hidden; /* the concern keeps its alarm open, but isn't shown to people */
+    /* True if the concern is left out of what people are shown. A hidden concern still raises its
+     * alarm and keeps it open. */
+    bool hidden;
 
     /* A sentence that anybody can understand on its own: "shop is between two regions." */
     char sentence[CONCERN_TEXT_SIZE];
-    /* The sentence may end with a command: "shop is moving. To stop it: noctuactl cancel shop".
-     * Then its first `statement_length` bytes are the statement ("shop is moving"), `purpose` is
-     * "To stop it", and the command begins at `command_offset`. Otherwise `purpose` is NULL. */
+    /* These three fields split a `sentence` that ends with a command, such as "shop is moving. To
+     * stop it: noctuactl cancel shop". The first `statement_length` bytes are the statement ("shop
+     * is moving"), `purpose` is "To stop it", and the command begins at `command_offset`. If the
+     * sentence has no command, `purpose` is NULL. */
     size_t statement_length, command_offset;
     const char *purpose;
     /* The details, to be shown after the service's name. They have no full stop. */

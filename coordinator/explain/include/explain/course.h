@@ -8,38 +8,44 @@
 
 #include "explain/concerns.h"
 
-#define COURSE_STALLED_MS 60000 /* a move that makes no progress for this long pages for help */
+/* If a move makes no progress for this long, an alarm calls a person. */
+#define COURSE_STALLED_MS 60000
 
 /* What the move waits for. */
 enum course_wait {
-    COURSE_STEP,    /* a step is at work */
-    COURSE_LEASE,   /* the origin's last lease has not run out */
+    COURSE_STEP,    /* a step is being carried out */
+    COURSE_LEASE,   /* the last lease of the region being left hasn't expired yet */
     COURSE_COPIES,  /* too few of the destination's replicas are ready */
     COURSE_RUNBOOK, /* the runbook `before_switch` has not ended */
     /* A program of the runbook `before_switch` was told to stop, but may still be running. */
     COURSE_PROGRAM,
     COURSE_PAUSE,
-    /* With each of the following values, the destination is in trouble. */
+    /* All values from here on mean that the move's destination is unhealthy. In order, the first
+     * three say that it fails many probes, has only just come back up, or is down. */
     COURSE_SICK,
     COURSE_RETURNED,
     COURSE_DOWN,
-    COURSE_GATE,    /* a gate holds the undo or the redirection */
-    COURSE_APPROVAL /* the undo or the redirection only lacks an approval */
+    COURSE_GATE,    /* a failing gate keeps Noctua from undoing or redirecting the move */
+    COURSE_APPROVAL /* Noctua needs a person's approval to undo or redirect the move */
 };
 
 struct course {
     enum course_wait wait;
-    bool only_prepares; /* the move only prepares; the origin still serves as before */
-    bool has_switched;  /* the destination is active, but DNS records are yet to change */
+    /* True while the move is only preparing the destination, for example by scaling it up. Users
+     * are still served by the old region, as before. */
+    bool only_prepares;
+    bool has_switched; /* the destination is active, but DNS records are yet to change */
     /* If the move is due to be undone or redirected, `turn_to` is the region to which the service
      * would go instead. Otherwise it is NONE_INDEX. */
     uint32_t turn_to;
-    enum gate turn_gate; /* the gate that holds that undo or redirection, or GATE_COUNT */
+    /* The gate that blocks the undo or redirection to `turn_to`; GATE_COUNT if no gate does. */
+    enum gate turn_gate;
     /* None of the texts ends with a full stop. */
-    char why[CONCERN_TEXT_SIZE];     /* "us-west-2 is down" */
-    char users[CONCERN_TEXT_SIZE];   /* "Users are in us-east-1, which is up and has the lease" */
-    char next[CONCERN_TEXT_SIZE];    /* "The move goes on when ..." */
-    const char *purpose;             /* introduces the command: "To approve" */
+    char why[CONCERN_TEXT_SIZE];   /* "us-west-2 is down" */
+    char users[CONCERN_TEXT_SIZE]; /* "Users are in us-east-1, which is up and has the lease" */
+    char next[CONCERN_TEXT_SIZE];  /* "The move goes on when ..." */
+    /* The words that are shown before `command`, such as "To approve". */
+    const char *purpose;
     char command[CONCERN_TEXT_SIZE]; /* what a person can type */
 };
 
@@ -48,7 +54,8 @@ struct course {
  * destination. */
 bool course_judge(const struct facts *facts, uint32_t service, struct course *ret);
 
-/* Returns whether a person should look at the move at once. */
+/* Returns whether a person should look at the move at once. That is so if the move waits because
+ * its destination is unhealthy, and the move has got past merely preparing that destination. */
 static inline bool course_is_held(const struct course *course) {
     return course->wait >= COURSE_SICK && !course->only_prepares;
 }
@@ -66,12 +73,13 @@ uint32_t course_users_region(const struct service *service);
  * a third region, or by starting the next failover. A veto would prevent all three. */
 bool course_may_be_replaced(const struct state *state, uint32_t service);
 
-/* Returns a number that changes whenever the open move makes progress. Returns 0 if no move is
- * open, or if the move is only preparing and costs the users nothing yet. */
+/* Returns a number that changes whenever the open move makes progress, so that a caller can detect
+ * a stalled move by comparing results. Returns 0 if no move is open, or if the move is only
+ * preparing its destination and doesn't affect users yet. */
 uint64_t course_progress(const struct state *state, uint32_t service);
 
-/* Returns the word for `turn` in JSON output, such as "undo", or "" for TURN_NONE. A turn is the
- * way in which an automatic move replaced another move. */
+/* Returns the word for `turn` in JSON output, such as "undo", or "" for TURN_NONE. `turn` says how
+ * an automatic move replaced an earlier move, for example by undoing or redirecting it. */
 const char *course_turn_word(enum execution_turn turn);
 
 /* Returns the result of course_judge as JSON, or NULL if course_judge returns false. */

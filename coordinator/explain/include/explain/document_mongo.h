@@ -25,10 +25,10 @@ json_t *document_replica_set(const struct facts *facts, uint32_t service);
 bool document_uri_names_no_member(const struct facts *facts, uint32_t service, char *text,
                                   size_t size);
 
-/* `left_out` is a member that a forced reconfiguration removed from the replica set. Returns true
- * if that member may know a newer MongoDB election term than the set's current primary. If the
- * member came back, its old config would then win over the set's config, and restore the old
- * membership. This can't happen before MongoDB 4.4. */
+/* Returns true if the return of `left_out`, a member that a forced reconfiguration removed from the
+ * replica set, could undo that reconfiguration. This is so if the member may know a newer MongoDB
+ * election term than the set's current primary. MongoDB would then prefer the member's old config
+ * to the current one, and so restore the old membership. This can't happen before MongoDB 4.4. */
 bool document_would_impose(const struct left_out *left_out, const struct mongo_view *view);
 /* Returns true if some node has read the replica set's config, and that config doesn't list `host`
  * as a member. */

@@ -23,9 +23,10 @@ json_t *document_take_line(struct buffer *line);
 /* Appends a choice with a command to the array `choices`. `words` says what the command is for, or
  * is "". A choice without a command is appended as a plain string. */
 void document_offer(json_t *choices, const char *words, const char *command);
-/* Sets two keys from the array `choices`, and releases the array. The key `choices` gets each
- * choice as one line, and `choice_parts` gets its words and its command separately. Both keys are
- * null if `choices` is no array. */
+/* Stores the array `choices` (advice for a person, see document_offer) in `object` in two forms,
+ * and releases the array. Under the key `choices`, each choice is one line of text. Under
+ * `choice_parts`, its words and its command are separate. Both keys are null if `choices` isn't an
+ * array. */
 void document_set_choices(json_t *object, json_t *choices);
 json_t *document_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
 json_t *document_vformat(const char *format, va_list arguments)
@@ -87,8 +88,8 @@ struct quorum {
 };
 /* Counts the voters as if the node `without` had been removed. Pass NONE_INDEX to count all. */
 struct quorum document_quorum(const struct facts *facts, uint32_t without);
-/* Returns whether, as far as this node knows, the group can't decide anything now. What this node
- * shows is then out of date, or soon will be. */
+/* Returns whether, as far as this node knows, the group has no quorum and so can't decide anything.
+ * The state that this node shows is then out of date, or soon will be. */
 bool document_lacks_quorum(const struct facts *facts);
 /* Returns the last report of `node`, or NULL if this node has none or it has expired. */
 const struct report *document_node_report(const struct facts *facts, uint32_t node);

@@ -138,8 +138,9 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
  * FAIL. */
 json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready);
-/* Returns whether the service is expected to be ready for a failover: it is managed, not in mode
- * observe, neither suspected nor moving, and no pause or person's veto holds it. */
+/* Returns whether the service is expected to be ready for a failover. That is so if it is managed,
+ * isn't in mode observe, is neither suspected nor moving, and has neither a pause nor a person's
+ * veto. */
 bool document_should_be_ready(const struct facts *facts, uint32_t service);
 /* Returns whether `noctuactl ready` would pass for the service, not counting a veto as a failure.
  * Writes the names of the failing rows of its output to `why`. Only the leader knows enough to
@@ -179,9 +180,10 @@ json_t *document_timed_event(const struct state *state, uint64_t number);
 /* Returns the event with this number, or NULL if the state doesn't keep it. */
 const struct event *document_find_event(const struct state *state, uint64_t number);
 
-/* If the service's replica set is known to have lost its majority, returns true, states the loss in
- * `text`, and writes the command to type if the silent members are dead. If that command and the
- * text together don't fit into `size` bytes, the command is `noctuactl explain`. */
+/* Returns whether the service's replica set is known to have lost its majority. If so, `text` says
+ * that, and `command` gets the failover command that declares the silent members dead. If that
+ * command and the text together are longer than `size` bytes, `command` gets `noctuactl explain`
+ * instead. */
 bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size,
                             char command[ADVICE_SIZE]);
 

@@ -23,12 +23,13 @@ const char *ending_word(enum move_ending kind);
  * back to us-east-1". Appends nothing for ENDING_NONE. */
 void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]);
 
-/* Each move has its own series of messages, but to their readers a failover and the moves that
- * replace it are one incident. Returns true if the current move replaces an earlier failover about
- * which `receiver` has already had a message.
+/* Returns true if the current move replaces an earlier failover about which `receiver` has already
+ * had a message. Each move has its own series of messages, but readers should see a failover and
+ * the moves that replace it as one incident.
  *
- * *delay_ms is the receiver's `delay`: how long an incident must last before the receiver is told.
- * The function shortens it by the time that the incident had lasted before the current move. */
+ * The caller sets *delay_ms to the receiver's `delay`, the time that an incident must last before
+ * the receiver gets a message. The function subtracts the time that the incident had already lasted
+ * before the current move. */
 bool ending_continues_thread(const struct state *state, uint32_t service, const char *receiver,
                              uint64_t *delay_ms);
 

@@ -25,7 +25,8 @@
 struct link_facts {
     bool up;      /* always true for this node itself */
     bool joining; /* the node receives the log, but has no vote yet */
-    /* The last entry of the Raft log that the node has. Only the leader knows it; 0 if unknown. */
+    /* The index of the last Raft log entry that the other node has received. Only the leader knows
+     * it; 0 if unknown. */
     uint64_t match_index;
 };
 
@@ -33,8 +34,9 @@ struct link_facts {
 struct probe_facts {
     uint32_t service, region; /* indexes in the spec */
     const char *check;
-    /* `state` is UP, DOWN or UNKNOWN. It follows the probes only after as many successes or
-     * failures in a row as the check's `rise` and `fall` demand. */
+    /* `state` is UP, DOWN or UNKNOWN. A single probe needn't change it: the check's `rise` says how
+     * many probes in a row must succeed to make it UP, and `fall` how many must fail to make it
+     * DOWN. */
     enum opinion_value state;
     /* The result of the last probe, as a code from the probe module's table of results; "" before
      * the first result. */
@@ -80,18 +82,22 @@ struct target_facts {
     } result;
     uint64_t read_ms;  /* CLOCK_BOOTTIME */
     const char *words; /* what is wrong; "" if nothing is */
-    /* True if the fence names a later epoch than the group knows. The group's state is then out of
-     * date, and the records themselves count as right. */
+    /* True if the target's fence has a higher epoch than the service has in the group's state. This
+     * means that the group's state is out of date, so the target's DNS records aren't treated as
+     * wrong. */
     bool is_newer;
-    bool is_fenced;   /* the records point to the wrong region, but their fence is right */
-    bool of_old_side; /* the replica set's config is older than the last forced config */
+    bool is_fenced; /* the records point to the wrong region, but their fence is right */
+    /* True if the replica set's config, as read, is older than the last forced reconfiguration. The
+     * members that answered are then those that this reconfiguration left out (the "old side"). */
+    bool of_old_side;
     enum mongo_concern write_concern; /* only for a replica set */
     enum target_kind kind;
     enum target_remedy remedy;
     /* Each of the next three texts is NULL or "" if there is nothing to say. */
     const char *points_to; /* a region other than the active one to which records point */
     const char *ttl;       /* describes a TTL in the zone that differs from the spec's */
-    const char *sets;      /* what a move would leave wrong in weighted or failover record sets */
+    /* Describes Route 53 weighted or failover record sets that would be wrong after a move. */
+    const char *sets;
 };
 
 static inline bool target_points_elsewhere(const struct target_facts *target) {
@@ -100,7 +106,9 @@ static inline bool target_points_elsewhere(const struct target_facts *target) {
 
 /* How long a service's open execution has been waiting, as this node has measured it. */
 struct waiting_facts {
-    uint32_t step;       /* index of a step that should be quick, but hasn't ended */
+    /* The index of the waiting step. Steps that are expected to take long, such as scaling up, are
+     * never chosen. */
+    uint32_t step;
     uint64_t for_ms;     /* how long that step has waited; 0 if no step waits */
     uint64_t stalled_ms; /* how long the whole move has made no progress (course_progress) */
 };
@@ -108,8 +116,9 @@ struct waiting_facts {
 /* The leader's last reading of one capacity in one region: how many replicas run there. */
 struct copies_facts {
     uint64_t read_ms; /* CLOCK_BOOTTIME */
-    /* The epoch of a move that had finished scaling this capacity up by the time that `asked` was
-     * read. It is 0 if `asked` was read while a move was still scaling the capacity up. */
+    /* Tells whether this reading is newer than a move's scaling up. `epoch` is the epoch of a move
+     * that had already scaled this capacity up when `asked`, the requested number of copies, was
+     * read. It is 0 if a move was still scaling the capacity up at that time. */
     uint64_t epoch;
     /* Why the numbers of replicas aren't known, or what would hinder scaling up; "" if there is no
      * problem. */
@@ -120,19 +129,24 @@ struct copies_facts {
     uint32_t asked, ready;
     uint32_t scales_to; /* the most replicas that an autoscaler may set; 0 without an autoscaler */
     bool known;         /* the last reading succeeded */
-    bool lacks_ready;   /* `asked` is known, but `ready` is not */
+    /* True if the reading gave the requested number of copies (`asked`), but not the number of
+     * ready copies (`ready`). */
+    bool lacks_ready;
 };
 
 /* What the leader knows of a service's latch, apart from the content of its S3 object. To get the
  * last reading of the object, call facts->target with LATCH_NAME as the zone. */
 struct latch_facts {
-    /* Both flags come from the last reading of the zones. `are_pairs`: the records are Route 53
-     * failover pairs, as a latch requires. `is_armed`: the latch decides which record of each pair
-     * Route 53 returns. */
+    /* Both flags come from the last reading of the zones. `are_pairs` is true if each DNS record is
+     * a Route 53 failover pair (a primary and a secondary record), as a latch requires. `is_armed`
+     * is true if the latch decides which record of each pair Route 53 returns. */
     bool are_pairs, is_armed;
-    uint64_t write_ms;       /* CLOCK_BOOTTIME of the last test of the right to write; 0 if none */
+    /* CLOCK_BOOTTIME at which this node last tested its permission to write the latch's S3 object;
+     * 0 if it never has. */
+    uint64_t write_ms;
     const char *write_error; /* why this node can't write the object; "" if it can */
-    uint64_t checks_ms; /* CLOCK_BOOTTIME of the last reading of the health checks; 0 if none */
+    /* CLOCK_BOOTTIME at which the latch's Route 53 health checks were last read; 0 if never. */
+    uint64_t checks_ms;
     const char *checks_problem; /* what is wrong with the health checks; "" if nothing is */
     const char *checks_error;   /* why the last attempt to read them failed; "" if it succeeded */
 };
@@ -140,9 +154,12 @@ struct latch_facts {
 /* What the leader's last complete listing of the bucket showed for one of a service's `backups`. */
 struct backup_facts {
     uint64_t read_ms; /* CLOCK_BOOTTIME of that listing; 0 if there was none yet */
-    uint64_t count;   /* number of objects; if 0, the next five members mean nothing */
+    /* The number of backup objects found. If it is 0, the fields from `made_wall_ms` to `key` mean
+     * nothing. */
+    uint64_t count;
     uint64_t made_wall_ms;
-    uint64_t age_ms; /* of the newest object at read_ms, by S3's clock */
+    /* The age that the newest object had when the bucket was listed, by S3's clock. */
+    uint64_t age_ms;
     uint64_t size_bytes;
     uint64_t usual_size_bytes; /* 0 if there is no earlier object to compare with */
     const char *key;
@@ -173,19 +190,22 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     uint64_t now_ms;  /* CLOCK_BOOTTIME */
     uint64_t wall_ms; /* CLOCK_REALTIME */
 
-    /* `leads` is true if this node is the leader, and has applied the log entries that open its
-     * Raft term: the barrier and its LEADER entry. */
+    /* `leads` is true if this node is the leader, and has applied the two log entries with which a
+     * new leader begins: Raft's barrier (an empty entry), and the LEADER entry that announces
+     * it. */
     bool leads;
     uint64_t leader_id; /* 0 if no leader is known */
     uint64_t term;      /* the Raft term */
     bool caught_up;     /* every entry that is known to be committed has been applied */
-    /* `caught_up` has been true at least once since this process started. Until then the endpoints
-     * about services answer 503, because a log that is being replayed shows the past. */
+    /* True if `caught_up` has been true at least once since this process started. Until then the
+     * node is still replaying its log, and its state may be old. So the HTTP endpoints about
+     * services answer 503, unless `repeats_routes` is true. */
     bool was_caught_up;
     /* CLOCK_BOOTTIME of the leader's last contact with a majority, or of a follower's last contact
      * with the leader. 0 if there was none since the start. */
     uint64_t quorum_contact_ms;
-    /* The node hasn't caught up yet, and `state` was built from the whole log on its disk. */
+    /* True if the node hasn't caught up with the group since its start. `state` is then not the
+     * applied state, but was built from the whole log on the node's disk. */
     bool is_from_disk;
     uint64_t disk_age_ms; /* the age of that state; UINT64_MAX if unknown */
     /* The node has restarted and hasn't caught up with the log yet. Meanwhile its HTTP endpoints
@@ -197,8 +217,9 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     struct link_facts links[NODE_MAX]; /* indexed like state->nodes */
     struct stranger_facts strangers[NODE_MAX];
     uint32_t stranger_count;
-    uint64_t last_log_index;     /* of the Raft log */
-    uint64_t dropped_line_count; /* lines that the process's log on standard error has dropped */
+    uint64_t last_log_index; /* of the Raft log */
+    /* How many lines of the daemon's log output (standard error) were dropped. */
+    uint64_t dropped_line_count;
     /* The next seven callbacks give what only the leader knows, and are NULL on other nodes.
      * Numbers of services, capacities, regions and backups are indexes in the spec.
      *
@@ -216,13 +237,17 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     void (*dns)(const void *context, uint32_t service, struct dns_facts *ret);
     void (*backup)(const void *context, uint32_t service, uint32_t backup,
                    struct backup_facts *ret);
-    const void *readings_context; /* the `context` of these seven callbacks */
+    /* Passed as `context` to each of the seven callbacks from `trouble` to `backup`. */
+    const void *readings_context;
     /* The alarms that are open on this node, as bit masks: one for the group, and one for each
      * service. notify/alarms.c fills them in, and only when the facts are gathered for the HTTP
      * endpoints. */
     uint64_t group_alarms, service_alarms[SERVICE_MAX];
-    bool alarms_told; /* every receiver of alarms is up to date */
-    /* How long these conditions must last before they page, by this node's configuration. */
+    /* True if the beginning and the end of every alarm so far have been delivered to every
+     * receiver. */
+    bool alarms_told;
+    /* How long each of these four problems must last before its alarm is sent. The values come from
+     * this node's configuration. */
     struct {
         uint32_t no_quorum_ms, not_ready_ms, pause_forgotten_ms, primary_elsewhere_ms;
     } page_after;
@@ -230,13 +255,16 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
      * `service` is "". The callback is NULL if that isn't known. */
     bool (*is_paged)(const void *context, enum alarm alarm, const char *service);
     const void *paged_context;
-    const struct lease_facts *leases;            /* SERVICE_MAX slots in no order, or NULL */
+    /* The leases that this node holds: an array of SERVICE_MAX slots that is not indexed by
+     * service. May be NULL. */
+    const struct lease_facts *leases;
     struct primary_facts primaries[SERVICE_MAX]; /* indexed by service */
     struct waiting_facts waiting[SERVICE_MAX];   /* indexed by service */
     const struct probe_facts *probes;            /* filled in only for the HTTP endpoints */
     uint32_t probe_count;
     uint32_t trouble_count;
-    const struct receiver_trouble *troubles; /* known to the leader only */
+    /* The receivers to which a message couldn't be delivered. Only the leader knows them. */
+    const struct receiver_trouble *troubles;
 };
 
 /* Returns the time since the last contact with a quorum, or UINT64_MAX if none is known. */

@@ -12,7 +12,7 @@ enum outage_stage {
     OUTAGE_UNDECIDED,  /* some nodes see the region down, but the votes don't confirm it */
     OUTAGE_CONFIRMING, /* the confirm window is running */
     OUTAGE_ASKS,       /* the outage is confirmed, and only an approval is missing */
-    OUTAGE_BLOCKED     /* the outage is confirmed, but a gate holds the move */
+    OUTAGE_BLOCKED     /* the outage is confirmed, but a failing gate blocks the move */
 };
 
 struct outage {
@@ -49,7 +49,7 @@ void outage_say_down(const struct facts *facts, const struct outage *outage,
 void outage_say_evidence(const struct facts *facts, const struct outage *outage,
                          char text[CONCERN_TEXT_SIZE]);
 /* Appends why the service doesn't move, such as "alice vetoed moves 5m ago; cooldown holds the move
- * until 03:37:20Z". Returns false if nothing holds the move. */
+ * until 03:37:20Z". Returns false if nothing blocks the move. */
 bool outage_say_why(const struct facts *facts, const struct outage *outage,
                     char text[CONCERN_TEXT_SIZE]);
 
@@ -60,15 +60,16 @@ bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]);
 
 /* Writes the command for a failover to region `to`, if a person could run it now without risking
- * data or moving to a dead region. Otherwise returns false. Unlike outage_find_way_out, it doesn't
- * matter whether the nodes see the active region down. */
+ * data or moving to a dead region. Otherwise returns false. Unlike outage_find_way_out, this
+ * function also suggests the failover if some regions vote that the active region is up. */
 bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
                           char command[CONCERN_TEXT_SIZE]);
 
-/* Returns how many more regions could lose their nodes, with enough observers left to vote the
- * active region of every managed service down. A node that is still making its first probes counts
- * as able to vote. Returns -1 if there are too few observers already, and INT_MAX if no service is
- * managed. `automatic_only` leaves out the services in mode observe. */
+/* Returns the group's safety margin for detecting outages: how many more regions could stop voting,
+ * while those that remain could still vote an active region down. The result is the smallest margin
+ * of all managed services; `automatic_only` leaves out those in mode observe. A node that is still
+ * making its first probes counts as able to vote. Returns -1 if too few regions vote already, and
+ * INT_MAX if no service is managed. */
 int outage_least_spare_observers(const struct facts *facts, bool automatic_only);
 
 #endif

@@ -27,12 +27,13 @@ struct move_preview {
     /* If a person has declared members dead, `forced_member` is the member to which the forced
      * reconfiguration would be sent, as an index in `mongo`. Otherwise it is NONE_INDEX. */
     uint32_t forced_member;
-    uint32_t failing; /* the failing gates, as bits; never 0 if there is no plan */
+    /* The failing gates, as bits. If no plan could be made, at least one gate fails. */
+    uint32_t failing;
     char hash[PLAN_HASH_SIZE];
 };
 
-/* Returns the destination that the policy would choose, for a move that names none. Returns
- * NONE_INDEX if no region is fit. */
+/* Returns the destination that the policy would choose now. It is used when a person asks for a
+ * move without naming a destination. Returns NONE_INDEX if no region is fit. */
 uint32_t preview_choose_destination(const struct facts *facts, uint32_t service);
 
 /* Previews an operator's move or adoption of `service` to region `to`. Returns CORE_NO_SERVICE,

@@ -14,8 +14,9 @@
  * every other node (PEERS_BACKOFF_MAX_MS, plus a handshake). */
 #define REACH_CUT_MS 4000
 
-/* Returns the node's report if it is recent, refers to the current spec, and says what the node
- * can't reach. Otherwise returns NULL. */
+/* Returns the node's report if it is recent, was made under the current spec, and has the fields
+ * about what the node can reach. Reports have those fields from feature level 3 on. Otherwise
+ * returns NULL. */
 const struct report *reach_report(const struct facts *facts, uint32_t node);
 
 /* The first function returns the report's entry about a lost link to another node. The second
@@ -50,9 +51,9 @@ bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
  * cold standby (a region scaled to zero). */
 uint32_t reach_unable_nodes(const struct facts *facts, uint32_t service, uint32_t to);
 
-/* Returns true if the leader must reach the system that `route` is about before users can be served
- * in region `to`. That is so for a zone. It is also so for a capacity if `to` is a cold standby (a
- * region scaled to zero). */
+/* `route` is an entry of a node's report about one outside system. Returns true if the leader must
+ * reach that system before users can be served in region `to`. A DNS zone is always needed. The API
+ * of a capacity is needed only if `to` is a cold standby. */
 bool reach_entry_is_needed(const struct state *state, const struct reach_entry *route,
                            uint32_t service, uint32_t to);
 

@@ -17,16 +17,18 @@
 /* A set of nodes is a bit mask, in which bit n stands for state->nodes[n]. */
 struct rehearsal {
     uint32_t lost;      /* the active region, whose death is assumed */
-    uint32_t survivors; /* voters outside that region that are heard from now */
-    uint32_t leaders;   /* survivors with links to a quorum: any of them may be elected */
-    uint32_t quorum;    /* how many voters it takes to elect a leader */
+    uint32_t survivors; /* the voting nodes outside region `lost` that are alive now */
+    /* The survivors that have links to enough other survivors for a quorum. Any of these nodes may
+     * be elected leader. */
+    uint32_t leaders;
+    uint32_t quorum; /* how many voters it takes to elect a leader */
 
-    /* The fields from here on describe the failover as it would go if the best suited of the
-     * surviving nodes were the leader. */
-    uint32_t heard; /* that leader, and the surviving nodes to which it has links */
+    /* The fields from here on describe the failover under an assumed leader: the surviving node
+     * with which the failover would meet the fewest obstacles. */
+    uint32_t heard; /* the assumed leader, and the survivors to which it has links */
     uint32_t to;    /* the destination; NONE_INDEX if no region is fit */
-    /* `lacks_reach`: that leader could decide the move, but can't reach a system that it needs to
-     * carry the move out (explain/reach.h). */
+    /* True if the assumed leader can't reach a system that it needs to carry the move out, such as
+     * a DNS zone (explain/reach.h). It could then decide the move, but not finish it. */
     bool lacks_reach;
     /* The gates `verdict` and `confirmed` don't apply, because the region's death is assumed. */
     struct gate_reading gates[GATE_COUNT];
@@ -43,7 +45,7 @@ struct rehearsal {
     /* Members that are alive, but that the member to promote can't reach. Bit n stands for member n
      * of `mongo`. */
     uint32_t cut_off_members;
-    struct plan plan; /* has no steps if a gate rules out every plan */
+    struct plan plan; /* the failover's plan; empty if a failing gate makes planning impossible */
 };
 
 /* Predicts a failover to region `to` after the death of the service's active region. If `to` is

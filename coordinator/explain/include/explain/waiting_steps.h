@@ -16,7 +16,7 @@ struct waiting_step {
 /* Records since when a move has made no progress, that is, since when course_progress has returned
  * the same value. */
 struct stalled_move {
-    uint64_t progress; /* that value; 0 if there is no move to time */
+    uint64_t progress; /* the last result of course_progress; 0 if no move is being timed */
     uint64_t since_ms;
 };
 
@@ -26,10 +26,11 @@ struct waiting_steps {
 };
 
 void waiting_steps_note(struct waiting_steps *steps, const struct facts *facts);
-/* Returns how long the service's step and move have been waiting. After a restart, timing already
- * begins before the node has caught up with the log, from the state on its disk. But both durations
- * are 0 until the node has caught up, and the earlier time counts only if the move hasn't advanced
- * meanwhile. */
+/* Returns how long the service's current step, and its whole move, have made no progress.
+ *
+ * Both durations are 0 while a restarted node is still catching up with the log. But the node
+ * already measures during that time, using the state on its disk. If the move hasn't advanced by
+ * the time that the node has caught up, that time is included in the durations. */
 struct waiting_facts waiting_steps_read(const struct waiting_steps *steps,
                                         const struct facts *facts, uint32_t service);
 
