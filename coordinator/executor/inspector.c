@@ -450,12 +450,14 @@ static void on_target_read(void *context, const struct error *error,
  * delay all other reads. It would then notice edited DNS records many minutes late. */
 static bool bucket_is_silent(const struct inspector *inspector, const struct spec *spec,
                              struct error *ret_error) {
-    const char *bucket = spec->services[inspector->service].latch.bucket.id;
+    const struct spec_zone *bucket = &spec->services[inspector->service].latch.bucket;
     for (uint32_t s = 0; s < inspector->service; s++) {
-        if (inspector->latch_was_silent[s] &&
-            text_equal(spec->services[s].latch.bucket.id, bucket)) {
-            (void)error_set(ret_error, ERROR_TIMEOUT, "the bucket %s didn't answer for %s", bucket,
-                            spec->services[s].name);
+        const struct spec_zone *earlier = &spec->services[s].latch.bucket;
+        /* Compare the roles too, because it may be the request for a role that has timed out. */
+        if (inspector->latch_was_silent[s] && text_equal(earlier->id, bucket->id) &&
+            text_equal(earlier->role, bucket->role)) {
+            (void)error_set(ret_error, ERROR_TIMEOUT, "the bucket %s didn't answer for %s",
+                            bucket->id, spec->services[s].name);
             return true;
         }
     }

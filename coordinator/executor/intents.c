@@ -147,7 +147,9 @@ static const char *target_fence_name(const struct driver_target *target) {
 }
 
 /* Checks the reading, and fills in the fields of INTENT. Returns an error if the reading shows that
- * the step must not begin. If the obstacle is a missing or foreign fence, also sets *ret_cause. */
+ * the step must not begin. If the obstacle is a missing or foreign fence, also sets *ret_cause.
+ * Below feature level 4 no cause is stored, and cause_of_refusal (explain/concerns/target_advice.c)
+ * relies on the words "there is no fence " and "fence" in these messages. */
 static enum error_code prepare_intent(struct task *task, uint32_t service,
                                       const struct driver_target *target,
                                       const struct driver_reading *reading,

@@ -134,9 +134,9 @@ static void add_target_path(struct listing *listing, enum target_kind kind, uint
     listed->route.id = id;
     listed->route.services = UINT64_C(1) << service;
     listed->route.region = region;
-    if (listed->route.failures > 0) {
-        /* The path's last test failed. Test it again at once, because the new spec may have fixed
-         * the cause. */
+    if (listed->route.failures > 0 || kind == KIND_LATCH) {
+        /* Test the path again at once if its last test failed, because the new spec may have fixed
+         * the cause. A latch's result holds for one service's object, which may now be another. */
         listed->route.due_ms = 0;
     }
     set_kind_and_name(&listed->route, kind, &target);

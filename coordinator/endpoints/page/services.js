@@ -121,6 +121,9 @@ function nextWords(service, now) {
     }
     const { action = null, obstacle = null, in_ms: inMs = null } = service.next ?? {};
     const isDown = isInTrouble(service);
+    if (service.next === undefined && service.if_active_died !== null && !isDown) {
+        return `if its region died: ${service.if_active_died}`; // the leader runs an older version
+    }
     if (inMs !== null) {
         const [does, wouldDo] =
             action === "move" ? ["moves", "would move"] : ["asks for approval", "would ask for approval"];

@@ -118,7 +118,9 @@ void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
     if (cause == STEP_CAUSE_NO_FENCE) {
         /* Don't quote the step's detail here. It ends with advice of its own, and
          * advise_adopt_or_repair below gives the complete command. */
-        concern_say(concern->text, ": there is no fence %s", zone->fence_name);
+        concern_say(concern->text, ": there is no fence %s",
+                    step->zone == TARGET_NUMBER_OF_SET ? "in the replica set's tags"
+                                                       : zone->fence_name);
     } else if (step->detail[0] != '\0') {
         concern_say(concern->text, ": %s", step->detail);
     }

@@ -165,12 +165,15 @@ static void inspect(struct scene *scene, struct inspection *ret_zone,
     scene_end_poller(scene, POLLER(looking.inspector));
 }
 
-/* Three services. The first two keep their latches in the same bucket. */
+/* Four services. All but `mail` keep their latches in one bucket, which `blog` reads with a role.
+ */
 static int setup_two_buckets(void **state) {
     static struct scene scene;
     struct spec *spec = spec_example();
     spec_add_latch(spec);
     (void)spec_add_service(spec, "shop");
+    (void)TEXT_COPY(spec->services[spec_add_service(spec, "blog")].latch.bucket.role,
+                    "arn:aws:iam::123456789012:role/blog");
     (void)TEXT_COPY(spec->services[spec_add_service(spec, "mail")].latch.bucket.id, "other");
     scene_open_with(&scene, spec);
     free(spec);
@@ -199,11 +202,13 @@ TEST(test_a_silent_bucket_is_asked_once_in_a_round, setup_two_buckets, teardown_
         }
     }
     struct inspection shop = *inspector_find(looking.inspector, "shop", LATCH_NAME);
+    struct inspection blog = *inspector_find(looking.inspector, "blog", LATCH_NAME);
     struct inspection mail = *inspector_find(looking.inspector, "mail", LATCH_NAME);
     poller_close(POLLER(looking.inspector));
     scene_end_poller(scene, POLLER(looking.inspector));
     assert_int_equal(shop.result, INSPECTION_UNREADABLE);
     assert_string_equal(shop.words, "the bucket latch didn't answer for nocturnal");
+    assert_int_equal(blog.result, INSPECTION_RIGHT);
     assert_int_equal(mail.result, INSPECTION_RIGHT);
 }
 

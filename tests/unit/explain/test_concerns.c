@@ -220,6 +220,17 @@ TEST(test_the_cause_chooses_the_advice, SHOWN) {
     }
 }
 
+TEST(test_a_missing_fence_is_named, SHOWN) {
+    struct facts facts;
+    refuse_dns(STEP_CAUSE_NO_FENCE, "reworded", &facts);
+    keep(document_status(&facts));
+    assert_non_null(strstr(json_string_value(at("concerns.0.text")), "no fence _noctua"));
+    group_service(&group)->execution.steps[1].zone = TARGET_NUMBER_OF_SET;
+    keep(document_status(&facts));
+    assert_non_null(
+        strstr(json_string_value(at("concerns.0.text")), "no fence in the replica set's tags"));
+}
+
 TEST(test_a_cause_needs_feature_level_4, SHOWN) {
     struct command_step refusal = {.step = 1, .outcome = STEP_REFUSED, .cause = STEP_CAUSE_OTHER};
     group.state->feature_level = 3;
