@@ -487,7 +487,7 @@ end_idle:
         :: atomic { leads[v] && !OPEN(v) && specs > 0 -> specs--; propose(v, SPEC) }
 #endif
 
-        /* node_answer_lease: an entry behind the ask; then the answer, by what is applied */
+        /* node_grant_leases: an entry behind the ask; then the answer, by what is applied */
 #ifndef DELAYS
         :: d_step { LEADS(v) && (round[v] == 0 || asked_age[v] > 0) -> round[v] = 1; asked_age[v] = 0;
 #else

@@ -71,7 +71,7 @@ bool leaders_gates_pass(const struct state *state, const struct command_decide *
  * and pauses. */
 bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip);
 
-/* step.c */
+/* step.c and end.c */
 enum core_error apply_step(struct apply *a);
 /* Puts the step into its final phase, and frees its blobs (the stored state of its target before
  * and after the step). */

@@ -1,5 +1,5 @@
 /* A node's directories, and programs that a test writes. A test program is its own runner: its main
- * is SCENE_MAIN. */
+ * is in scene.c. */
 #ifndef TEST_PROGRAM_SCENE_H
 #define TEST_PROGRAM_SCENE_H
 

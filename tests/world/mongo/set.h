@@ -56,7 +56,7 @@ struct mongo_set_options {
     void (*listening)(void *context, size_t process, bool listens);
 };
 
-/* The processes are down; mongo_set_start() brings them up. */
+/* The processes are down; mongo_set_fate() with MONGO_START brings them up. */
 struct mongo_set *mongo_set_create(const struct mongo_set_options *options);
 /* Takes NULL. Replies that are still owed are never given. */
 void mongo_set_destroy(struct mongo_set *set);
