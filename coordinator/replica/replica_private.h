@@ -337,7 +337,7 @@ const char *replica_find_impossible(struct replica *replica, const struct raft_m
 void replica_deliver(struct replica *replica, struct raft_message *message);
 void replica_deliver_held(struct replica *replica);
 void replica_drop_held(struct replica *replica);
-void replica_deliver_own_report(struct replica *replica);
+void replica_deliver_own_report(struct replica *replica); /* in receive.c */
 
 /* heap.c */
 /* Makes a failed allocation inside libraft end the process, which then starts again from its
