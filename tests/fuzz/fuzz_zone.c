@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "driver/zone_records.h"
 #include "yaml/spec.h"
 #include "fuzz.h"
 #include "reader.h"
@@ -118,8 +119,8 @@ static void check_move(const struct state *state, uint32_t s, uint32_t zone, uin
         return;
     }
     make_state(service, zone, &target.zone, &reading.state);
-    if (target_desired(state, s, zone, region, &target, &reading, &after, diff, sizeof diff,
-                       &error) != ERROR_OK) {
+    const struct zone_view view = {state, s, zone, &target.zone, &reading};
+    if (zone_desired(&view, region, &after, diff, sizeof diff, &error) != ERROR_OK) {
         fail("the records after it", &error);
     }
     eid_format(old, service->name, 1, 1, 0);
