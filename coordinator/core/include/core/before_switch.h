@@ -15,17 +15,17 @@
  * have left a data store writable. Returns NONE_INDEX if there is no such region. */
 uint32_t before_switch_stray_region(const struct service *service);
 
-/* Whether `run` is the run of `before_switch` that a move has started, and an operator's pause
- * applies to that move. During the pause the run starts no step. Nor does it try again to start a
- * program that never began. */
+/* Whether an operator's pause applies to `run`. That can only be so for the run of `before_switch`
+ * that a move has started. During the pause, the run starts no new step. It also doesn't retry the
+ * start of a program that never began. */
 bool before_switch_is_under_pause(const struct state *state, const struct run *run);
 /* Whether a move's run of `before_switch` is waiting between two of its steps because of an
  * operator's pause. The run's timeout is suspended during that wait. */
 bool before_switch_is_paused(const struct state *state, const struct run *run);
 
-/* Returns the last program that the runbook `before_switch` started, if that program may still be
- * running although no run waits for it. That happens when the program's step is given up before the
- * node reports the program's end. Otherwise returns NULL. */
+/* Returns the last program of the runbook `before_switch` if its step was given up before the
+ * program's node reported the program's end. Such a program may still be running, although no run
+ * waits for it. Returns NULL if there is no such program. */
 const struct started_program *before_switch_stopped_program(const struct state *state,
                                                             uint32_t service);
 

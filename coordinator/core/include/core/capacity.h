@@ -15,57 +15,62 @@ uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t c
 /* Returns how many of the `wanted` replicas must be ready before a failover sends users to them. */
 uint32_t capacity_enough(const struct spec_capacity *capacity, uint32_t wanted);
 
-/* Whether the region is a cold standby of the service: a standby that may be scaled to zero
- * replicas while it is idle (from feature level 3 on). That is so if a capacity has `standby: 0`,
- * the service has no replica set, and every critical check skips the region. No check can show that
- * such a region works while it is idle, so a move scales it up first and then waits for its
- * checks. */
+/* Whether the region is a cold standby of the service (from feature level 3 on). A standby is cold
+ * if all of these are true:
+ *   - one of the service's capacities has `standby: 0`, so it may run no replicas there;
+ *   - the service has no replica set;
+ *   - every critical check of the region has `standby: skip`.
+ * No check can show that an idle cold standby works. So a move first scales it up, and then waits
+ * for its checks to pass. */
 bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region);
 
 /* Returns the destination of the open move if that region is a cold standby (a region scaled to
  * zero replicas), which the move has to scale up. Otherwise returns NONE_INDEX. */
 uint32_t capacity_warming_region(const struct state *state, uint32_t service);
 
-/* Returns a bitmask of the cold standbys (regions scaled to zero replicas while idle) that the
- * nodes must now probe with every check. These are the cold standbys to which the open move leads,
- * or which it has just left. */
+/* Returns a bitmask of the cold standbys that the nodes must now probe with every check. A cold
+ * standby is probed only while an open move leads to it, or has just taken the service out of
+ * it. */
 uint32_t capacity_probed_regions(const struct state *state, uint32_t service);
 
 /* Whether the open move is scaling up a cold standby (a region scaled to zero replicas), and the
  * service's checks don't pass there yet. */
 bool capacity_awaits_checks(const struct state *state, uint32_t service);
 
-/* Returns why the step `capacity` must not end as done, or NULL if it may. That step waits for the
- * replicas in the destination, and conditions can change meanwhile. For example, the active region
- * may have become suspected while a switchover waited. */
+/* The step `capacity` waits for the replicas in the destination. During that wait, a reason may
+ * arise not to go on with the move. For example, the active region may become suspected while a
+ * switchover waits. Returns that reason as text, or NULL if the step may end as done. */
 const char *capacity_objection(const struct state *state, uint32_t service);
 
-/* Returns the index in the current spec of the capacity that a step scales up. The capacity is
- * found by name, because the spec may have changed since the execution ended. Returns NONE_INDEX if
- * the step isn't a `scale` step, or if the spec no longer has the capacity. */
+/* Returns the index, in the current spec, of the capacity that a step `scale` scales up. The step
+ * may belong to an execution that ended under an older spec, so the capacity is looked up by name.
+ * Returns NONE_INDEX for other kinds of steps, or if the spec no longer has the capacity. */
 uint32_t capacity_of_step(const struct spec_service *spec, const struct step *step);
 
 /* Returns a bitmask, by index in the spec, of the capacities that the open execution is still
  * scaling up in the region. */
 uint32_t capacity_still_raised(const struct service *service, uint32_t region);
 
-/* Whether a new execution of this kind may take over the unfinished `scale` steps of the move that
- * it replaces. A repair, a readmission and an adoption may do so if they leave the service in its
- * active region (from feature level 3 on). */
+/* Whether a new execution of this kind may continue the unfinished `scale` steps of the move that
+ * it replaces. From feature level 3 on, a repair, a readmission or an adoption may do so, provided
+ * that its region `to` is the active region. */
 bool capacity_may_continue(const struct state *state, uint32_t service, enum execution_kind kind,
                            uint32_t to);
 
-/* Whether the open execution has finished its own work, and only has `scale` steps left that it
- * took over from a move. */
+/* Whether the open execution only continues the scaling that an earlier move began. That is so if
+ * it has unfinished `scale` steps from that move, and has finished all its own steps. */
 bool capacity_only_continues(const struct execution *execution);
 
-/* Returns how many replicas were last asked for in the active region (the "raise"). Unlike
- * service->raise, the result includes what the service's open or last execution asked for. */
+/* Returns how many replicas Noctua last asked for in the active region. service->raise stores these
+ * numbers too, but may lack the requests of service->execution, the open or last execution. The
+ * result includes those requests. */
 struct raise capacity_last_raise(const struct state *state, uint32_t service);
 
-/* Called when the group reaches feature level 3. Forgets how many replicas each ended move asked
- * for (`asked` in struct raise). Below level 3, people were free to scale down after a move, so
- * fewer replicas are no fault. The record of replicas that never became ready (`unmet`) is kept. */
+/* Called when the group reaches feature level 3. For each service without an open execution,
+ * forgets how many replicas its last move asked for (the field `asked` of struct raise). Below
+ * level 3, people were free to scale down after a move, so Noctua must not now report those
+ * replicas as missing. The field `unmet`, which records requests whose replicas never all became
+ * ready, is kept. */
 void capacity_forget_old_raises(struct state *state);
 
 #endif

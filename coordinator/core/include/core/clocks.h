@@ -11,9 +11,9 @@
 #include "core/policy.h"
 
 struct clocks {
-    /* How closely the clocks agree. The reference clock is the one that has the most other clocks
-     * close to it. A majority of the clocks differ from the reference clock by at most spread_ms.
-     * UINT64_MAX if too few nodes have reported. */
+    /* How closely the clocks agree: a majority of them are within this many milliseconds of the
+     * reference clock. The reference clock is the clock that has the most other clocks close to it.
+     * The value is UINT64_MAX if too few nodes have reported. */
     uint64_t spread_ms;
     bool agree;         /* spread_ms is at most CLOCK_SPREAD_MAX_MS */
     uint64_t wall_ms;   /* the majority's time, or the leader's if no majority agrees */
@@ -30,9 +30,9 @@ void clocks_read(const struct state *state, const struct policy_input *input, st
  * `node` is an index into state->nodes. */
 bool clocks_is_wrong(const struct clocks *clocks, uint32_t node);
 /* Whether the node's clock is good enough for the node to become leader. The clock must be within
- * half of CLOCK_SPREAD_MAX_MS of the majority's time. Only half is allowed because the new leader
- * will compare the clocks again. Its measurement may differ a little, and must still find its own
- * clock right. */
+ * half of CLOCK_SPREAD_MAX_MS of the majority's time. The other half is a safety margin. As leader,
+ * the node will compare the clocks itself, with slightly different results, and it must not then
+ * find its own clock wrong. */
 bool clocks_is_right(const struct clocks *clocks, uint32_t node);
 
 #endif

@@ -39,8 +39,8 @@ struct command_opinion {
     uint64_t spec_index; /* the revision of the spec to which `service` and `region` refer */
     enum opinion_errors errors;
     bool is_better;
-    /* For the opinion DOWN, how long the probes have been failing. The start of the outage is
-     * computed from it (core/ledger.h). */
+    /* If `value` is DOWN, this is how long the node's probes have been failing. It is used to date
+     * the start of the outage for `noctuactl report` (core/ledger.h). */
     uint32_t failing_ms;
 };
 
@@ -68,22 +68,26 @@ struct command_roster {
     struct roster roster;
 };
 
-/* Records that a message about the service's move was delivered to a receiver, or that its delivery
- * was given up. */
+/* The body of the entry TOLD. It records that a message about a move or a run was delivered to a
+ * receiver, or that Noctua gave up delivering it. */
 struct command_told {
     char service[NAME_SIZE];
     struct told told;
-    uint64_t run; /* the run that the message is about, or 0 if it is about the move */
+    /* The number of the run that the message is about. It is 0 if the message is about the
+     * service's move. */
+    uint64_t run;
 };
 
 struct command_note {
     uint32_t service;
     uint64_t suspect_index;
     enum suspect_note note;
-    uint32_t to;            /* the destination region, or NONE_INDEX */
-    uint32_t failing_gates; /* bitmask of GATE_BIT */
+    uint32_t to; /* the destination region, or NONE_INDEX */
+    /* The gates that fail, as a bitmask made with GATE_BIT. */
+    uint32_t failing_gates;
     struct gate_reading gates[GATE_COUNT];
-    struct mongo_view mongo; /* all zero without a replica set */
+    /* The leader's view of the service's replica set. It is all zero if the service has no set. */
+    struct mongo_view mongo;
 };
 
 /* A plan as the leader proposes it. It only says what to do; every step starts in the phase
@@ -105,7 +109,8 @@ struct command_decide {
     struct cited_report cited[NODE_MAX];
     uint32_t cited_count;
     struct gate_reading gates[GATE_COUNT];
-    struct mongo_view mongo; /* all zero without a replica set */
+    /* The leader's view of the service's replica set. It is all zero if the service has no set. */
+    struct mongo_view mongo;
     struct plan plan;
 };
 
@@ -120,23 +125,32 @@ struct command_repair {
 /* The body of the entries INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH and LAPSE. A field's
  * comment names the entries that use the field. */
 struct command_step {
-    enum step_cause cause; /* OUTCOME: why the step was refused; from feature level 4 on */
+    /* For OUTCOME: why the step was refused. It is recorded from feature level 4 on. */
+    enum step_cause cause;
     uint32_t service;
     uint64_t epoch;
     uint32_t step;
-    uint32_t attempt; /* ATTEMPT, ACCEPTED */
-    /* For INTENT and SWITCH: the age of the move's evidence. That is the time since the TICK entry
-     * that the move's DECIDE entry cites, as the leader has measured it. */
+    /* For ATTEMPT and ACCEPTED: the number of the step's attempt that the entry is about. */
+    uint32_t attempt;
+    /* For INTENT and SWITCH: how old the evidence for an automatic move is. The move's decision
+     * cites a TICK entry, and this is the time that the leader has measured since that TICK. A move
+     * may begin only while this age is at most BEGIN_WITHIN_MS. */
     uint64_t begin_age_ms;
-    enum step_phase outcome;        /* OUTCOME: one of DONE, REFUSED and UNKNOWN */
-    char fence[FENCE_SIZE];         /* INTENT, OUTCOME: the fence as read; "" if none */
-    char change_id[CHANGE_ID_SIZE]; /* ACCEPTED */
+    /* For OUTCOME: how the step ended. It is STEP_DONE, STEP_REFUSED or STEP_UNKNOWN. */
+    enum step_phase outcome;
+    /* For INTENT and OUTCOME: the fence that the leader read at the step's target, or "" if the
+     * target had no fence. */
+    char fence[FENCE_SIZE];
+    /* For ACCEPTED: the id that the target gave to the change. */
+    char change_id[CHANGE_ID_SIZE];
     char detail[REASON_SIZE];
-    struct blob before, after; /* INTENT */
+    /* For INTENT: the state that the target has now, and the state that the step will give it. */
+    struct blob before, after;
     uint32_t left_out_count;
-    struct left_out left_out[MONGO_MEMBER_MAX]; /* INTENT of force */
-    /* For the INTENT of a step `force`: the version that the forced replica set config will be
-     * requested with. */
+    /* For the INTENT of a step `force`: the members that the forced config will leave out. */
+    struct left_out left_out[MONGO_MEMBER_MAX];
+    /* For the INTENT of a step `force`: the version number that Noctua will put into the forced
+     * config that it sends to the replica set. */
     uint64_t forced_version;
 };
 
@@ -152,7 +166,9 @@ struct command_move {
     uint64_t spec_index, epoch;
     uint32_t skipped_gates;
     struct gate_reading gates[GATE_COUNT];
-    struct mongo_view mongo; /* all zero without a replica set, or if nothing is moved */
+    /* The leader's view of the service's replica set. It is all zero if the service has no set, or
+     * if the execution moves nothing. */
+    struct mongo_view mongo;
     struct plan plan;
 };
 
@@ -160,7 +176,9 @@ struct command_override {
     enum override_kind kind;
     char service[NAME_SIZE]; /* "" for all services */
     char region[NAME_SIZE];
-    uint64_t until_ms; /* 0 for no time limit; unused in OVERRIDE_END */
+    /* When the veto, pause or maintenance ends, or 0 if it has no time limit. The command
+     * OVERRIDE_END doesn't use this field. */
+    uint64_t until_ms;
 };
 
 /* The body of the commands APPROVE, REJECT, CANCEL and RELEASE. */
@@ -169,16 +187,19 @@ struct command_choice {
     /* For APPROVE, the epoch that the approved move will get. For CANCEL and RELEASE, the epoch of
      * the open execution. */
     uint64_t epoch;
-    char to[NAME_SIZE];   /* APPROVE */
-    char step[NAME_SIZE]; /* RELEASE */
+    /* For APPROVE: the destination that the person approves. */
+    char to[NAME_SIZE];
+    /* For RELEASE: the name of the step to give up. */
+    char step[NAME_SIZE];
 };
 
 struct command_run {
     char service[NAME_SIZE];
     char runbook[NAME_SIZE];
-    uint64_t spec_index; /* the revision of the spec whose steps the person has seen */
-    /* The run keeps moves of the service from beginning until this time, or until the run ends if
-     * that is earlier. With 0, the run doesn't hold moves back. */
+    /* The revision of the spec in which the person saw the runbook's steps before starting it. */
+    uint64_t spec_index;
+    /* While the run is open, it keeps moves of the service from beginning, but at most until this
+     * time. If it is 0, the run doesn't delay moves. */
     uint64_t hold_until_ms;
     /* The values that the person gave for the runbook's inputs. An omitted input gets its default.
      * From feature level 3 on. */
@@ -187,8 +208,9 @@ struct command_run {
 };
 
 enum slot_choice {
-    /* Begin no run, and follow the schedule from this slot (scheduled time) on. Used if the
-     * schedule is new, or if the clocks have jumped. */
+    /* No run begins. The entry only records a time of the runbook's schedule (a "slot"), so that
+     * later slots can start runs. This is used if the schedule is new, or if the clocks have
+     * jumped. */
     SLOT_NOTED,
     SLOT_BEGUN,
     SLOT_SKIPPED,
@@ -206,7 +228,8 @@ struct command_slot {
     /* True if the runbook is due because of a move (its key `after`), and not because of its
      * schedule. slot_ms is then the time of the move's switch. From feature level 3 on. */
     bool after_move;
-    /* until when the run keeps moves from beginning; see struct command_run */
+    /* While the new run is open, it keeps moves of the service from beginning, but at most until
+     * this time. If it is 0, the run doesn't delay moves. */
     uint64_t hold_until_ms;
 };
 
@@ -214,25 +237,31 @@ struct command_run_choice {
     uint64_t number;
     uint32_t step; /* the step that the person decides about */
     enum run_choice choice;
-    /* The id of the node that the person declares dead. A program on a silent node may still be
-     * running, so its step can be retried or skipped only with this declaration. From feature level
-     * 3 on. */
+    /* The id of a node that the person declares dead (from feature level 3 on). If a node falls
+     * silent while it runs a step's program, the program may still be running. The person may then
+     * retry or skip that step only by naming the node here. */
     uint64_t dead_node_id;
 };
 
 struct command_run_step {
     uint64_t number;
     uint32_t step;
-    enum run_step_phase phase; /* STARTED, DONE, FAILED, LAPSED, UNKNOWN */
-    /* For STARTED, the node and the boot number of the daemon that is to start the step's
-     * program. */
+    /* The step's new phase: STARTED when it begins, or DONE, FAILED, LAPSED or UNKNOWN when it
+     * ends. */
+    enum run_step_phase phase;
+    /* If `phase` is STARTED, these say which process must start the step's program: the daemon on
+     * the node `node_id` with the boot number `boot`. A boot number identifies one start of a
+     * daemon. */
     uint64_t node_id, boot;
     char detail[REASON_SIZE];
-    struct command_move move; /* STARTED: the move, if the step moves the service */
-    /* From feature level 3 on, a step that runs a program may get another STARTED entry after its
-     * first one. This field says what that entry means:
-     *   - true: the node has reported that the program began.
-     *   - false: the node has shown that the program never began, so the entry starts it again. */
+    /* The move that the step begins. It is used only if `phase` is STARTED and the step moves the
+     * service. */
+    struct command_move move;
+    /* From feature level 3 on, a step that runs a program may get another RUN_STEP entry with the
+     * phase STARTED after the first. This field says what such a later entry means:
+     *   - true: the program's node has reported that the program began.
+     *   - false: the node has shown that the program never began, and must try again to start
+     *     it. */
     bool has_begun;
 };
 
@@ -249,12 +278,16 @@ struct command_spec {
 struct command_origin {
     uint8_t client_id[16];
     uint64_t sequence; /* starts above 0, and rises with each command of the client */
-    /* A log index that the client knew when it first sent this command. state_apply uses it to
-     * refuse a command that is too old to be checked for duplicates (see state->client_floor). */
+    /* A log index that the client knew when it first sent this command. The state remembers the
+     * last commands of only CLIENT_MAX clients. If this client isn't among them, and this index is
+     * below state->client_floor, the command may be a retry of a forgotten command. state_apply
+     * then refuses it. */
     uint64_t known_index;
     char actor[ACTOR_SIZE];
     enum role role;
-    char owner[NAME_SIZE]; /* limits an operator to this owner's services; "" for all */
+    /* If this isn't "", an operator may act only on the services that have this `owner` in the
+     * spec. */
+    char owner[NAME_SIZE];
     char reason[REASON_SIZE];
 };
 
@@ -285,7 +318,7 @@ struct command {
         struct command_decide decide;
         struct command_step step;
         struct {
-            /* Two nodes' states differed after they had applied the entry with this log index. */
+            /* The log index at which the states of two nodes were found to differ. */
             uint64_t index;
             uint64_t node_id;
         } halt;
@@ -362,10 +395,12 @@ const char *command_kind_text(enum command_kind kind); /* "opinion" */
 bool command_is_by_person(enum command_kind kind);
 enum role command_least_role(enum command_kind kind);
 
-/* Applies the log entry at `index`, which must rise from call to call. If the command is refused,
- * only state->applied_index changes. The exception is a person's command, whose result is also
- * remembered in case the client sends it again. The function is pure: the same state and command
- * give the same result on every node.
+/* Applies the log entry at `index` to the state. Each call must have a higher index than the one
+ * before. The function is pure: the same state and command give the same result on every node.
+ *
+ * If the command is refused, only state->applied_index changes. For a person's command, the state
+ * also remembers the refusal, so that the client gets the same answer if it sends the command
+ * again.
  *
  * New events are appended to state->events. The caller finds them by comparing event_count before
  * and after the call. */
@@ -374,8 +409,9 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
 /* Returns what state_apply would answer now if an admin sent this spec. Changes nothing. */
 enum core_error state_check_spec(const struct state *state, const struct command_spec *spec);
 
-/* Returns the record with the answer to a client's last command, or NULL if the client isn't
- * remembered. Use it after state_apply has returned CORE_DUPLICATE. */
+/* Returns the record that holds the answer to the last command of the client `id`, or NULL if the
+ * state doesn't remember that client. When state_apply returns CORE_DUPLICATE, use this function to
+ * find the answer that the command got the first time. */
 const struct client *state_find_client(const struct state *state, const uint8_t id[16]);
 
 #endif

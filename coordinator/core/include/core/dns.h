@@ -26,16 +26,19 @@ enum answers_result {
     ANSWERS_RIGHT,
     ANSWERS_PRIVATE, /* a private zone has no name server that could be asked */
     ANSWERS_NOT_YET,
-    ANSWERS_UNVERIFIED, /* no answer came, or the answer belongs to no region */
+    /* No name server answered, or the answer matches the records of none of the service's
+     * regions. */
+    ANSWERS_UNVERIFIED,
     ANSWERS_ELSEWHERE,
 };
 
-/* Where the name servers send users. */
+/* The result of asking name servers to which region a service's DNS records send users. */
 struct dns_answers {
-    uint64_t asked_ms; /* CLOCK_BOOTTIME */
+    /* When the name servers were asked, by CLOCK_BOOTTIME. */
+    uint64_t asked_ms;
     enum answers_result result;
-    /* True if the node asked a name server from its own configuration. That server may be a caching
-     * resolver, so the answer may be out of date. */
+    /* True if the question went to a name server that is set in the node's own configuration. Such
+     * a server may be a caching resolver, so its answer may be out of date. */
     bool may_be_cached;
     char words[REASON_SIZE];
 };
@@ -57,12 +60,16 @@ struct set_check {
 };
 
 struct set_checks {
-    uint64_t read_ms; /* CLOCK_BOOTTIME; 0 if not read yet */
+    /* When the health checks were last read, by CLOCK_BOOTTIME. It is 0 before the first
+     * reading. */
+    uint64_t read_ms;
     struct set_check regions[REGION_MAX];
 };
 
 struct dns_facts {
-    const struct set_checks *checks; /* NULL if the service has only simple records */
+    /* Route 53's health checks of the service's weighted or failover records. It is NULL if the
+     * service has only simple records. */
+    const struct set_checks *checks;
     struct dns_answers answers;
 };
 

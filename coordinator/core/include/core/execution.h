@@ -22,8 +22,8 @@ enum execution_kind {
     EXECUTION_KIND_COUNT
 };
 
-/* Which regions are allowed as the region `to` of an execution. It depends on the execution's
- * kind. */
+/* Every execution names a region, `to`, such as the destination of a move. This enum says which
+ * regions a kind of execution may name. */
 enum execution_region {
     /* a region other than the active one; if the service is half-moved, also the active one */
     TO_OTHER,
@@ -32,7 +32,7 @@ enum execution_region {
     TO_STANDBY /* a region in which the service isn't active */
 };
 
-/* A row of executions.def. */
+/* Describes one kind of execution. Each row of executions.def becomes one of these structs. */
 struct execution_row {
     const char *word;
     enum execution_region region;
@@ -43,8 +43,9 @@ struct execution_row {
 extern const struct execution_row execution_kinds[EXECUTION_KIND_COUNT];
 
 enum execution_phase {
-    EXECUTION_NONE,    /* the service has never had an execution */
-    EXECUTION_DECIDED, /* accepted; nothing was sent or switched yet */
+    EXECUTION_NONE, /* the service has never had an execution */
+    /* The execution is committed, but hasn't sent a request or switched the active region yet. */
+    EXECUTION_DECIDED,
     EXECUTION_RUNNING, /* begun */
     /* No new step starts, and steps that have sent a request are being brought to an end. */
     EXECUTION_CANCELLING,
@@ -55,12 +56,15 @@ enum execution_phase {
 enum execution_result {
     RESULT_NONE,
     RESULT_DONE,
-    RESULT_LAPSED,    /* ended before anything was sent */
+    /* The execution ended before it had sent any request. */
+    RESULT_LAPSED,
     RESULT_CANCELLED, /* an operator or Noctua gave it up, and nothing of it remains in effect */
     /* A step was refused, or its outcome is unknown. The active region didn't change. */
     RESULT_STOPPED,
-    RESULT_HALF_MOVED, /* a part took effect; another move must complete or reverse it */
-    RESULT_RELEASED,   /* all steps are done, except those that were released */
+    /* Only a part of the move took effect. Another move must complete or reverse it. */
+    RESULT_HALF_MOVED,
+    /* Some steps were released (given up), and all other steps are done. */
+    RESULT_RELEASED,
     EXECUTION_RESULT_COUNT
 };
 
@@ -82,7 +86,9 @@ enum step_class {
      * replaced. Reading the target shows whether the step took effect. Once the fence is burnt,
      * none of the step's requests can take effect any more. */
     CLASS_FENCED = 4,
-    CLASS_REPEATABLE = 8, /* no protection, but a late or repeated request does no harm */
+    /* Nothing protects the target from a late or repeated request, but such a request does no
+     * harm. */
+    CLASS_REPEATABLE = 8,
     /* Nothing protects the target from a late request, so the request is sent only once. If a read
      * of the target doesn't show its effect, a person must look. */
     CLASS_ONCE = 16,
@@ -102,15 +108,17 @@ enum step_stage {
 /* What a step works on. */
 enum step_target {
     TARGET_NONE,
-    TARGET_DEBT, /* the target of an older step that became a debt */
+    TARGET_DEBT, /* the target of the debt that the step settles */
     TARGET_ZONE, /* a DNS zone, or the latch */
     /* the replica set */
     TARGET_SET,
-    TARGET_EACH,  /* a zone, the replica set or the latch, with a step for each of them */
+    /* Any target that has a fence: a zone, the replica set or the latch. A plan has one step of
+     * this kind for each such target. */
+    TARGET_EACH,
     TARGET_COPIES /* one of the service's capacities */
 };
 
-/* A row of steps.def, by the kind of step. */
+/* Describes one kind of step. Each row of steps.def becomes one of these structs. */
 struct step_row {
     const char *word;
     enum step_class class;
@@ -129,7 +137,9 @@ enum step_phase {
     /* An entry ATTEMPT is committed, so a request may reach the target at any later time. */
     STEP_ATTEMPTED,
     STEP_ACCEPTED, /* the target accepted the request, so later steps may start */
-    STEP_CLOSING,  /* no further attempt is made, and the fence is being burnt */
+    /* Noctua is giving the step up. It sends no further request, and burns the step's fence so that
+     * the requests already sent can't take effect. */
+    STEP_CLOSING,
     STEP_DONE,
     STEP_REFUSED,
     STEP_UNKNOWN,
@@ -137,10 +147,11 @@ enum step_phase {
     STEP_PHASE_COUNT
 };
 
-/* Why a step was refused, as a code beside the sentence in `detail`. The advice for people is
- * chosen by this code. */
+/* Why a step was refused. The step's `detail` gives the reason as a sentence, and this enum gives
+ * it as a code. Noctua uses the code to choose its advice for people. */
 enum step_cause {
-    STEP_CAUSE_UNRECORDED, /* no cause was recorded, as always below feature level 4 */
+    /* No cause was recorded. Below feature level 4, every step has this value. */
+    STEP_CAUSE_UNRECORDED,
     STEP_CAUSE_OTHER,
     STEP_CAUSE_NO_FENCE,
     STEP_CAUSE_WRONG_FENCE, /* the fence belongs to another service or group, or to a later epoch */
@@ -152,13 +163,19 @@ struct step {
     char name[NAME_SIZE];
     enum step_kind kind;
     uint64_t needs; /* bitmask of the earlier steps that this step waits for */
-    /* The number of the service's target that the step works on: the index of a zone,
-     * TARGET_NUMBER_OF_SET, TARGET_NUMBER_OF_CAPACITY plus the index of a capacity, or
-     * TARGET_NUMBER_OF_LATCH. NONE_INDEX if the step has no such target. */
+    /* Which of the service's targets the step works on. Despite the field's name, that need not be
+     * a zone:
+     *   - for a zone, this is the zone's index;
+     *   - for the replica set, TARGET_NUMBER_OF_SET;
+     *   - for a capacity, TARGET_NUMBER_OF_CAPACITY plus the capacity's index;
+     *   - for the latch, TARGET_NUMBER_OF_LATCH;
+     *   - NONE_INDEX if the step works on none of these. */
     uint32_t zone;
-    /* For a step `settle`: the index that its debt had when the plan was made. */
+    /* For a step `settle`: which debt the step settles, as an index into the service's debts at the
+     * time when the plan was made. */
     uint32_t debt;
-    /* For a step `settle`, the eid (effect id) of the step that left the debt. */
+    /* For a step `settle`: the id (eid) of the older step that was given up and became this
+     * debt. */
     char debt_eid[EID_SIZE];
     bool continue_on_failure;
     /* For a step `scale` or `lower`, how many replicas to ask for; fixed when the execution was
@@ -171,12 +188,17 @@ struct step {
     /* The target's fence as it was read for the INTENT entry. It is "" if the target had no fence,
      * which can happen for the steps `adopt` and `unmark`. */
     char fence_before[FENCE_SIZE];
-    uint32_t state_before, state_after; /* indexes into state->blobs, or NONE_INDEX */
-    /* The target's id for the change, from the last ACCEPTED entry. */
+    /* The target's state before this step, and the state that the step will give it. Each is an
+     * index into state->blobs, or NONE_INDEX if no state is stored. */
+    uint32_t state_before, state_after;
+    /* The id that the target gave to the change when it accepted the request. It comes from the
+     * step's last ACCEPTED entry. */
     char change_id[CHANGE_ID_SIZE];
     char detail[REASON_SIZE]; /* the last message from the target */
     uint64_t started_wall_ms, ended_wall_ms;
-    uint64_t start_index; /* log index at which the step started; 0 unless execution->has_stages */
+    /* The index of the log entry that started the step. It is recorded only in executions that have
+     * `has_stages` set, and is 0 otherwise. */
+    uint64_t start_index;
     enum step_cause cause;
 };
 
@@ -184,17 +206,21 @@ struct step {
 struct cited_report {
     uint32_t node;
     uint64_t boot, sequence;
-    /* True if the report is cited as a vote for "down". If false, the report is cited only to show
-     * how long the confirm window has been open (suspect_age_ms). */
+    /* True if the decision cites this report as evidence that the region is down. If false, the
+     * report only helps to prove that the confirm window has lasted long enough (see
+     * suspect_age_ms). */
     bool down;
-    uint64_t first_index, last_index; /* as in struct report_opinion */
+    /* These log indexes show how recent the node's failed probes are. They are copied from the
+     * node's report; see struct report_opinion. */
+    uint64_t first_index, last_index;
     bool knows_suspect;
-    /* Time since the node applied the entry SUSPECT, as the node itself measured it. */
+    /* How long ago the node applied the entry SUSPECT, which opened the confirm window. The node
+     * measured this with its own clock. */
     uint64_t suspect_age_ms;
 };
 
-/* How an automatic move came to replace another move. TURN is the log entry that undoes or
- * redirects a move, and DECIDE is the entry that decides a failover. */
+/* If an automatic move has replaced an unfinished move, this says in which way. A TURN entry undoes
+ * or redirects a move, and a DECIDE entry decides a failover. */
 enum execution_turn {
     TURN_NONE,
     TURN_UNDO,     /* a TURN entry sends the service back to the active region */
@@ -205,9 +231,9 @@ enum execution_turn {
     EXECUTION_TURN_COUNT
 };
 
-/* Says whether a move was cut short by Noctua or by another operation, and how. The value is
- * ENDING_NONE if the move ended through its own steps or by a person's command. This enum is needed
- * besides enum execution_result, which says only which of the move's changes remain in effect. */
+/* Says whether Noctua or another operation ended a move early, and how. The value is ENDING_NONE if
+ * the move ran until its steps had ended, or if a person's command ended it. In contrast, enum
+ * execution_result says only which of the move's changes remain in effect. */
 enum move_ending {
     ENDING_NONE,
     ENDING_GAVE_WAY, /* another operation replaced the move */
@@ -226,16 +252,22 @@ struct execution {
     uint64_t epoch;
     uint32_t from, to; /* regions */
     uint64_t decide_index, decide_term;
-    uint64_t suspect_index, tick_index; /* 0 if an operator started the execution */
-    uint64_t begun_index;               /* 0 if the execution has not begun */
+    /* The log indexes of the SUSPECT and TICK entries that an automatic decision cited. Both are 0
+     * if an operator started the execution. */
+    uint64_t suspect_index, tick_index;
+    /* The index of the log entry with which the execution began, or 0 if it hasn't begun. */
+    uint64_t begun_index;
     uint64_t start_ms, start_wall_ms, end_wall_ms;
     bool automatic;
-    /* The execution was cancelled, by an operator or by Noctua. It may still be ending. */
+    /* True once an operator or Noctua has cancelled the execution. The execution may still be open,
+     * until its steps have ended. */
     bool cancelled;
-    /* Noctua itself gave up the execution before its switch, and nothing remains in effect. */
+    /* True if Noctua itself gave up the execution before it switched the active region. None of the
+     * execution's changes remains in effect. */
     bool withdrawn;
     uint32_t skipped_gates;
-    char actor[ACTOR_SIZE]; /* "auto" or a person */
+    /* Who started the execution: a person's name, or "auto" for Noctua itself. */
+    char actor[ACTOR_SIZE];
     char reason[REASON_SIZE];
     struct gate_reading gates[GATE_COUNT];
     struct cited_report cited[NODE_MAX];
@@ -245,22 +277,26 @@ struct execution {
     struct step steps[STEP_MAX];
     uint32_t step_count;
     /* From feature level 4 on: */
-    /* True for a move that was opened at feature level 4 or later. The rules of core/move.h apply
-     * to it, and not those of old_moves.c. */
+    /* True for a move that was opened at feature level 4 or later. Such a move follows the rules in
+     * core/move.h. Older moves follow the rules in old_moves.c. */
     bool has_stages;
-    bool of_errors; /* decided because too many probes failed, while the origin was still alive */
+    /* True for a failover whose origin was still alive, but failed too many probes. */
+    bool of_errors;
     /* Another move replaced this move before it had finished. */
     bool gave_way;
-    /* Whether the move has already been counted towards the limit `max_moves`. A move that undoes
-     * or redirects another move may have been counted as part of that other move. */
+    /* True once this move has been counted towards the limit `max_moves`. A move that undoes or
+     * redirects another move may have this set from its start, so that the two moves count as
+     * one. */
     bool is_counted;
     enum execution_turn turn;
-    /* The region to which a person has allowed this move to be undone or redirected. */
+    /* A person may approve that Noctua undoes or redirects this move. This is the new destination
+     * that the person has approved. */
     uint32_t approved_to;
-    /* The person who approved `approved_to`, or "" if there is no such approval. */
+    /* The person who approved the new destination `approved_to`, or "" if nobody has approved
+     * one. */
     char approved_by[ACTOR_SIZE];
-    /* The latch can't send users to this destination, because the destination is neither home nor
-     * the latch's region. */
+    /* True if the service's latch can't send users to this move's destination. A latch can send
+     * users only to the home region, or to the region that the spec names for the latch. */
     bool is_beyond_latch;
 };
 
@@ -346,8 +382,8 @@ static inline bool execution_kind_marks(enum execution_kind kind) {
     return execution_kinds[kind].marks;
 }
 
-/* Whether an execution of this kind may name the region `to`, according to the column `region` of
- * executions.def. */
+/* Whether an execution of this kind may have `to` as its region. For example, a repair may name
+ * only the active region. The column `region` of executions.def has the rule for each kind. */
 bool execution_kind_may_name(enum execution_kind kind, uint32_t to, uint32_t active,
                              bool half_moved);
 
@@ -370,7 +406,7 @@ static inline bool step_is_ended(enum step_phase phase) {
     return phase >= STEP_DONE;
 }
 
-/* Whether the step tells the service's latch where to send users. */
+/* Whether the step writes the service's latch, in order to send users to the execution's region. */
 static inline bool step_is_latch(const struct step *step) {
     return step->zone == TARGET_NUMBER_OF_LATCH && step->kind == STEP_DNS;
 }
@@ -378,8 +414,9 @@ static inline bool step_is_latch(const struct step *step) {
 /* Returns the first step of this kind, or NULL if the plan has no such step. */
 const struct step *execution_find_step(const struct execution *execution, enum step_kind kind);
 
-/* Whether the later steps that wait for this step may start. That is so if this step is accepted,
- * done or released, or if it failed and has continue_on_failure. */
+/* Whether this step has got far enough for the steps that depend on it to start. That is so if its
+ * phase is ACCEPTED, DONE or RELEASED. It is also so if the step has failed, but has
+ * continue_on_failure set. */
 bool step_satisfies(const struct step *step);
 /* Whether all steps that `step` waits for allow it to start (see step_satisfies). */
 bool step_can_start(const struct execution *execution, uint32_t step);
@@ -403,40 +440,40 @@ bool execution_is_repairing(const struct execution *execution);
  * A write to the latch must not delay the next move, because the latch's region may be dead. */
 bool execution_is_moving(const struct execution *execution);
 
-/* Writes the eid (effect id) that identifies a step: "service/incarnation.epoch/index". The
- * incarnation is a number that rises when the group of nodes is created anew, and the index is the
- * step's position in its plan. */
+/* Writes the eid (effect id) that identifies a step: "service/incarnation.epoch/index". The index
+ * is the step's position in its plan. */
 void eid_format(char eid[EID_SIZE], const char *service, uint64_t incarnation, uint64_t epoch,
                 uint32_t step);
-/* These two functions write the text of a fence for the step with this eid (effect id). The first
- * writes the step's normal fence, "group/eid". The second writes "void(group/eid)", the fence that
- * is left when the step's fence is burnt so that its requests fail. */
+/* These two functions write the text of a fence for the step whose id is `eid`. fence_format writes
+ * the step's normal fence, "cluster/eid". fence_format_void writes "void(cluster/eid)". Noctua puts
+ * that text at the target when it burns the step's fence, so that the step's requests fail. */
 void fence_format(char fence[FENCE_SIZE], const char *cluster, const char *eid);
 void fence_format_void(char fence[FENCE_SIZE], const char *cluster, const char *eid);
 
 /* The parts of a parsed fence or eid. */
 struct fence {
-    bool burnt; /* the text was "void(...)", which a burn leaves behind */
+    /* True if the text had the form "void(...)", which marks a fence that was burnt. */
+    bool burnt;
     char service[NAME_SIZE];
     uint64_t incarnation, epoch;
     uint32_t step;
 };
 
-/* These two functions parse an eid (a step's effect id), and a normal or burnt fence of the group
- * `cluster`. If the text isn't something that eid_format, fence_format or fence_format_void could
- * have written, they return false and leave *ret unchanged. */
+/* eid_parse parses a step's id (eid). fence_parse parses a normal or burnt fence of the group named
+ * `cluster`. Both accept only text that eid_format, fence_format or fence_format_void could have
+ * written. For any other text, they return false and leave *ret unchanged. */
 bool eid_parse(const char *eid, struct fence *ret);
 bool fence_parse(const char *text, const char *cluster, struct fence *ret);
 /* These two functions tell whether a fence is older or newer than the given incarnation and epoch.
- * The incarnation, a number that rises when the group of nodes is created anew, is compared first,
- * and then the epoch. */
+ * They compare the incarnations first, and the epochs only if the incarnations are equal. */
 bool fence_is_before(const struct fence *fence, uint64_t incarnation, uint64_t epoch);
 bool fence_is_after(const struct fence *fence, uint64_t incarnation, uint64_t epoch);
-/* Whether a fence that was read in a replica set dates from before the set's last forced
- * reconfiguration. `forced_epoch` is the epoch of that reconfiguration, or 0 if there was none. The
- * members that it left out (the "old side") may still run as a separate replica set, and they then
- * show such a fence. Epochs keep rising even if the group of nodes is created anew, so it is enough
- * to compare the epochs. */
+/* Whether a fence that was read in a replica set is older than the set's last forced config.
+ * `forced_epoch` is the epoch of the move that forced that config, or 0 if no config was forced.
+ *
+ * The members that the forced config left out (the old side) may still run as a separate replica
+ * set. Such an old fence shows that the answer came from them. Incarnations need not be compared,
+ * because epochs keep rising even when the group is founded anew. */
 bool fence_is_of_old_side(const struct fence *fence, uint64_t forced_epoch);
 
 #endif

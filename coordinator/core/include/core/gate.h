@@ -9,8 +9,8 @@
 
 #include "core/limits.h"
 
-/* Logs and snapshots hold a gate by its number, so add rows only at the end, here and in enum Gate
- * of proto/noctua.proto. */
+/* Log entries and snapshots store a gate as its position in this table. So add rows only at the
+ * end, both here and in enum Gate of proto/noctua.proto. */
 /* The columns are: NAME for the constant GATE_NAME, the gate's name for people, whether the gate
  * also applies to an operator's move, the unit of its value (GATE_UNIT_...), and a text that
  * says when the gate passes. That text is shown by `noctuactl explain` and in
@@ -75,20 +75,20 @@ enum gate {
 };
 _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
-/* The gate target_ready fails with this value if a target holds a fence of a newer epoch than the
- * group knows. */
+/* The gate target_ready fails with this value if a zone, replica set or latch has a fence whose
+ * epoch is newer than any that the group knows. */
 #define GATE_TARGET_IS_NEWER UINT64_MAX
 
-/* The gate target_ready fails with this value if the spec has `switchover_needs_dns`, and DNS
- * couldn't send users to the switchover's destination. */
+/* The gate target_ready fails with this value if DNS couldn't send users to a switchover's
+ * destination. That is tested only if the spec sets `switchover_needs_dns`. */
 #define GATE_TARGET_LACKS_DNS (UINT64_MAX - 1)
 
 /* The gate target_healthy passes with this value if the destination is a cold standby (a region
  * scaled to zero replicas; see core/capacity.h). */
 #define GATE_TARGET_IS_COLD UINT64_MAX
 
-/* The gate target_healthy fails with this value if the destination is up, but was down too recently
- * (core/steady.h). */
+/* The gate target_healthy fails with this value if the destination is up again after an outage, but
+ * hasn't yet been up for the time `confirm` (core/steady.h). */
 #define GATE_TARGET_WAS_DOWN (UINT64_MAX - 1)
 
 /* The gate mongo_config fails with this value if the only members that answer are those that a
@@ -117,12 +117,13 @@ const char *gate_result_text(enum gate_result result);
 enum gate_unit gate_unit(enum gate gate);
 /* Whether the gate also applies to an operator's move, unless the operator skips it by name. */
 bool gate_is_manual(enum gate gate);
-/* All gates except mongo_member and mongo_majority may be skipped by name. Without those two, a
- * promotion would have no member to promote, or no majority that follows the member. */
+/* Whether an operator may skip this gate. That is so for all gates except mongo_member and
+ * mongo_majority. If one of those two fails, a promotion is impossible: there is no member to
+ * promote, or no majority to elect it. */
 bool gate_is_skippable(enum gate gate);
 /* Whether the gate is about the replica set. Such gates don't apply to a service without a set. */
 bool gate_is_of_set(enum gate gate);
-/* Returns GATE_COUNT if no gate has this word. */
+/* Returns the gate whose name is `text`, such as "mode", or GATE_COUNT if there is no such gate. */
 enum gate gate_from_word(const char *text);
 
 #endif

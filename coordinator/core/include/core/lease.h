@@ -1,10 +1,10 @@
-/* A lease is a region's time-limited right to write, for applications that must stop writing by
- * themselves when their region is no longer active ("Lease" in docs/internals/protocol.md;
- * tests/model/lease.pml).
+/* A lease is a region's time-limited right to write. It is for applications that must stop writing
+ * by themselves when their region is no longer active. See "Lease" in docs/internals/protocol.md,
+ * and tests/model/lease.pml.
  *
- * Committed state says which region may be granted the lease. How long an earlier grant may still
- * be held is known only to the leader that gave it (executor/leases.h). A node that asks for the
- * lease at time t0 holds the grant until t0 plus the lease's length. The node measures both times
+ * The committed state says which region may be granted the lease now. It doesn't say when earlier
+ * grants expire; only the leader that gave them knows that (executor/leases.h). If a node asks for
+ * the lease at time t0, its grant is valid until t0 plus the lease's length. The node measures this
  * with its own CLOCK_BOOTTIME. */
 #ifndef CORE_LEASE_H
 #define CORE_LEASE_H
@@ -25,7 +25,9 @@ struct lease_grant {
 #define LEASE_ANSWER_VERSION 1
 struct lease_answer {
     uint32_t version;
-    uint64_t boot, number; /* the asking node's boot number, and the number of its request */
+    /* These identify the request that is being answered. `boot` identifies one start of the asking
+     * node's daemon, and `number` is the number that this daemon gave to its request. */
+    uint64_t boot, number;
     struct lease_grant grants[SERVICE_MAX];
     uint32_t grant_count;
 };
@@ -34,9 +36,11 @@ struct lease_answer {
 uint32_t lease_region(const struct state *state, uint32_t service);
 
 /* Returns the epoch that the leader writes into grants of the service's lease. That is normally the
- * service's current epoch. The exception is an open move whose origin still gets the lease, because
- * the cut-over hasn't begun. The origin's grants then have the previous epoch, so that only the
- * destination ever gets a grant with the move's epoch. */
+ * service's current epoch.
+ *
+ * There is one exception. A move raises the epoch when it opens, but its origin may keep the lease
+ * until the cut-over begins. During that time, this function returns the previous epoch. So only
+ * the destination ever gets a grant with the move's epoch. */
 uint64_t lease_epoch(const struct service *service);
 
 /* Whether a move to `to` takes the service away from a region that may still hold the lease. Such a

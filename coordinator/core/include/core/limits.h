@@ -7,18 +7,23 @@
 #ifndef NOCTUA_SMALL_LIMITS
 #define SERVICE_MAX 64
 #define EVENT_MAX 4096
-#define MOVE_MAX 256     /* rows of history that are kept */
+#define MOVE_MAX 256     /* past moves that the history keeps */
 #define OVERRIDE_MAX 128 /* vetoes, pauses and maintenances in force at once */
 #define CLIENT_MAX 256   /* clients whose last command is remembered, to detect duplicates */
-#define RUN_MAX 128      /* runs of runbooks: the open ones, and the last that have ended */
-/* The most ended runs that are kept, out of RUN_MAX. Schedules also start no run while this many
- * open runs are at work. Below feature level 3, this is the limit for all runs together. */
+/* The most runs of runbooks that the state can store. That includes the open runs, and the most
+ * recent runs that have ended. */
+#define RUN_MAX 128
+/* This number limits three things:
+ *   - The state keeps at most this many runs that have ended.
+ *   - A schedule starts no run while this many runs are open and aren't waiting for a person.
+ *   - Below feature level 3, the state stores at most this many runs in all, instead of RUN_MAX. */
 #define RUN_KEPT_MAX 32
 #define OUTAGE_MAX 512 /* outages of all services, kept for `noctuactl report` */
-/* Rows for `noctuactl report`: one for each service and day with a backup or drill. */
+/* The most daily records (struct run_day) that are kept for `noctuactl report`. Each record counts
+ * the backups and drills of one service on one day. */
 #define RUN_DAY_MAX 2048
-/* Stored states of targets (struct blob); enough for the old and the new state of every target at
- * once. */
+/* A step stores the state of its target before and after its change, each in a struct blob. This is
+ * the most blobs that the state can hold. It is enough for two blobs for every target at once. */
 #define BLOB_MAX 768
 #else /* -Dsmall_limits=true: the simulator and the fuzzers fill these tables quickly */
 #define SERVICE_MAX 4
@@ -35,49 +40,58 @@
 
 #define NODE_MAX 9
 #define REGION_MAX 16
-/* A region can be voted down only if at least this many regions have nodes. With two regions, the
- * other region alone would never be a majority. */
+/* A region can be voted down only if at least this many regions have nodes. A region can't vote on
+ * itself. So with two regions only one vote would remain, and one of two is no majority. */
 #define VERDICT_REGIONS_MIN 3
 #define CHECK_MAX 32 /* per service */
-/* DNS zones per service. Each target of a service has a number. The zones are numbered from 0, and
- * the other targets follow, as defined below. */
+/* The most DNS zones per service. This limit also determines the target numbers, by which a step
+ * names its target. A service's zones have the numbers from 0, and its replica set, capacities and
+ * latch have the numbers defined below. */
 #define ZONE_MAX 4
 #define TARGET_NUMBER_OF_SET ZONE_MAX /* the target number of a service's replica set */
 #define TARGET_NUMBER_OF_CAPACITY                                                                  \
-    (TARGET_NUMBER_OF_SET + 1) /* the target number of its first capacity */
+    (TARGET_NUMBER_OF_SET + 1) /* the target number of a service's first capacity */
 #define TARGET_NUMBER_OF_LATCH                                                                     \
-    (TARGET_NUMBER_OF_CAPACITY + CAPACITY_MAX) /* the target number of its latch */
-#define RECORD_MAX 16                          /* per service, in all its zones */
+    (TARGET_NUMBER_OF_CAPACITY + CAPACITY_MAX) /* the target number of a service's latch */
+#define RECORD_MAX 16                          /* DNS records per service, over all its zones */
 #define RECEIVER_MAX 16                        /* receivers of messages */
-#define CAPACITY_MAX 16                        /* things that are scaled, per service */
+#define CAPACITY_MAX 16                        /* capacities per service */
 #define RUNBOOK_MAX 16                         /* per service */
-#define BACKUP_MAX 8                           /* watched backups per service */
-#define RUN_STEP_MAX 16                        /* per runbook */
-#define RUN_INPUT_MAX 8                        /* per runbook */
+/* The most backups per service whose age Noctua can watch. */
+#define BACKUP_MAX 8
+#define RUN_STEP_MAX 16 /* per runbook */
+#define RUN_INPUT_MAX 8 /* per runbook */
 /* DNS record sets per service and zone; they must fit in one Route 53 change batch. */
 #define ZONE_SET_MAX 32
 #define STATUS_RANGE_MAX 4
-#define STEP_MAX 64        /* per plan */
-#define DEBT_MAX 8         /* per service */
-#define REPAIR_MAX 3       /* automatic repairs of a service in an hour */
-#define RECENT_MOVE_MAX 16 /* moves that a service remembers for max_moves */
-/* Below feature level 2, only this many of the BLOB_MAX stored states of targets may be used. */
+#define STEP_MAX 64  /* per plan */
+#define DEBT_MAX 8   /* per service */
+#define REPAIR_MAX 3 /* automatic repairs of a service in an hour */
+/* How many recent moves each service remembers, in order to enforce the spec's limit
+ * `max_moves`. */
+#define RECENT_MOVE_MAX 16
+/* Below feature level 2, the state may store only this many states of targets (struct blob),
+ * instead of BLOB_MAX. */
 #define BLOB_LEVEL_1_MAX 64
 #define BLOB_SIZE 16384
 #define COPIES_MAX 100000 /* replicas, tasks or machines of one capacity */
-#define CHECK_RUN_MAX 20  /* the highest value of a check's `fall` and `rise` */
+/* The highest value of a check's `fall` and `rise`. These keys say how many probes in a row must
+ * fail or succeed before the check's result changes. */
+#define CHECK_RUN_MAX 20
 /* The most members of a replica set that a report or a decision lists. Voters are listed first. */
 #define MONGO_MEMBER_MAX 16
 
 #define NAME_SIZE 64 /* name of a node, region, service, check or step, including the NUL */
 #define ACTOR_SIZE 128
 #define REASON_SIZE 256
-#define RUN_INPUT_SIZE 128 /* the value of a runbook's input, and its pattern */
-#define RUN_TEXT_SIZE 1024 /* a step's text with the inputs filled in */
+/* The size for the value of a runbook's input, and for the pattern that the value must match. */
+#define RUN_INPUT_SIZE 128
+/* The size for the text of a runbook's step, after the values of the inputs have been filled in. */
+#define RUN_TEXT_SIZE 1024
 #define URL_SIZE 256
 #define HEADERS_SIZE 1024 /* all headers of a check together */
-#define QUERY_SIZE 1024   /* of a Prometheus check */
-#define THRESHOLD_SIZE 32 /* a number as text */
+#define QUERY_SIZE 1024   /* the query of a Prometheus check */
+#define THRESHOLD_SIZE 32 /* a check's threshold, a number that is stored as text */
 #define EXTERNAL_ID_SIZE 128
 #define DNS_NAME_SIZE 256
 #define RECORD_VALUE_SIZE 512
@@ -88,7 +102,9 @@
 #define CAPACITY_SETTINGS_SIZE 1024 /* a capacity's settings for its driver, as text */
 #define MONGO_URI_SIZE 1024
 #define MONGO_HOST_SIZE 128 /* "name:port" */
-#define MONGO_HORIZON_MAX 3 /* names that a member has besides its host (split horizons) */
+/* The most alternative host names that a member of a replica set can have. MongoDB calls these
+ * names "horizons". */
+#define MONGO_HORIZON_MAX 3
 #define MONGO_TROUBLE_SIZE 32
 /* Room for a member's BSON document from the replica set's config. The size is chosen so that
  * struct left_out has no padding. */
@@ -96,34 +112,38 @@
 #define SPEC_TEXT_MAX (256 * 1024)
 #define SPEC_REVISION_MAX 8 /* revisions that are kept, including the current one */
 
-/* An adoption chooses an epoch above those of the fences that it finds at the targets. It may raise
- * the service's epoch by at most this much. */
+/* An adoption chooses an epoch that is higher than the epoch of every fence that it finds at the
+ * targets. This is the most by which one adoption may raise the service's epoch. */
 #define ADOPT_EPOCHS_MAX UINT64_C(1000000)
 #define LEASE_MAX_MS 600000
 /* The highest time value. JSON numbers are exact up to 2^53, which as a date is the year 287396. */
 #define TIME_MAX_MS (UINT64_C(1) << 53)
-/* An automatic move must begin (commit its first INTENT) within this time after the TICK entry that
- * its decision cites. */
+/* The decision for an automatic move cites a TICK entry, which dates its evidence. The move must
+ * begin, that is, commit its first INTENT entry, within this time after that TICK. */
 #define BEGIN_WITHIN_MS 10000
-/* Below feature level 4, the leader decides a failover only if the last TICK entry, which the
- * decision cites, is at most this old. */
+/* A decision to fail over cites the last TICK entry. Below feature level 4, the leader makes that
+ * decision only if the TICK is at most this old. */
 #define TICK_IN_WINDOW_MS 7000
 
 /* The longest `interval` of a critical check, unless the service's mode is `observe`. There is a
  * limit because the interval determines how old the evidence for a move can be. */
 #define CRITICAL_INTERVAL_MAX_MS 30000 /* from feature level 4 on */
-/* The longest `interval` of a critical check below feature level 4. For the check of a replica set,
- * this limit applies at every level, and the check's timeout must be shorter than its interval.
- * That keeps the timeout short: if a member hangs, a move may have to wait for one such timeout
- * before it begins. */
+/* A stricter limit for a check's `interval`. Unless the service's mode is `observe`, it applies in
+ * two cases:
+ *   - Below feature level 4, it applies to every critical check.
+ *   - At every level, it applies to the check of a replica set.
+ * The timeout of a replica set's check must be shorter than its interval, so this limit keeps that
+ * timeout short too. That matters because a move may have to wait for one such timeout before it
+ * begins, if a member hangs. */
 #define QUICK_INTERVAL_MAX_MS 5000
 
-/* Limits for a check's `errors`. */
+/* Limits for a check's key `errors`, which says what share of the probes in a time window may
+ * fail. */
 #define ERRORS_WINDOW_MAX_MS 600000
 #define ERRORS_PROBES_MIN 10 /* the time window of `errors` must span at least this many probes */
-/* A check's `errors` limit is never reached with fewer failed probes than this. The longest series
- * of consecutive failures is counted as at most ERRORS_FAILURES_MIN - 1 failures. So a single
- * outage, however long, can't reach the limit by itself. */
+/* At least this many probes must fail before a check reaches its `errors` limit. When failures are
+ * counted, the longest series of consecutive failures counts as at most ERRORS_FAILURES_MIN - 1. So
+ * a single outage, however long, can't reach the limit by itself. */
 #define ERRORS_FAILURES_MIN 4
 
 #define NONE_INDEX 0xffffffffu /* an index that refers to no region, service, node or blob */

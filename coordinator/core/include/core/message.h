@@ -1,11 +1,11 @@
-/* Decides which message about a move or a run is due for a receiver: `initial` when it has begun,
- * `progress` while it is open, and a last message about how it ended. The receivers and the wording
- * come from the committed text of the spec (yaml/notify.h), and not from struct spec, since no
- * decision depends on them.
+/* Decides which message about a move or a run is due for a receiver: `initial` when the move or run
+ * has begun, `progress` while it is open, and a last message about how it ended. The receivers and
+ * the wording aren't in struct spec, because no decision depends on them. They are read from the
+ * spec's committed text (yaml/notify.h).
  *
- * The leader sends each message, and commits the log entry TOLD once the receiver has it. A new
- * leader therefore knows what is left to send. It repeats at most one message: the one whose TOLD
- * wasn't committed. */
+ * The leader sends each message, and commits the log entry TOLD once the receiver has got it. A new
+ * leader therefore knows what is left to send. If the old leader sent a message but didn't commit
+ * its TOLD, the new leader sends that one message again. */
 #ifndef CORE_MESSAGE_H
 #define CORE_MESSAGE_H
 
@@ -28,16 +28,18 @@ enum message_kind {
 #define MESSAGE_FIRST 1
 #define MESSAGE_LAST 1000000 /* the number of the final message, however many came before */
 
-/* Whether the service's `execution` is a failover or switchover that has begun, so that receivers
- * should hear of it. */
+/* Whether receivers should get messages about the service's open or last execution. That is so for
+ * a failover that has begun, and for a switchover that has done more than scale up its
+ * destination. */
 bool message_has_move(const struct state *state, uint32_t service);
 
 /* Returns the number of the last message that the receiver got about the service's move, or
  * MESSAGE_NONE. */
 uint32_t message_told(const struct state *state, uint32_t service, const char *receiver);
 
-/* The times that decide when a message is due. They use the leader's wall clock and not committed
- * time, because the leader advances committed time only when some rule is waiting for it. */
+/* The times that decide when a message is due. They are compared with the leader's wall clock. The
+ * committed time would not do, because the leader advances it only while some rule is waiting for
+ * it. */
 struct message_times {
     uint64_t wall_ms;  /* now */
     uint64_t every_ms; /* time between two `progress` messages; with 0, none is sent */
@@ -53,21 +55,24 @@ uint32_t message_due(const struct state *state, uint32_t service, const char *re
 
 enum message_kind message_kind_of(const struct state *state, uint32_t service, uint32_t number);
 
-/* Returns the run whose step began the service's move, or NULL if no run did. */
+/* A step of a runbook can move the service. Returns the run that began the service's open or last
+ * move in this way, or NULL if no run began that move. */
 const struct run *message_run_of_move(const struct state *state, uint32_t service);
 
 /* --- runs --- */
 
-/* Returns the kind of message that a runbook's step `notify` names: `initial`, `progress` or
- * `resolution`. Returns MESSAGE_KIND_COUNT for a step `notify` that has its own text, and for all
- * other steps. */
+/* A runbook's step `notify` either has its own text, or names a standard message: `initial`,
+ * `progress` or `resolution`. Returns the kind of that standard message. Returns MESSAGE_KIND_COUNT
+ * if the step has its own text, or isn't a step `notify`. */
 enum message_kind message_kind_of_step(const struct spec_run_step *step);
 
 /* An incident is the part of a run about which receivers get messages. It lasts from a step
  * `notify: initial` to a step `notify: resolution`, or to the end of the run. Its messages are
  * numbered like those of a move. */
 struct run_incident {
-    uint64_t id; /* number of the step that began it, from 1; 0 if there is no incident */
+    /* Identifies the incident by the position in the run of the step that began it, counted from 1.
+     * It is 0 if the run has had no incident. */
+    uint64_t id;
     uint64_t start_wall_ms;
     bool is_resolved;
 };

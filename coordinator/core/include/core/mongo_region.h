@@ -11,16 +11,17 @@
 struct mongo_region {
     char name[NAME_SIZE];
     /* The region's name as MongoDB Atlas writes it in its own tags, such as US_EAST_1 for
-     * us-east-1. It is "" if that spelling would be ambiguous, because it is also the name or the
-     * Atlas spelling of another region of the spec. */
+     * us-east-1. It is "" if a tag with that spelling could also mean another region of the
+     * spec. */
     char atlas[NAME_SIZE];
 };
 
-/* Returns the spellings of the region names[place]. `names` must list all regions of the spec. */
+/* Returns the names by which a member's tag may refer to the region names[place]: the region's own
+ * name, and MongoDB Atlas's spelling of it. `names` must list all regions of the spec. */
 struct mongo_region mongo_region_at(const char *const *names, uint32_t count, uint32_t place);
 
-/* Whether the tag names this region. A tag names at most one region of a spec, and NULL and "" name
- * no region. */
+/* Whether a member's tag names this region. No tag can match two regions of the same spec. A tag
+ * that is NULL or "" matches no region. */
 bool mongo_region_has_tag(const struct mongo_region *region, const char *tag);
 
 #endif

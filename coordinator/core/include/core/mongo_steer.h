@@ -1,6 +1,7 @@
-/* Detects two things that would compete with a service's moves over where its replica set's primary
- * is. One is another service that uses the same set. The other is member priorities that somebody
- * else wrote into the set's config. */
+/* A service's moves decide in which region its replica set has its primary. The functions here
+ * detect two things that could interfere with that:
+ *   - another service that uses the same replica set;
+ *   - member priorities that somebody else wrote into the set's config. */
 #ifndef CORE_MONGO_STEER_H
 #define CORE_MONGO_STEER_H
 
@@ -10,9 +11,9 @@
  * (rosters). Returns false if either list isn't known. */
 bool mongo_is_shared(const struct state *state, uint32_t service, uint32_t other);
 
-/* Returns the other service of the spec that wrote `fence` and still needs it. `fence` is what was
- * read in this service's replica set. Returns NONE_INDEX if no other service needs the fence, and
- * `adopt` may then replace it. */
+/* `fence` is the fence that was read in this service's replica set. If another service of the spec
+ * wrote that fence and still needs it, returns the index of that other service. Otherwise returns
+ * NONE_INDEX, which means that `adopt` may replace the fence. */
 uint32_t mongo_fence_keeper(const struct state *state, uint32_t service, const char *fence);
 
 /* Returns the index of an electable member outside `region` that has a higher priority than every
