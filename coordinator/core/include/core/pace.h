@@ -6,16 +6,16 @@
 
 #include "core/state.h"
 
-/* The time between the starts of two probes varies at random by up to interval /
- * PACE_JITTER_DIVISOR in either direction. */
+/* The time between the starts of two probes varies at random. The check's interval, divided by this
+ * number, is the largest deviation in either direction. */
 #define PACE_JITTER_DIVISOR 10
 
 /* Returns the longest time from the start of a probe until the next `count` probes have ended. */
 uint64_t pace_results_ms(uint32_t interval_ms, uint32_t timeout_ms, uint32_t count);
 
-/* Returns how long a confirm window can stay open at most before the failover is decided, assuming
- * that the active region is dead. That is `confirm`, or the time that a check needs for `fall` more
- * probes if that is longer. */
+/* Returns the longest time for which a confirm window stays open before the failover is decided, if
+ * the active region is dead. Normally that is `confirm`. It is longer if the slowest check needs
+ * more time to fail again as often in a row as its setting `fall` requires. */
 uint64_t pace_window_ms(const struct state *state, uint32_t service);
 
 /* Returns the longest time from the death of the active region to the decision to fail over. See

@@ -16,11 +16,13 @@
 #include "core/state.h"
 
 #define REPORT_INTERVAL_MS 1000
-#define REPORT_EXPIRE_MS 5000 /* the leader proposes EXPIRE for a node that is silent this long */
+/* If a node sends no report for this long, the leader proposes an EXPIRE entry, which makes that
+ * node's opinions unknown. */
+#define REPORT_EXPIRE_MS 5000
 #define CLOCK_SPREAD_MAX_MS 5000
 
-/* Why a node ignores a source (a check that asks Prometheus or CloudWatch) when it forms its
- * opinion. Nodes send these values to the leader as numbers. */
+/* Why a node gets no usable answer from a check that asks Prometheus or CloudWatch. The node then
+ * forms its opinion without that check. Nodes send these values to the leader as numbers. */
 enum source_silence {
     SILENCE_NONE,
     SILENCE_NO_DATA,
@@ -53,24 +55,29 @@ struct report_checks {
 
 struct report_opinion {
     enum opinion_value value;
-    /* These two log indexes show how recent the evidence for the opinion "down" is. The evidence is
-     * a series of failed probes, as many as the check's `fall`. first_index is the index that the
-     * node had applied when the first of these probes started. last_index is the same for the last
-     * probe.
+    /* These two log indexes tell the leader how recent the evidence for the opinion "down" is. The
+     * evidence is a series of failed probes, whose length is the check's setting `fall`. When a
+     * probe starts, the node notes the last log index that it has applied. `first_index` was noted
+     * for the first probe of the series, and `last_index` for the last.
      *
-     * From feature level 4 on, the last failure stays valid evidence until the next result is
-     * overdue. Until then, last_index is the node's current applied index (probe/opinions.c). */
+     * From feature level 4 on, the last failed probe is treated as current until the next probe's
+     * result is overdue. During that time, `last_index` is the node's newest applied index
+     * (probe/opinions.c). */
     uint64_t first_index, last_index;
     uint32_t failing_ms; /* how long the check `worst_check` has been failing */
     char worst_check[NAME_SIZE];
-    char worst_code[24]; /* why that check failed, as a short word from probe_result_text */
+    /* Why the check `worst_check` failed, as a short word from probe_result_text. */
+    char worst_code[24];
     /* From feature level 3 on: */
     enum opinion_errors errors;
-    bool is_better; /* far fewer probes fail here than in the active region (core/errors.h) */
-    /* The index of the check at which errors_percent was measured, or CHECK_MAX for the replica
-     * set's check. */
+    /* True if far fewer probes fail in this opinion's region than in the active region
+     * (core/errors.h). */
+    bool is_better;
+    /* The index of the critical check with the highest share of failed probes. CHECK_MAX means the
+     * replica set's check. */
     uint32_t errors_check;
-    uint32_t errors_percent;     /* the highest share of failures among the critical checks */
+    /* The percentage of failed probes of the check `errors_check`. */
+    uint32_t errors_percent;
     uint32_t errors_day_percent; /* the highest errors_percent of the last 24 hours */
     struct report_checks checks;
 };
@@ -84,9 +91,9 @@ struct report_window {      /* A service's open confirm window, as this node kno
 struct report_program {
     uint64_t run;
     uint32_t step, retry;
-    /* The phase is STARTED while the program runs, and then DONE, FAILED or UNKNOWN. From feature
-     * level 3 on it may also be WAITING. That means that the program never began, and won't begin
-     * unless a new log entry starts it. */
+    /* The phase is RUN_STEP_STARTED while the program runs, and afterwards DONE, FAILED or UNKNOWN.
+     * From feature level 3 on, the node may also report RUN_STEP_WAITING. It then promises that the
+     * program never began, and that only a new log entry can start it. */
     enum run_step_phase phase;
     char detail[REASON_SIZE];
 };
@@ -101,8 +108,8 @@ struct report {
      * services and regions refer to that revision. */
     uint64_t applied_index, spec_index;
     uint64_t wall_ms;
-    /* `digest` is a hash of the node's state just after it applied the entry with this log index.
-     * The index is 0 if there is no digest yet. */
+    /* The field `digest` is a hash of the node's state just after the node applied the log entry
+     * `digest_index`. If there is no hash yet, `digest_index` is 0. */
     uint64_t digest_index;
     uint8_t digest[32];
     uint32_t feature_level; /* the highest level that the node supports */
@@ -112,8 +119,9 @@ struct report {
     uint32_t control_reachable, control_total;
     uint32_t certificate_days;
     char unread_secret[32]; /* the configuration key whose secret the node can't read, or "" */
-    /* The number of the node's request for leases, or 0 if it asks for none. The numbers rise for
-     * as long as the daemon runs. */
+    /* A node asks the leader for leases through its reports. This number identifies the request,
+     * and is 0 if the report contains none. Each new request has a higher number, until the daemon
+     * restarts. */
     uint64_t lease_ask;
     uint64_t lease_services;     /* bitmask of the services whose leases the node asks for */
     uint64_t unwritable_latches; /* bitmask of the services whose latch the node couldn't write */
@@ -122,28 +130,32 @@ struct report {
     /* For each runbook, a bitmask of the steps whose programs this node can't start. The index is
      * service * RUNBOOK_MAX + runbook. From feature level 3 on. */
     uint32_t lacking_programs[SERVICE_MAX * RUNBOOK_MAX];
-    bool disk_is_full; /* from feature level 3 on: no room for another segment of the log */
-    /* Whether the report says what the node can reach (core/reach.h), as it does from feature level
-     * 3 on. If false, the next five fields are empty. */
+    /* True if the node's disk has no room for another segment of the Raft log. From feature level 3
+     * on. */
+    bool disk_is_full;
+    /* True if the report says which nodes and outside systems the node can reach (core/reach.h).
+     * Reports do so from feature level 3 on. If it is false, the next five fields are empty. */
     bool tells_reach;
     bool pages; /* the node's configuration names a receiver for alarms */
-    struct lost_link lost_links[NODE_MAX]; /* to nodes of the group */
+    /* The other nodes of the group to which this node has no connection. */
+    struct lost_link lost_links[NODE_MAX];
     uint32_t lost_link_count;
     struct reach_entry routes[REPORT_REACH_MAX];
     uint32_t route_count;
-    /* A bitmask of the regions whose death would make this node abstain (vote "unknown"). A node
-     * abstains when it reaches too few of its control hosts. So a region's bit is set if too many
-     * of those hosts are in that region. From feature level 3 on. */
+    /* A bitmask of the regions in which this node has so many control hosts that it depends on
+     * them. If such a region died, the node would reach too few control hosts. It would then
+     * distrust its own network, and abstain (vote "unknown"). From feature level 3 on. */
     uint32_t abstains_without;
     uint32_t service_count, region_count; /* how much of the following arrays is used */
     struct report_window windows[SERVICE_MAX];
     struct report_opinion opinions[SERVICE_MAX][REGION_MAX];
-    struct mongo_facts mongo[SERVICE_MAX]; /* of services that have a replica set */
+    /* What the node has read from each service's replica set, if the service has one. */
+    struct mongo_facts mongo[SERVICE_MAX];
 };
 
-/* Copies a report. A report is large and mostly empty, so the per-service arrays are copied only up
- * to the larger service_count of the two reports. In both reports, those arrays must be zero beyond
- * the report's service_count. That also holds for *to after the call. */
+/* Copies a report. A report is large and mostly empty, so its per-service arrays are copied only up
+ * to the larger `service_count` of the two reports. Each report's arrays must therefore be zero
+ * beyond its own `service_count`. The copy meets that condition too. */
 void report_copy(struct report *to, const struct report *from);
 /* Sets a report to zero. Its per-service arrays are cleared only up to service_count, so they must
  * already be zero beyond that. */
@@ -158,19 +170,21 @@ struct policy_input {
     /* Each node's newest report, indexed like state->nodes. NULL if the node has sent no report in
      * this Raft term. */
     const struct report *reports[NODE_MAX];
-    uint64_t received_ms[NODE_MAX]; /* now_ms when the report came in */
+    /* For each node, the value of `now_ms` when its newest report arrived. */
+    uint64_t received_ms[NODE_MAX];
     /* The value of now_ms when this leader applied the first entry of its Raft term (the
      * barrier). */
     uint64_t term_start_ms;
     uint64_t tick_proposed_ms; /* now_ms when the last applied TICK was proposed, or 0 */
-    uint64_t tick_index;       /* the log index of that TICK */
+    /* The log index of the TICK entry that `tick_proposed_ms` refers to. */
+    uint64_t tick_index;
     /* For each service, the newest epoch that this leader has read in a fence at the service's
      * targets, or 0 if it has read no fence. */
     uint64_t fence_epochs[SERVICE_MAX];
-    /* For each service and region, a bitmask of the DNS zones whose records wrongly point to that
-     * region instead of the active region. A zone's bit is set only if all its wrong records point
-     * to that one region. The masks use only what this leader has read since the service's last
-     * operation. */
+    /* stray_zones[s][r] is a bitmask of the DNS zones in which records of service s wrongly point
+     * to region r, instead of the active region. A zone's bit is set only if all its wrong records
+     * point to r. Only zones that this leader has read since the service's last operation are
+     * included. */
     uint8_t stray_zones[SERVICE_MAX][REGION_MAX];
     /* A bitmask of the nodes that the gates treat as silent, as if their committed opinions had
      * expired. It is 0, except when the module `explain` works out in advance what would happen
@@ -206,43 +220,50 @@ struct vote_tally votes_tally(const struct state *state, uint32_t region, uint32
 
 /* The votes on the health of one service in one region. */
 struct votes {
-    uint32_t regions;                     /* regions that have configured nodes */
-    uint32_t need;                        /* how many regions make a majority */
-    uint32_t up, degraded, down, unknown; /* the votes of the other regions */
-    enum opinion_value own;               /* the region's own vote; UNKNOWN if it has no node */
+    uint32_t regions; /* regions that have configured nodes */
+    uint32_t need;    /* how many regions make a majority */
+    /* How many regions cast each kind of vote, not counting the region that is being judged. */
+    uint32_t up, degraded, down, unknown;
+    /* The vote of the judged region on itself. It is OPINION_UNKNOWN if that region has no node. */
+    enum opinion_value own;
 };
 
 void votes_count(const struct state *state, uint32_t service, uint32_t region, struct votes *ret);
 /* Like votes_count, but as if the opinions of the nodes in the bitmask had expired. */
 void votes_count_without(const struct state *state, uint32_t service, uint32_t region,
                          uint32_t absent_nodes, struct votes *ret);
-/* Returns DOWN if enough regions vote "down" to open a suspicion. Returns UP or DEGRADED if a
- * majority says so, including the region's own vote. Otherwise returns UNKNOWN. */
+/* Returns DOWN if enough other regions vote "down" to open a suspicion. Returns UP if a majority of
+ * the regions votes "up", and otherwise DEGRADED if a majority votes "up" or "degraded". For these
+ * two results, the judged region's own vote is counted too. In all other cases, returns UNKNOWN. */
 enum opinion_value votes_verdict(const struct votes *votes);
 /* Whether the verdict on (service, region) is up or degraded. */
 bool votes_say_alive(const struct state *state, uint32_t service, uint32_t region);
 
-/* Returns the destination for an automatic move, or NONE_INDEX. For each region that is tried,
- * why_not[] gets the first gate that fails, or GATE_COUNT. A region that a person has approved is
- * tried first, and the others in the spec's order. A doubtful region, such as one that has errors
- * or is in the risk group of the failed region, is chosen only if there is no other. */
+/* Returns the destination for an automatic move, or NONE_INDEX. A region that a person has approved
+ * is tried first, and then the others in the spec's order. For each region r that is tried,
+ * why_not[r] is set to the first gate that fails, or to GATE_COUNT if none fails.
+ *
+ * Some regions are chosen only if no other region passes the gates. Examples are a region in which
+ * many probes fail, and one with the same `risk_group` as the failed region. */
 uint32_t policy_choose_destination(const struct state *state, const struct policy_input *input,
                                    uint32_t service, enum gate why_not[REGION_MAX]);
 
 /* Evaluates all gates for a move of the service to the region `to`, which is NONE_INDEX if no
  * destination was found. Returns a bitmask of the gates that fail.
  *
- * `automatic` is false for an operator's move. A failing gate that is in `skip` reads GATE_SKIPPED.
- * `view` holds the merged facts about the service's replica set, including any members that a
- * person has declared dead. If it is NULL, the result of policy_merge_set_view is used. */
+ * `automatic` is false for an operator's move. `skip` is a bitmask of gates to skip: if one of them
+ * fails, its result is GATE_SKIPPED. `view` describes the service's replica set, including which
+ * members a person has declared dead. If `view` is NULL, policy_merge_set_view supplies it. */
 uint32_t policy_read_gates(const struct state *state, const struct policy_input *input,
                            uint32_t service, uint32_t to, bool automatic, uint32_t skip,
                            const struct mongo_view *view, struct gate_reading gates[GATE_COUNT]);
 
-/* Decides about a turn (an undo or redirection of the open move; see core/move.h). Sets *ret_to to
- * the move's new destination, or to NONE_INDEX if no turn is due. Returns the first gate that
- * forbids the turn, like move_turn_gate, but also tests the gates of the replica set. If all gates
- * pass, `gates` has their results. */
+/* Decides whether to undo or redirect the open move (a turn; see core/move.h). Sets *ret_to to the
+ * move's new destination, or to NONE_INDEX if no turn is due.
+ *
+ * Returns the first gate that forbids the turn, or GATE_COUNT if none does. It tests the same gates
+ * as move_turn_gate, and also those of the replica set. If all gates pass, their results are in the
+ * array `gates`. */
 enum gate policy_choose_turn(const struct state *state, const struct policy_input *input,
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]);
@@ -289,13 +310,13 @@ bool mongo_is_old_side(const struct service *service, const struct mongo_view *v
 const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
                                   const struct mongo_view *view);
 
-/* Makes the plan for an execution that takes the service to the region `to`, from the spec and the
- * service's debts. Debts aren't settled if `skipped_gates` has the gate `debts`. The steps at the
- * replica set are chosen from `view`, the merged facts about the set, which may be NULL for a
- * service without a set.
+/* Makes the plan for an execution that takes the service to the region `to`. The plan follows from
+ * the spec and the service's debts. It doesn't settle the debts if the bitmask `skipped_gates`
+ * contains the gate `debts`. `view` describes the replica set, and determines the steps that change
+ * the set. It may be NULL for a service without a replica set.
  *
- * Returns CORE_GATE if no plan could promote a member in that region, or if the readmission or the
- * preparation of the latch isn't possible now. */
+ * Returns CORE_GATE if no member in the region `to` can be promoted. It also does so if the
+ * execution is to readmit a member or to prepare the latch, and that isn't possible now. */
 enum core_error policy_plan(const struct state *state, uint32_t service, enum execution_kind kind,
                             uint32_t to, uint32_t skipped_gates, const struct mongo_view *view,
                             struct plan *ret);

@@ -8,8 +8,9 @@
 #include "base/error.h"
 #include "core/command.h"
 
-/* Tells how a proposal ended. With ERROR_OK the command was applied at `index`, and `answer` is the
- * result. After ERROR_UNKNOWN it may still be applied later; after any other error it won't be. */
+/* Reports how a proposal ended. If `error` is ERROR_OK, the command was applied at the log index
+ * `index`, and `answer` is its result. If `error` is ERROR_UNKNOWN, the command may still be
+ * applied later. After any other error, it will never be applied. */
 typedef void (*propose_cb)(void *context, enum error_code error, enum core_error answer,
                            uint64_t index);
 

@@ -12,8 +12,8 @@
 
 struct lost_link {
     uint64_t node_id;
-    /* How long the link has been lost, as the reporting node measured it; at most that node's
-     * uptime. */
+    /* How long the reporting node has had no connection to the node `node_id`. It is at most the
+     * reporting node's uptime. */
     uint64_t for_ms;
 };
 
@@ -37,24 +37,28 @@ static inline bool reach_kind_is_of_target(enum reach_kind kind) {
 #define REACH_ID_OTHERS 0
 #define REACH_NAME_SIZE 128
 
-/* Whether a node can reach one outside system, such as a zone with its IAM role, a bucket, a
- * namespace of a Kubernetes cluster, or a receiver. Services that use the same address and
- * credentials share one test.
+/* The result of one node's test of whether it can reach one outside system. Examples are a DNS zone
+ * with its IAM role, a bucket, a namespace of a Kubernetes cluster, and a receiver. Services that
+ * use the same address and credentials share one test.
  *
- * A report lists the systems that its node fails to reach. If the leader fails to reach a system,
- * the report also lists that system when this node can reach it. */
+ * Normally a node reports only the systems that it fails to reach. It reports a success only for a
+ * system that the leader fails to reach. */
 struct reach_entry {
-    uint64_t id; /* the same on every node */
+    /* Identifies the outside system. All nodes use the same id for the same system. */
+    uint64_t id;
     enum reach_kind kind;
     uint64_t services; /* bitmask of the services that use the system */
-    uint32_t region;   /* for a capacity, the index of its region; else NONE_INDEX */
+    /* If the system is a capacity, the index of its region. Otherwise NONE_INDEX. */
+    uint32_t region;
     bool works;
-    /* Time since the current series of failures began; if `works`, time since the successful
-     * answer. */
+    /* If `works` is false, how long the tests have been failing. If `works` is true, how long ago
+     * the system answered. */
     uint64_t since_ms;
-    uint64_t last_ms;           /* age of the last failure; 0 if `works` */
+    /* How long ago the last test failed. It is 0 if `works` is true. */
+    uint64_t last_ms;
     char name[REACH_NAME_SIZE]; /* "zone Z0123456789" */
-    char cause[REASON_SIZE];    /* of the last failure */
+    /* Why the last test failed. */
+    char cause[REASON_SIZE];
 };
 
 #endif

@@ -8,9 +8,9 @@
 
 #define REPAIR_WINDOW_MS UINT64_C(3600000) /* at most REPAIR_MAX repairs begin in this time */
 
-/* Returns CORE_OK if a repair of records that point to `region` may begin now. Otherwise sets
- * *ret_why to a sentence for people. CORE_LIMIT means that the only obstacle is the limit of
- * REPAIR_MAX repairs in an hour. */
+/* Returns CORE_OK if an automatic repair may begin now. `region` is the region to which the DNS
+ * records wrongly point. Otherwise returns an error, and sets *ret_why to a sentence for people.
+ * The error is CORE_LIMIT if the only obstacle is the limit of REPAIR_MAX repairs in an hour. */
 enum core_error repair_refusal(const struct state *state, uint32_t service, uint32_t region,
                                const char **ret_why);
 

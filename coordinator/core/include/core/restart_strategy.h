@@ -1,12 +1,13 @@
-/* Decides whether a runbook's step `restart` is refused, because it would miss some replicas or
- * stop all of them at once. The driver uses this rule to refuse the step, and the warnings that
- * people see beforehand use the same rule. */
+/* Decides whether to refuse a runbook's step `restart`. The step is refused if it would leave some
+ * replicas running without a restart, or would stop all replicas at once. The driver applies this
+ * rule when it takes the step. The warnings that people see beforehand come from the same rule. */
 #ifndef CORE_RESTART_STRATEGY_H
 #define CORE_RESTART_STRATEGY_H
 
 #include "core/spec.h"
 
-/* How a platform replaces replicas in a restart. All zero means that nothing forbids a restart. */
+/* Describes how a platform such as Kubernetes replaces a service's replicas in a restart. If all
+ * fields are zero, nothing forbids a restart. */
 struct restart_strategy {
     const char *obstacle; /* static text that says why some replicas wouldn't restart, or NULL */
     /* The platform restarts up to this many replicas at the same time. If there are no more

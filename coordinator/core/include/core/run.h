@@ -38,29 +38,34 @@ enum run_phase {
 enum run_choice { CHOICE_APPROVE, CHOICE_RETRY, CHOICE_SKIP, CHOICE_ABORT, RUN_CHOICE_COUNT };
 
 #define RUN_ANSWER_WITHIN_MS (UINT64_C(24) * 3600 * 1000)
-/* If a run's step has been ready for this long and hasn't started, it is too late to start the
- * step, because people no longer expect it. Such a delay happens when the group was down, or was
- * restored from old copies of its disks. */
+/* A run's step may no longer start once it has been ready to start for this long, because people no
+ * longer expect it. Such a delay happens when the group was down, or was restored from old copies
+ * of its disks. */
 #define RUN_START_WITHIN_MS (UINT64_C(3600) * 1000)
-/* After a program's timeout, its node has this long to report that the program has ended. */
+/* When a step's program has exceeded its timeout, the node that runs the program has this much more
+ * time to report that it has ended. */
 #define RUN_SILENT_MS 60000
 
 struct run_step {
     struct spec_run_step what;
     enum run_step_phase phase;
     char region[NAME_SIZE]; /* the service's active region when the step started */
-    /* For a step that runs a program: the node, and the boot number of its daemon. Only that daemon
-     * process may start the program. */
+    /* For a step that runs a program, these identify the node that runs it, and one start of that
+     * node's daemon. Only that daemon process may start the program. */
     uint64_t node_id, boot;
     /* How often the step was retried. The program of each retry is tracked separately. */
     uint32_t retries;
-    uint64_t epoch; /* FAILOVER, SWITCHOVER: the epoch of the step's move */
+    /* For a step `failover` or `switchover`, the epoch of the move that the step has started. */
+    uint64_t epoch;
     uint64_t started_wall_ms, ended_wall_ms;
-    char detail[REASON_SIZE]; /* who approved it, or why it failed */
+    /* Who approved the step, or why the step failed. */
+    char detail[REASON_SIZE];
     /* The next two fields are for a step that runs a program, from feature level 3 on. */
-    /* Log index of the entry that set node_id and boot; 0 below feature level 3. */
+    /* The log index of the entry that chose the node to run the program, by setting `node_id` and
+     * `boot`. It is 0 below feature level 3. */
     uint64_t start_index;
-    /* The node has reported that the program began, so it is never started again. */
+    /* True once the chosen node has reported that the program began. The program is then never
+     * started again. */
     bool has_begun;
 };
 
@@ -69,12 +74,14 @@ struct run_input {
     char value[RUN_INPUT_SIZE];
 };
 
-/* The last message that one receiver has got about a move, or about an incident of a run
- * (core/message.h). A service has these records for its move, and a run has them for its
- * incident. */
+/* Records the last message that one receiver has got about a move or a run, so that a new leader
+ * knows what is left to send (core/message.h). A service has one such record per receiver for its
+ * move. A run has one per receiver for its incident, which is the part of the run that receivers
+ * are told about. */
 struct told {
     char receiver[NAME_SIZE];
-    /* The move's epoch. In a run's record, the id of the incident (struct run_incident) instead. */
+    /* Identifies what the message was about. For a move, this is its epoch. For a run, it is the id
+     * of the run's incident (struct run_incident). */
     uint64_t epoch;
     uint32_t number;
 };
@@ -84,16 +91,22 @@ struct run {
     char service[NAME_SIZE];
     char runbook[NAME_SIZE];
     enum run_phase phase;
-    uint32_t step;          /* the current step, while the run is open */
-    uint64_t asked_wall_ms; /* since when the run waits for a person; 0 if it doesn't */
+    uint32_t step; /* the current step, while the run is open */
+    /* The time at which the run began to wait for a person's answer, or 0 if it isn't waiting. */
+    uint64_t asked_wall_ms;
     uint64_t begun_wall_ms, ended_wall_ms;
     /* The time at which the current step became ready to start. */
     uint64_t ready_wall_ms;
-    char actor[ACTOR_SIZE]; /* a person, "schedule", "before_switch" or "after" */
-    char owner[NAME_SIZE];  /* the run may move only this owner's services; "" for any */
+    /* Who started the run: a person's name, "schedule", or, if a move started it, "before_switch"
+     * or "after". */
+    char actor[ACTOR_SIZE];
+    /* The run's steps may move only services that belong to this owner. With "", they may move any
+     * service. */
+    char owner[NAME_SIZE];
     char reason[REASON_SIZE];
     bool scheduled; /* started by a schedule or a move, and not by a person */
-    /* The move that started this run (see `epoch`) is a failover, and not a switchover. */
+    /* True if this run carries out the step `before_switch` of a failover. It is false for a
+     * switchover. */
     bool of_failover;
     struct run_step steps[RUN_STEP_MAX];
     uint32_t step_count;
@@ -105,12 +118,13 @@ struct run {
      * region. Otherwise they are "". From feature level 3 on. */
     char from[NAME_SIZE], to[NAME_SIZE];
     /* The next three fields are 0 unless this run carries out a move's step `before_switch`. */
-    /* the epoch of that move */
+    /* The epoch of the move that started this run. */
     uint64_t epoch;
-    /* The run's time limit, and the time from which the limit is measured. */
+    /* The run may last for `timeout_ms`, measured from the time `timed_wall_ms`. */
     uint64_t timeout_ms, timed_wall_ms;
     /* From feature level 4 on: */
-    /* The time since which the run has waited between two steps because of a pause, or 0. */
+    /* The time at which a pause stopped the run between two steps, or 0 if no pause is stopping
+     * it. */
     uint64_t paused_wall_ms;
     /* True if the move that started this run undoes another move. If a step of such a run fails, a
      * person is asked what to do. */
@@ -119,25 +133,30 @@ struct run {
 
 /* The history of one runbook of the spec, which outlasts its runs. */
 struct runbook_record {
-    uint64_t slot_ms; /* the last slot (scheduled time) that was handled, or 0 */
-    /* The slot (scheduled time) at which the schedule took effect. It is set again after the clocks
-     * have jumped. */
+    /* The last scheduled time that was handled, for example by beginning or skipping its run. It is
+     * 0 if none was handled yet. */
+    uint64_t slot_ms;
+    /* The scheduled time from which the schedule is in effect. It is recorded when the schedule is
+     * new, and again after the nodes' clocks have been set back. */
     uint64_t since_ms;
     uint64_t good_wall_ms; /* when a run last succeeded; 0 if none has */
     uint32_t good, bad;    /* how many runs succeeded, and how many ended otherwise */
     /* From feature level 3 on: */
     /* The last slot (scheduled time) at which a run began, or 0. */
     uint64_t begun_ms;
-    /* For a runbook with the key `after`, which runs after a move: the time at which a move
-     * switched the active region, while the run for that move has yet to start. Otherwise 0. */
+    /* This is for a runbook with the key `after`, which runs after a move. When a move switches the
+     * active region, the time is stored here to show that a run is due. The field is 0 while no
+     * such run is due. */
     uint64_t moved_wall_ms;
     /* The last slot (scheduled time) whose run was missed; 0 if a run has begun since. */
     uint64_t missed_ms;
-    uint32_t missed; /* how many slots were missed in total */
+    /* How many scheduled runs were missed in total. */
+    uint32_t missed;
 };
 
-/* A runbook with `moves: hold` keeps moves from beginning while it runs. Returns the latest time
- * until which a run that begins now does so, or 0 if the runbook allows moves. */
+/* A runbook with `moves: hold` keeps moves from beginning while it runs, but only for a limited
+ * time. Returns when that time ends for a run that begins now. Returns 0 if the runbook allows
+ * moves. */
 static inline uint64_t run_hold_end_ms(const struct spec_runbook *runbook, uint64_t now_ms) {
     return runbook->moves == MOVES_HOLD ? now_ms + 2 * runbook->expect_ms : 0;
 }
@@ -159,7 +178,8 @@ const char *run_step_kind_text(enum run_step_kind kind);
 const char *run_step_phase_text(enum run_step_phase phase);
 const char *run_phase_text(enum run_phase phase);
 
-/* Whether a stopped run was ended by a move, a release or a new spec, and not by a failure. */
+/* Whether a stopped run was interrupted from outside, rather than by a failure of its own. Such a
+ * run was ended by a move, by a new spec, or because the service was released. */
 bool run_gave_way(const struct run *run);
 
 /* The `detail` of a step that runs a program has two parts: Noctua's own words about the program,
@@ -186,8 +206,8 @@ bool run_fill(struct run *run, const struct spec_runbook *runbook, const struct 
  * text had to be truncated. */
 bool run_step_text(const struct run *run, uint32_t step, char text[RUN_TEXT_SIZE]);
 
-/* Whether this person may neither approve nor skip the step, because the step needs the approval of
- * someone other than the person who started the run. */
+/* Whether `actor` is forbidden to approve or skip the step. That is so if `actor` started the run,
+ * and the step needs the approval of a second person. */
 bool run_needs_other_approver(const struct run *run, const struct run_step *step,
                               const char *actor);
 

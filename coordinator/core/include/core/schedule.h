@@ -11,8 +11,8 @@
 #include "core/spec.h"
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
-/* If a run can't begin within this time after its slot (scheduled time), it is skipped. Backups are
- * never skipped. */
+/* A scheduled run is skipped if it can't begin within this time after it was due. A runbook with
+ * `counts_as: backup` is never skipped. */
 #define SLOT_LATE_MS (UINT64_C(600) * 1000)
 /* A runbook with the key `after` normally starts once the move has changed the DNS records. It
  * waits at most this long for that change, because Route 53's API may be down for hours. */
@@ -28,12 +28,12 @@ uint64_t schedule_next_ms(const struct spec_schedule *schedule, uint64_t time_ms
 bool schedule_is_valid(const struct spec_schedule *schedule);
 bool time_zone_is_valid(const struct spec_time_zone *zone);
 
-/* Whether a slot (scheduled time) may begin a run. slot_ms is the schedule's most recent slot
- * according to the nodes' clocks.
+/* Whether a run may begin for the scheduled time `slot_ms`, which is the schedule's most recent
+ * time according to the nodes' clocks.
  *
- * The result is false if the schedule is new. It is also false if the clocks have gone back, so
- * that later slots were already handled. In both cases the slot begins no run, and is only recorded
- * as the schedule's starting point. */
+ * The result is false if the schedule is new. It is also false if the clocks were set back, so that
+ * later times of the schedule were already handled. In both cases no run begins, and `slot_ms` is
+ * only recorded as the schedule's starting point. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms);
 
@@ -48,10 +48,10 @@ uint64_t schedule_next_run_ms(const struct state *state, uint32_t service, uint3
 bool schedule_lacks_backup(const struct spec_runbook *runbook, const struct runbook_record *record,
                            uint64_t time_ms);
 
-/* Fills in the next SLOT command that the leader should propose. One is due when a time in a
- * runbook's schedule has come, or when a runbook with the key `after` is to follow a move. The
- * current time is taken from the clocks of a majority of the nodes. Returns false if nothing is
- * due. */
+/* Fills in the next SLOT command that the leader should propose. A SLOT command begins or skips a
+ * run that no person starts. One is due when a time in a runbook's schedule has come, or when a
+ * runbook with the key `after` is to follow a move. The current time is taken from the clocks of a
+ * majority of the nodes. Returns false if nothing is due. */
 bool schedule_due(const struct state *state, const struct policy_input *input,
                   struct command_slot *ret);
 

@@ -30,12 +30,17 @@ enum foreign_change { FOREIGN_PAGE, FOREIGN_REPAIR, FOREIGN_CHANGE_COUNT };
 enum mongo_lost { MONGO_LOST_ASK, MONGO_LOST_NEVER, MONGO_LOST_COUNT };
 enum mongo_election { MONGO_ELECTION_PAGE, MONGO_ELECTION_FOLLOW, MONGO_ELECTION_COUNT };
 
-/* What a move does to the replica set. Every move "proves a write", which means that it waits until
- * a test write to the primary succeeds (docs/internals/protocol.md, "How much a move steers"). */
+/* How much a move changes in the replica set (docs/internals/protocol.md, "How much a move
+ * steers"). With each of these values, the move also waits until a test write to the primary
+ * succeeds. */
 enum mongo_steer {
-    MONGO_STEER_CONFIG,  /* writes the fence and priorities, promotes, and proves a write */
-    MONGO_STEER_PRIMARY, /* promotes, and proves a write */
-    MONGO_STEER_NONE,    /* proves a write, wherever the primary is */
+    /* The move writes the fence and the members' priorities into the set's config, and promotes a
+     * member. */
+    MONGO_STEER_CONFIG,
+    /* The move promotes a member, but leaves the set's config unchanged. */
+    MONGO_STEER_PRIMARY,
+    /* The move promotes no member. Its test write goes to the primary, wherever that is. */
+    MONGO_STEER_NONE,
     MONGO_STEER_COUNT
 };
 
@@ -121,8 +126,8 @@ static inline bool spec_check_is_source(const struct spec_check *check) {
     return check->type == CHECK_CLOUDWATCH || check->source.query[0] != '\0';
 }
 
-/* Whether the check can prove that a region is up. A source (a check that asks Prometheus or
- * CloudWatch) can't, because it may fall silent or lag behind. */
+/* Whether the check can prove that a region is up. It must be a critical check. A check that asks
+ * Prometheus or CloudWatch proves nothing, because its data may be missing or out of date. */
 static inline bool spec_check_vouches(const struct spec_check *check) {
     return check->critical && !spec_check_is_source(check);
 }
@@ -162,8 +167,8 @@ static inline bool spec_runbook_begins_by_itself(const struct spec_runbook *runb
 /* Returns the index of the service's check with this name, or NONE_INDEX. */
 uint32_t spec_find_check(const struct spec_service *service, const char *name);
 
-/* Whether the service has a check, other than that of its replica set, that can show that a region
- * is up. */
+/* Whether the service has a check that can prove that a region is up. The automatic check of the
+ * service's replica set is not considered. */
 static inline bool spec_has_own_check(const struct spec_service *service) {
     bool has = false;
     for (uint32_t i = 0; i < service->check_count; i++) {
@@ -191,9 +196,9 @@ static inline bool spec_has_latch(const struct spec_service *service) {
     return service->latch.bucket.id[0] != '\0';
 }
 
-/* A service's targets are numbered: its zones, its replica set, its capacities, and its latch.
- * Returns the kind of the target with this number, or TARGET_KIND_COUNT if there is no such target.
- */
+/* Returns the kind of the service's target with this number, or TARGET_KIND_COUNT if there is no
+ * such target. The numbers cover, in this order, the service's DNS zones, its replica set, its
+ * capacities and its latch. */
 enum target_kind spec_target_kind(const struct spec_service *service, uint32_t target);
 /* Returns the kind of target that a DNS zone is. The zone may come from the spec or from a debt. */
 enum target_kind spec_zone_kind(const struct spec_zone *zone);
@@ -201,8 +206,8 @@ enum target_kind spec_zone_kind(const struct spec_zone *zone);
 /* Returns how long resolvers may cache an answer about the service, or 0 if it has no records. */
 uint64_t spec_longest_ttl_ms(const struct spec_service *service);
 
-/* Counts the service's record sets in one of its zones. A simple record has one set, and any other
- * record has one set for each region. */
+/* Returns how many Route 53 record sets the service has in one of its zones. A record with simple
+ * routing needs one record set. A record with any other routing needs one for each region. */
 uint32_t spec_record_set_count(const struct spec *spec, uint32_t service, uint32_t zone);
 
 /* Returns the name of something in the spec that nodes of this feature level can't read, or NULL if

@@ -1,20 +1,26 @@
 /* The standing of a region says how healthy it has lately been for a service ("Standings" in
  * docs/internals/protocol.md). It is derived from committed votes, and the rules for moves
- * (core/move.h) depend on it. Missing votes change no standing, so an election or the loss of a
- * voting region never stalls a move. */
+ * (core/move.h) depend on it. When votes are missing, a region keeps its standing. So neither the
+ * election of a leader nor the loss of a voting region stalls a move. */
 #ifndef CORE_STANDING_H
 #define CORE_STANDING_H
 
 #include "core/state.h"
 
 enum standing {
-    STANDING_WELL, /* alive; if it was down before, alive again for at least `confirm` */
-    STANDING_SICK, /* like WELL, but many of its probes fail */
-    /* Alive again for less than `confirm`. A cold standby (a region scaled to zero replicas) never
-     * has this standing. */
+    /* The region is alive. If it was down before, it has been back for at least the time
+     * `confirm`. */
+    STANDING_WELL,
+    /* The region is alive as for STANDING_WELL, but many of its probes fail. */
+    STANDING_SICK,
+    /* The region was down, and has been alive again for less than the time `confirm`. A cold
+     * standby never has this standing. */
     STANDING_RETURNED,
-    STANDING_FAILING, /* down for less than `confirm`, or a cold standby that is starting */
-    STANDING_DEAD     /* down for `confirm` or longer; only from feature level 4 on */
+    /* The region has been down for less than the time `confirm`, or it is a cold standby that is
+     * still starting. */
+    STANDING_FAILING,
+    /* The region has been down for at least the time `confirm`. From feature level 4 on. */
+    STANDING_DEAD
 };
 
 enum standing standing_of(const struct state *state, uint32_t service, uint32_t region);
@@ -34,11 +40,11 @@ static inline bool standing_is_settled(enum standing standing) {
 bool standing_is_starting(const struct state *state, uint32_t service, uint32_t region);
 
 /* Returns the time at which the region's standing will change if no vote changes: from "returned"
- * to "well", or from "failing" to "dead". The change takes effect with the first TICK entry that
- * advances committed time that far.
+ * to "well", or from "failing" to "dead". The change takes effect with the first TICK entry whose
+ * clock readings have reached that time.
  *
  * Returns 0 if the time isn't known yet, because no TICK entry has followed the last change of
- * votes. Returns UINT64_MAX if the standing won't change unless the votes do. */
+ * votes. Returns UINT64_MAX if only a change of votes can change the standing. */
 uint64_t standing_changes_ms(const struct state *state, uint32_t service, uint32_t region);
 
 #endif

@@ -74,8 +74,10 @@ enum opinion_value {
 /* How large a region's share of failed probes is (core/errors.h). */
 enum opinion_errors {
     ERRORS_FEW,
-    ERRORS_MANY,     /* enough to page the person on call */
-    ERRORS_TOO_MANY, /* over the limit of a check's `errors`, and so enough for a move */
+    /* So many probes fail that the person on call is paged. */
+    ERRORS_MANY,
+    /* The share exceeds the limit in a check's key `errors`, so it can cause a move. */
+    ERRORS_TOO_MANY,
     OPINION_ERRORS_COUNT
 };
 
@@ -86,8 +88,9 @@ struct node {
     char name[NAME_SIZE];
     char region[NAME_SIZE]; /* "" until the node has sent a report */
     uint8_t storage[16];    /* UUID of its data directory; all zero if not known yet */
-    /* The boot number and the report's sequence number from the last OPINION or EXPIRE entry for
-     * this node. A boot number identifies one start of the node's daemon. */
+    /* These two numbers are copied from the last OPINION or EXPIRE entry about this node. `boot`
+     * identifies one start of the node's daemon, and `sequence` identifies one of the reports that
+     * the daemon has sent since that start. */
     uint64_t boot, sequence;
     bool expired;
 };
@@ -98,9 +101,11 @@ struct opinion {
     enum opinion_errors errors;
     /* The last log index at which the opinion was still up or degraded. */
     uint64_t last_alive_index;
-    uint64_t too_many_index; /* the log index since which `errors` has been TOO_MANY, or 0 */
-    /* True if the node sees many failed probes in the active region, and far fewer in this
-     * region. */
+    /* The log index at which the field `errors` became ERRORS_TOO_MANY. It is 0 while `errors` has
+     * another value. */
+    uint64_t too_many_index;
+    /* True if the node sees many failed probes in the active region, and far fewer in the region
+     * that this opinion is about. */
     bool is_better;
 };
 
@@ -110,18 +115,20 @@ struct suspect {
     uint32_t region;
     uint64_t index; /* log index of the SUSPECT entry, which identifies the window */
     uint64_t since_ms, since_wall_ms;
-    /* True if the window opened because too many probes failed, and not because the region was
-     * down. If such a window ends without a move, that isn't recorded as a false alarm. */
+    /* True if the confirm window opened because the region was alive but too many of its probes
+     * failed. Such a window isn't recorded as a false alarm when it ends without a move. */
     bool of_errors;
     bool rejected; /* an operator has rejected a move for this window */
-    /* In mode `advise`, a person has approved a move. The approval holds only for this confirm
-     * window and for the destination approved_to. */
+    /* True if a person has approved a move, as the mode `advise` requires. The approval is valid
+     * only during this confirm window, and only for the destination `approved_to`. */
     bool approved;
     uint32_t approved_to;
     char approved_by[ACTOR_SIZE];
-    /* What the last NOTE entry gave as the reason why no move has followed (enum suspect_note). */
+    /* Why this suspicion hasn't led to a move (enum suspect_note), for example because gates block
+     * the move. The leader records the reason with a NOTE entry. */
     uint32_t note;
-    uint32_t noted_gates; /* bitmask of the failing gates in that note */
+    /* A bitmask of the gates that failed, according to the last NOTE entry. */
+    uint32_t noted_gates;
 };
 
 enum suspect_note { NOTE_NONE, NOTE_WOULD_HAVE, NOTE_ASKED, NOTE_BLOCKED, SUSPECT_NOTE_COUNT };
@@ -132,43 +139,55 @@ struct debt {
     uint64_t epoch;
     uint32_t step;
     char eid[EID_SIZE];
-    bool of_set;           /* the step worked on the replica set */
-    bool of_latch;         /* the step worked on the latch; if neither, on a zone */
-    struct spec_zone zone; /* the zone or bucket, as it was when the request was sent */
+    bool of_set; /* the step worked on the replica set */
+    /* True if the step worked on the latch. If `of_set` and `of_latch` are both false, the step
+     * worked on a DNS zone. */
+    bool of_latch;
+    /* The settings of the DNS zone or the latch's bucket, as they were when the request was
+     * sent. */
+    struct spec_zone zone;
 };
 
-#define STEADY_DOWN TIME_MAX_MS /* in a service's back_ms: the region is still down */
-/* In a service's back_ms: the region came back after the last TICK entry, so the time isn't known
- * yet. */
+/* This value in a service's array `back_ms` means that the region is still down. */
+#define STEADY_DOWN TIME_MAX_MS
+/* This value in a service's array `back_ms` means that the region has just come back. The next TICK
+ * entry replaces the value with the current time. */
 #define STEADY_UNDATED (TIME_MAX_MS - 1)
 
-#define DOWN_FOR_LONG TIME_MAX_MS /* in a service's down_ms: down for `confirm` or longer */
+/* This value in a service's array `down_ms` means that the region has been down for at least the
+ * time `confirm`. */
+#define DOWN_FOR_LONG TIME_MAX_MS
 
 /* Identifies a program that a runbook's step runs, and the node that was chosen to start it. */
 struct started_program {
-    uint64_t run, start_index; /* 0 if there is no program */
+    /* The run's number, and the log index of the entry that chose the node. Both are 0 if there is
+     * no program. */
+    uint64_t run, start_index;
     uint32_t step, retry;
     uint64_t node_id;
 };
 
-/* A raise: how many replicas were asked for by the move that brought a service to its active
- * region. The arrays are indexed like the spec's capacities, and hold 0 where nothing was asked
- * for. */
+/* Records how far the service was scaled up ("raised") by the move that brought it to its active
+ * region. The arrays have one number of replicas for each capacity of the spec. The number is 0 if
+ * the move didn't scale that capacity. */
 struct raise {
     /* The epoch of the last execution that asked for these replicas; 0 if none has. */
     uint64_t epoch;
     uint64_t wall_ms; /* when that execution began */
     uint32_t asked[CAPACITY_MAX];
-    /* For each capacity, the number in `asked` if the step `scale` never saw that many replicas
-     * ready. Otherwise 0. */
+    /* unmet[i] equals asked[i] as long as the step `scale` hasn't seen all the requested replicas
+     * of capacity i ready. Once the step has seen them ready, unmet[i] is 0. */
     uint32_t unmet[CAPACITY_MAX];
 };
 
 /* A service's automatic repairs (core/repair.h). */
 struct repairs {
-    uint64_t time_ms[REPAIR_MAX]; /* when the last repairs began, newest first; 0 if unused */
-    uint64_t epoch, wall_ms;      /* of the newest repair */
-    char region[NAME_SIZE];       /* the region to which the records pointed then */
+    /* The times at which the most recent repairs began, newest first. Unused elements are 0. */
+    uint64_t time_ms[REPAIR_MAX];
+    /* The epoch and the start time of the newest repair. */
+    uint64_t epoch, wall_ms;
+    /* The region to which the DNS records wrongly pointed when the newest repair began. */
+    char region[NAME_SIZE];
 };
 
 /* The committed state of one service. Its configuration is in state->spec.services, at the same
@@ -178,18 +197,20 @@ struct service {
     bool adopted;
     bool released;   /* Noctua leaves the service alone until it is adopted again */
     bool half_moved; /* the last execution ended with parts of the service in two regions */
-    /* Whether the primary of the replica set may be outside the active region, or may still move
-     * there. That is so if an execution has ended after it sent a promotion, or a config that
-     * causes one, without switching to that region. A promotion that was proved to have failed is
-     * ignored. The next switch clears the field. */
+    /* True if a region other than the active one may have the replica set's primary, now or later.
+     * The field is set when an execution ends without a switch, although it has tried to promote a
+     * member in its destination, directly or through a new config. A promotion that was proved to
+     * have failed doesn't set the field. The next switch clears it. */
     bool promoted_away;
-    /* Whether the latch is armed, which means that writing the latch can move traffic. That
-     * requires each DNS record to be a Route 53 failover pair whose second record points to the
-     * latch's region. The value reflects only steps that were proved done. */
+    /* Whether the latch is "armed", which means that writing the latch can move traffic. For that,
+     * each DNS record must be a Route 53 failover pair whose second record points to the latch's
+     * region. The field changes only when the steps that change those records were proved done. */
     bool armed;
-    bool set_is_new; /* no adoption has put a fence into the spec's replica set yet */
-    /* The replica set's fence disappeared, and an adoption wrote it again. If it disappears a
-     * second time, people are advised to change the spec. */
+    /* True until an adoption first writes a fence into the replica set that the spec names. */
+    bool set_is_new;
+    /* True if the replica set's fence had disappeared, and an adoption has written it again. If the
+     * fence disappears a second time, another tool probably rewrites the set's config. People are
+     * then advised to put `steer: primary` into the spec. */
     bool set_fence_restored;
     uint32_t active; /* index of the active region; NONE_INDEX until the service is adopted */
     /* The epoch of the service's newest execution. A new service starts with state->epoch_floor. */
@@ -215,9 +236,9 @@ struct service {
      * request had no effect; 0 if there was none. MongoDB may have stored a version that is higher
      * by up to MONGO_FORCE_JUMP. */
     uint64_t forced_version;
-    /* The committed time of the last automatic move, at which `cooldown` starts. At feature level
-     * 1, a person's move also sets this time. It is 0 if there was no such move. Between the move
-     * and the next TICK entry, which supplies the time, it is TIME_MAX_MS. */
+    /* The committed time of the last automatic move, from which `cooldown` is measured. It is 0 if
+     * there was no such move. Right after a move it is TIME_MAX_MS, until the next TICK entry
+     * supplies the time. At feature level 1, a person's move also sets this field. */
     uint64_t last_move_end_ms;
     uint64_t recent_move_ms[RECENT_MOVE_MAX]; /* ring of the times of automatic moves */
     uint32_t recent_move_next;
@@ -229,36 +250,42 @@ struct service {
     uint32_t peaks[CAPACITY_MAX];
     uint32_t told_count;
     struct told told[RECEIVER_MAX];
-    struct runbook_record records[RUNBOOK_MAX]; /* indexed like the spec's runbooks */
+    /* The history of each runbook, in the order of the spec's runbooks. */
+    struct runbook_record records[RUNBOOK_MAX];
     struct roster roster;
     struct outage_record outage; /* the current outage, if any */
-    /* Since when the service's outages have been recorded (core/ledger.h); 0 if they aren't yet. */
+    /* The time at which Noctua began to record this service's outages (core/ledger.h), or 0 if it
+     * hasn't begun yet. */
     uint64_t watched_wall_ms;
     struct repairs repairs;
-    /* For each region, the time at which it came back after it was voted down, or 0 if the region
-     * is steady (it hasn't been down lately). */
+    /* For each region that was voted down and has recovered, the time of its recovery. The time is
+     * reset to 0 once the region has been alive for `confirm`. STEADY_DOWN and STEADY_UNDATED are
+     * special values. */
     uint64_t back_ms[REGION_MAX];
-    /* How many replicas earlier executions asked for in the active region. What the current
-     * `execution` has asked for is not included; use capacity_last_raise to include it. */
+    /* How many replicas earlier executions have requested in the active region. This leaves out the
+     * execution in the field `execution`. The function capacity_last_raise returns the numbers with
+     * that execution included. */
     struct raise raise;
-    /* The origin of the last move; "" if there has been no move since the group reached feature
-     * level 3. */
+    /* The region that the service left in its last move. It is "" if there has been no move since
+     * the group reached feature level 3. */
     char left[NAME_SIZE];
-    /* From feature level 4 on. The arrays are by region. */
-    /* The committed time since which the region has been down. It is 0 if the region is up. It is
-     * also 0 between the region's failure and the next TICK entry, which supplies the time. */
+    /* The remaining fields are used from feature level 4 on. */
+    /* For each region, the time at which it went down, by the clocks of a majority of the nodes. It
+     * is 0 while the region is up. It stays 0 after a failure until the next TICK entry supplies
+     * the time. After the time `confirm`, it becomes DOWN_FOR_LONG. */
     uint64_t down_ms[REGION_MAX];
-    /* When a move gave up waiting for this cold standby (a region scaled to zero replicas) to
-     * start, or 0. */
+    /* For each region that is a cold standby, the time at which a move gave up waiting for the
+     * service to start there. It is 0 if that hasn't happened. */
     uint64_t failed_start_ms[REGION_MAX];
     /* A bitmask of the regions in which the runbook `before_switch` may have left a data store
      * writable. It is 0 if only the active region is writable. */
     uint32_t writable;
-    /* If the DNS records still point to an earlier region after a switch, this is a bitmask with
-     * only that region's bit set. It is 0 if the records point to the active region. */
+    /* Says where DNS still sends the users after a switch. If the records still point to a region
+     * that was active earlier, only that region's bit is set. The field is 0 if the records point
+     * to the active region. */
     uint32_t users_behind;
-    /* The last program that the runbook `before_switch` started, until its node reports that it has
-     * ended. */
+    /* The last program that the runbook `before_switch` has started. The field is cleared when the
+     * program's node reports that the program has ended. */
     struct started_program program;
 };
 
@@ -273,7 +300,8 @@ struct override {
     enum override_kind kind;
     char service[NAME_SIZE]; /* "" for all services */
     char region[NAME_SIZE];  /* only for maintenance; else "" */
-    uint64_t until_ms;       /* committed time; 0 for no time limit */
+    /* The committed time at which the override ends, or 0 if it has no time limit. */
+    uint64_t until_ms;
     uint64_t index;
     uint64_t wall_ms;
     char actor[ACTOR_SIZE];
@@ -284,9 +312,12 @@ struct override {
  * once. */
 struct client {
     uint8_t id[16];
-    uint64_t sequence; /* of its last command */
-    uint32_t result;   /* that command's result (enum core_error) */
-    uint64_t index;    /* that command's log index; 0 if this record is unused */
+    /* The sequence number of the client's last command. */
+    uint64_t sequence;
+    /* The result of the client's last command (enum core_error). */
+    uint32_t result;
+    /* The log index of the client's last command, or 0 if this record is unused. */
+    uint64_t index;
 };
 
 /* Snapshots store an event's kind as its position in this table. So add rows only at the end, here
@@ -335,30 +366,36 @@ enum event_kind {
 };
 
 struct event {
-    uint64_t index; /* log index of the entry, which may cause several events */
+    /* The log index of the entry that caused the event. One entry may cause several events. */
+    uint64_t index;
     uint64_t time_ms, wall_ms;
     enum event_kind kind;
     char service[NAME_SIZE];
     char region[NAME_SIZE];  /* the region concerned, or a move's origin */
     char to[NAME_SIZE];      /* a move's destination */
-    char subject[NAME_SIZE]; /* node or step */
+    char subject[NAME_SIZE]; /* the name of the node, step or runbook concerned */
     uint64_t epoch;
     uint64_t value; /* depends on the kind: see Event in proto/noctua.proto */
     char actor[ACTOR_SIZE];
     char detail[REASON_SIZE]; /* a person's reason, or a message from a target */
 };
 
-/* One row of `noctuactl history`: a move with the gates on which it was decided, and with what it
- * did or, in mode `observe`, would have done. */
+/* One row of `noctuactl history`. It records a move, the results of the gates when the move was
+ * decided, and the move's steps. In mode `observe`, it records a move that Noctua would have
+ * made. */
 struct move {
     uint64_t index, wall_ms, took_ms;
     char service[NAME_SIZE];
     char from[NAME_SIZE], to[NAME_SIZE];
-    uint64_t epoch; /* 0 if the move was only reported and not made (`would_have`) */
-    /* The decision's estimate of the majority-acknowledged writes that the move might lose.
-     * UINT64_MAX means unknown. */
+    /* The move's epoch. It is 0 if Noctua only reported that it would have made the move. */
+    uint64_t epoch;
+    /* An estimate, made when the move was decided, of the majority-acknowledged writes that the
+     * move might lose. `lost_ms` is the time that those writes span, and `lost_writes` is their
+     * number. UINT64_MAX means unknown. */
     uint64_t lost_ms, lost_writes;
-    enum mongo_case set_case; /* the kind of promotion; NONE if nothing was promoted */
+    /* How the replica set's new primary was promoted, or MONGO_CASE_NONE if no member was
+     * promoted. */
+    enum mongo_case set_case;
     enum execution_kind kind;
     enum execution_result result;
     enum move_ending ending;
@@ -369,12 +406,13 @@ struct move {
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];
     struct gate_reading gates[GATE_COUNT];
-    char plan[REASON_SIZE]; /* the names of its steps in order, truncated to fit */
+    /* The names of the move's steps in order, truncated to fit. */
+    char plan[REASON_SIZE];
 };
 
 /* A spec as it was applied. */
 struct spec_revision {
-    uint64_t index; /* of its entry */
+    uint64_t index; /* the log index of the SPEC entry that applied this revision */
     uint64_t wall_ms;
     char actor[ACTOR_SIZE];
     char reason[REASON_SIZE];
@@ -393,10 +431,14 @@ struct state {
     char cluster[NAME_SIZE];
     uint64_t incarnation; /* rises when the group is created anew; 0 before the first NODES entry */
     uint32_t feature_level;
-    uint64_t applied_index; /* last entry given to state_apply */
+    /* The log index of the last entry that was given to state_apply. */
+    uint64_t applied_index;
 
-    uint64_t leader_term, leader_id, leader_index; /* of the last LEADER */
-    uint64_t tick_index, time_ms;                  /* of the last TICK */
+    /* The Raft term, the node's id and the log index of the last LEADER entry, with which a new
+     * leader begins its term. */
+    uint64_t leader_term, leader_id, leader_index;
+    /* The log index of the last TICK entry, and the committed time. */
+    uint64_t tick_index, time_ms;
 
     struct node nodes[NODE_MAX];
     uint32_t node_count;
@@ -419,14 +461,18 @@ struct state {
     bool halted;
 
     struct client clients[CLIENT_MAX];
-    /* When `clients` is full, a client's record is dropped. This is the log index of the newest
-     * command whose record was dropped. A command from an unknown client is refused if its
-     * known_index is lower. Such a command may already have been applied, and the record that would
-     * show this may be gone. */
+    /* Keeps a retried command from being applied twice after its client was forgotten. When the
+     * array `clients` is full, the record with the oldest command is dropped, and this field is
+     * raised to that command's log index.
+     *
+     * Each command carries `known_index`, a log index that its client knew when it first sent the
+     * command. If the client has no record and `known_index` is below this field, the command may
+     * be such a retry, so it is refused. */
     uint64_t client_floor;
 
     struct event events[EVENT_MAX]; /* ring */
-    uint64_t event_count;        /* total so far; the newest is at (event_count - 1) % EVENT_MAX */
+    /* How many events there have ever been. The newest is events[(event_count - 1) % EVENT_MAX]. */
+    uint64_t event_count;
     struct move moves[MOVE_MAX]; /* ring */
     uint64_t move_count;
     struct outage_record outages[OUTAGE_MAX]; /* ring of the outages that have ended */
@@ -444,9 +490,10 @@ static inline bool service_is_managed(const struct service *service) {
     return service->adopted && !service->released;
 }
 
-/* Whether writing the latch sends users to the destination of the service's open or last operation.
- * For that, the latch must be armed (able to move traffic), and the destination must be home or the
- * latch's region. */
+/* Whether writing the latch would send users to the destination of the service's open or last
+ * operation. Two conditions must be met. The DNS records must be set up to follow the latch
+ * (`armed`). And the destination must be one of the two regions between which the latch chooses:
+ * home, or the latch's own region. */
 static inline bool service_latch_moves_users(const struct service *service) {
     return service->armed && !service->execution.is_beyond_latch;
 }
@@ -473,13 +520,15 @@ const struct run *state_find_run(const struct state *state, uint64_t number);
  * current revision. */
 const struct spec_revision *state_find_revision(const struct state *state, uint64_t index);
 
-/* Returns an override (a veto, pause or maintenance) of this kind that now covers the service and
+/* Returns a veto, pause or maintenance of the given kind that is now in force for the service and
  * the region, or NULL. If `service` is NULL, only overrides for all services match. If `region` is
- * NULL, only overrides that name no region match. End times are compared with committed time, so no
- * override ends early. */
+ * NULL, only overrides that name no region match.
+ *
+ * An override expires by committed time, so one node's fast clock can't end it early. */
 const struct override *state_override(const struct state *state, enum override_kind kind,
                                       const char *service, const char *region);
-/* Whether the override is the veto that an open run with `moves: hold` has set for itself. */
+/* Whether the override is a veto that an open run has set, rather than a person. A run sets such a
+ * veto if its runbook has `moves: hold`, so that no move begins during the run. */
 bool override_is_of_run(const struct state *state, const struct override *held);
 /* Whether a person's veto is in force for the service, and was given after the entry with this log
  * index. */

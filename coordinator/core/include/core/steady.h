@@ -1,8 +1,7 @@
 /* Protects automatic moves against regions that keep failing and coming back. The gates use these
- * functions to lengthen `confirm` after false alarms, and to accept only a steady destination. A
- * region is steady when its standing (recent health; see core/standing.h) is well or sick, so that
- * it hasn't been down lately. A cold standby (a region scaled to zero replicas) is always
- * steady. */
+ * functions to lengthen the confirm window after false alarms, and to accept only a "steady"
+ * destination. A region is steady if it hasn't been down lately, so that its standing is well or
+ * sick (core/standing.h). A cold standby is always treated as steady. */
 #ifndef CORE_STEADY_H
 #define CORE_STEADY_H
 
@@ -18,9 +17,9 @@
  * `confirm`, or longer after false alarms. */
 uint64_t steady_confirm_ms(const struct state *state, uint32_t service);
 
-/* Whether a majority of the regions votes this region down, including the region's own vote. The
- * own vote is needed in a group of three regions. When the active region has died with its node,
- * only two votes remain, and one of them is the standby's own. */
+/* Whether a majority of the regions votes this region down. The region's vote on itself is counted
+ * too, because a group of three regions needs it to judge a standby. Once the active region has
+ * died with its node, only two votes remain, and one of them is the standby's own. */
 bool steady_is_voted_down(const struct state *state, uint32_t service, uint32_t region);
 
 /* Whether the region is steady, which means that it hasn't been down lately. A cold standby (a
