@@ -57,8 +57,10 @@ static uint32_t before_switch_service_of(const struct state *state, const struct
  * `before_switch` begins, and when it is done.
  *
  * A run that is done has made the region run->to writable and the region run->from read-only. While
- * the run is under way, either region may be writable, so both are added to the set. Both are also
- * added if a person started the run and the service has moved during it. */
+ * the run is under way, either region may be writable, so both are added to the set.
+ *
+ * There is one exception for a run that is done. If a person started it and the service moved while
+ * it ran, both regions are treated as writable. */
 static void update_writable_regions(struct state *state, uint32_t service, const struct run *run) {
     struct service *s = &state->services[service];
     uint32_t from = region_bit(spec_find_region(&state->spec, run->from));
@@ -127,7 +129,8 @@ bool before_switch_awaits_program(const struct state *state, const struct run *r
     if (node == NONE_INDEX || state->nodes[node].expired) {
         return false;
     }
-    /* A report from before the program's start can't show that the program has ended. */
+    /* Assume that the program still runs if its node has sent no report since the program was
+     * started. Otherwise, look for the program in the report. */
     bool may_run = report == NULL || report->applied_index < program->start_index;
     for (uint32_t i = 0; !may_run && i < report->program_count; i++) {
         const struct report_program *reported = &report->programs[i];
@@ -211,8 +214,9 @@ void before_switch_begin(struct apply *a, uint32_t service, struct step *step) {
     run->of_undo = execution->turn == TURN_UNDO;
     run->timeout_ms = spec->runbooks[runbook].timeout_ms;
     run->timed_wall_ms = a->command->wall_ms;
-    /* The run may change a database, so record it as a request that was sent. From now on, the step
-     * can't end as if it had had no effect. */
+    /* The run may change a database. So count it as one attempt of the step, like a request that
+     * was sent to a target. The step can then no longer end with a result that says that nothing
+     * was changed. */
     step->attempts = 1;
     if (state->feature_level >= 4) {
         update_writable_regions(state, service, run);

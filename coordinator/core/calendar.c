@@ -6,7 +6,9 @@
 
 #define MINUTE_MS 60000
 #define DAY_MINUTES 1440
-#define DAYS_MAX 380 /* the most days between two slots: 53 weeks plus a zone's offset */
+/* Two consecutive slots (scheduled times) are never more than this many days apart. The longest gap
+ * is 53 weeks plus a time zone's offset. */
+#define DAYS_MAX 380
 
 struct date {
     int64_t year;
@@ -40,8 +42,9 @@ static uint32_t weekday_of(int64_t day) {
     return (uint32_t)((day % 7 + 11) % 7);
 }
 
-/* Returns the day of, for example, the second Tuesday of a month. If the month has no fifth such
- * weekday, week 5 means the fourth. */
+/* Returns the date, in days since 1970, of a day such as "the second Tuesday of the month". For
+ * that example, `week` is 2. If `week` is 5 and the month has only four such weekdays, the fourth
+ * is returned. */
 static int64_t find_weekday(int64_t year, uint32_t month, uint32_t week, uint32_t weekday) {
     int64_t first = first_day_of(year, month);
     int64_t day = first + (weekday + 7 - weekday_of(first)) % 7 + 7 * ((int64_t)week - 1);
@@ -73,9 +76,9 @@ static int64_t offset_at(const struct spec_time_zone *zone, int64_t minute) {
     return signed_minutes(is_summer ? zone->summer_minutes : zone->standard_minutes);
 }
 
-/* Converts a local minute to UTC. A local time that occurs twice means its first occurrence. A
- * local time that the clocks skip is taken with the offset before the change, so 02:30 becomes
- * 03:30. */
+/* Converts a minute in local time to a minute in UTC. When summer time ends, some local times occur
+ * twice, and the first occurrence is used. When it begins, some local times are skipped, and they
+ * move forward with the clocks: 02:30 is treated as 03:30. */
 static int64_t to_utc(const struct spec_time_zone *zone, int64_t local) {
     int64_t standard = signed_minutes(zone->standard_minutes);
     int64_t summer = signed_minutes(zone->summer_minutes);
@@ -121,8 +124,8 @@ uint64_t schedule_last_ms(const struct spec_schedule *schedule, uint64_t time_ms
     if (schedule->kind == SCHEDULE_EVERY) {
         return time_ms - time_ms % schedule->every_ms;
     }
-    /* Start at tomorrow by UTC, because that day may already have begun in the schedule's time
-     * zone. */
+    /* Search backwards, day by day, for the last slot. Start with the day that is tomorrow in UTC,
+     * because that day may already have begun in the schedule's time zone. */
     int64_t tomorrow = (int64_t)(time_ms / DAY_MS) + 1;
     for (int64_t day = tomorrow; day > tomorrow - DAYS_MAX; day--) {
         uint64_t slot_ms = slot_of_day_ms(schedule, day);

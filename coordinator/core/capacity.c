@@ -148,11 +148,13 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
     const struct execution *execution = &s->execution;
     struct raise raise = s->raise;
     if (execution->to != s->active) {
-        return raise; /* the execution hasn't switched, or it scales down a standby */
+        /* The execution has asked for no copies in the active region: it hasn't switched yet, or it
+         * scales down a standby. */
+        return raise;
     }
     if (raise.epoch == execution->epoch) {
-        /* s->raise already includes this execution's steps, because capacity_forget_old_raises has
-         * stored them there. */
+        /* The stored numbers already include the copies that this execution asked for.
+         * capacity_forget_old_raises has stored them in s->raise. */
         return raise;
     }
     if (execution->from != execution->to || s->released) {
@@ -164,8 +166,8 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
         if (capacity != NONE_INDEX) {
             raise.epoch = execution->epoch;
             raise.wall_ms = execution->start_wall_ms;
-            /* If a person has released (given up) the step, its copies are no longer expected, so
-             * record that none were asked for. */
+            /* If a person has given up the step (STEP_RELEASED), nobody expects its copies any
+             * more. Record the step as if it had asked for 0 copies. */
             raise.asked[capacity] = step->phase == STEP_RELEASED ? 0 : step->number;
             raise.unmet[capacity] = step->phase == STEP_DONE ? 0 : raise.asked[capacity];
         }

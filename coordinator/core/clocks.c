@@ -30,8 +30,8 @@ struct clock_agreement {
     /* The number of clocks that differ from this clock by at most CLOCK_SPREAD_MAX_MS. This clock
      * itself is included. */
     uint32_t near;
-    /* The smallest difference such that a majority of all clocks differ from this clock by no more
-     * than that. */
+    /* A majority of all clocks is within this many milliseconds of this clock. The value is the
+     * smallest for which that is true. */
     uint64_t spread_ms;
 };
 
@@ -48,8 +48,9 @@ static struct clock_agreement measure_agreement(const uint64_t now_ms[NODE_MAX],
     return found;
 }
 
-/* Returns the node whose clock has the most other clocks close to it, or NONE_INDEX if no node is
- * heard. In a tie, the clock with the smaller spread_ms wins. */
+/* Returns the index of the node whose clock has the most other clocks close to it. If several nodes
+ * have equally many, the one with the smaller spread_ms is chosen. Returns NONE_INDEX if no node's
+ * clock is known. */
 static uint32_t find_reference_clock(const uint64_t now_ms[NODE_MAX], uint32_t count,
                                      struct clock_agreement *ret) {
     uint32_t reference = NONE_INDEX;

@@ -10,8 +10,8 @@ bool step_leaves_debt(const struct execution *execution, const struct step *step
 }
 
 /* If another operation replaces the open execution, the steps whose requests may still take effect
- * become debts. Returns the first such step for `index` 0, the second for 1, and so on, or NULL if
- * there aren't that many. The step at the latch is skipped. */
+ * become debts. This function numbers those steps from 0, leaving out the step at the latch. It
+ * returns the step with the number `index`, or NULL if there is none. */
 static const struct step *find_future_debt(const struct execution *execution, uint32_t index) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];

@@ -47,7 +47,8 @@ static uint64_t span_ms(uint64_t from_ms, uint64_t to_ms) {
 }
 
 /* Returns the sequence number of the `progress` message that is due now, or MESSAGE_NONE if none is
- * due. `told` is the number of the last message that the receiver has got. */
+ * due. The argument `told` is the sequence number of the last message that was delivered to the
+ * receiver. */
 static uint32_t progress_due(uint32_t told, uint64_t start_wall_ms,
                              const struct message_times *times) {
     uint64_t open_ms = span_ms(start_wall_ms, times->wall_ms);
@@ -55,7 +56,7 @@ static uint32_t progress_due(uint32_t told, uint64_t start_wall_ms,
     return number > told && number < MESSAGE_LAST ? (uint32_t)number : MESSAGE_NONE;
 }
 
-/* Returns how long the move has lasted. A move that stopped halfway counts as still going on,
+/* Returns how long the move has lasted. For a move that stopped halfway, the time runs until now,
  * because users are still affected. */
 static uint64_t lasted_ms(const struct execution *execution, uint64_t wall_ms) {
     bool lasts = execution->phase != EXECUTION_ENDED || execution->result == RESULT_STOPPED ||
@@ -134,9 +135,9 @@ uint32_t message_told_of_run(const struct run *run, const char *receiver) {
     return last_told_number(run->told, run->told_count, receiver, message_incident_of(run).id);
 }
 
-/* Whether run->told, the list of receivers that got a message about this incident, has room for
- * another receiver. The list can be full after receivers were renamed in the spec. Without this
- * check, two receivers would keep overwriting each other's record, and both would get the first
+/* Whether the run can record a message about this incident for one more receiver. run->told has one
+ * record for each receiver, and can be full after receivers were renamed in the spec. Without this
+ * check, two receivers would then keep overwriting each other's record. Both would get the first
  * message again and again. */
 static bool run_has_room_for_receiver(const struct run *run, uint64_t incident) {
     uint32_t taken = 0;

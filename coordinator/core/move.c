@@ -71,25 +71,27 @@ uint32_t move_origin(const struct service *service, uint32_t to) {
     if (to != service->active) {
         return service->active;
     }
-    /* `to` is already the active region. The origin (the region that the move leaves) is then
-     * whichever region of the last operation isn't `to`. If the last operation involved only `to`,
-     * as a repair does, use the region in which the runbook `before_switch` may have left a
-     * database writable. */
+    /* The move's destination, `to`, is already the active region, so the origin must be another
+     * region. If the last operation involved a region other than `to`, that region is the origin.
+     * Otherwise, for example after a repair, the origin is the region in which the runbook
+     * `before_switch` may have left a database writable, if there is one. */
     uint32_t from = last->from != to ? last->from : last->to;
     uint32_t stray = before_switch_stray_region(service);
     return from == to && stray != NONE_INDEX ? stray : from;
 }
 
-/* Whether the service would be left between two regions if the move just ended. */
+/* Whether ending the open move now would leave the service half-moved. */
 static bool would_be_half_moved(const struct service *service) {
     return service->half_moved || service->execution.to == service->active ||
            move_has_promoted(&service->execution);
 }
 
 /* Whether the execution is a failover that was caused by errors (too many failed probes), and is
- * still waiting for the copies in its destination. As long as the old region isn't dead, such a
- * failover delays its cut-over until the step `capacity` has ended. A plan's dependencies between
- * steps can't depend on a region's health, so move_hold_of enforces this wait. */
+ * still waiting for its copies to start in the destination.
+ *
+ * Such a failover delays its cut-over until the step `capacity` has ended, unless the origin is
+ * dead. A plan can't express a wait that depends on a region's health, so move_hold_of enforces
+ * this wait. */
 static bool errors_failover_prepares(const struct execution *execution) {
     const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
     return execution->of_errors && capacity != NULL && !step_is_ended(capacity->phase) &&
@@ -100,9 +102,10 @@ static bool is_failover_by_person(const struct execution *execution) {
     return execution->kind == EXECUTION_FAILOVER && !execution->automatic;
 }
 
-/* Whether the standings (recent health) of the regions can make this move wait, or end it. That is
- * so for every open move that was opened at feature level 4 or later (`has_stages`), unless it is
- * being cancelled or a person has skipped the gate `target_healthy`. */
+/* Whether the open move reacts to the standings of its regions, for example by waiting while its
+ * destination is down. Every move that was opened at feature level 4 or later (has_stages) does so,
+ * with two exceptions: a move that is being cancelled, and a move for which a person has skipped
+ * the gate `target_healthy`. */
 static bool follows_standings(const struct execution *execution) {
     return execution->has_stages && execution_is_open(execution) &&
            execution->phase != EXECUTION_CANCELLING &&
@@ -111,10 +114,12 @@ static bool follows_standings(const struct execution *execution) {
 
 /* --- whether a step may go ahead --- */
 
-/* Whether the move could be redirected to a third region, now or as soon as a person approves that
- * or ends a veto or pause. If so, the move should wait for that person instead of switching to its
- * dead destination. A switch would lead to a `cooldown`, during which no automatic failover could
- * take the users out of the dead region. */
+/* Whether the move could be redirected to a third region. The result is also true if the
+ * redirection only waits for a person to approve it, or to end a veto or pause.
+ *
+ * If the result is true, the move should wait instead of switching to its dead destination. A
+ * switch would start the `cooldown`, during which no automatic failover could take the users out of
+ * the dead region. */
 static bool may_be_redirected(const struct state *state, uint32_t service) {
     const uint32_t gates_of_people =
         GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
@@ -139,9 +144,10 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
     const struct execution *execution = &state->services[service].execution;
     if (kind == STEP_DNS) {
         uint32_t users = move_users_region(&state->services[service]);
-        /* `users` is the region to which DNS sends the users. It becomes the destination as soon as
-         * the first zone has been changed. The zones that remain to be changed still point to the
-         * origin, so in that case test whether the origin is dead. */
+        /* Change a zone only if the region to which that zone points now is dead. That region is
+         * normally `users`. But `users` becomes the destination as soon as the first zone has been
+         * changed, while the other zones still point to the origin. In that case, test the origin's
+         * standing. */
         return (users == execution->to ? origin : standing_of(state, service, users)) ==
                STANDING_DEAD;
     }
@@ -149,10 +155,10 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
         return origin == STANDING_DEAD || (is_failover_by_person(execution) &&
                                            standing_is_starting(state, service, execution->to));
     }
-    /* A cold standby (a region scaled to zero replicas) counts as dead if its checks haven't passed
-     * within its time to start. But its checks may be unable to pass until it is the active region.
-     * So a failover out of a dead region switches to it anyway, unless the move could be redirected
-     * to a third region. */
+    /* The step is `switch`. A cold standby gets the standing "dead" if its checks don't pass within
+     * the time that it has to start. But some checks can't pass until their region is the active
+     * one. So a failover out of a dead region switches to such a standby anyway, unless the move
+     * could be redirected to a third region. */
     return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&
            capacity_is_cold(state, service, execution->to) &&
            standing_of(state, service, execution->to) == STANDING_DEAD &&
@@ -176,9 +182,10 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
     switch (standing_of(state, service, execution->to)) {
     case STANDING_WELL:
         return HOLD_NONE;
-    /* The destination is sick: it answers, but many of its probes fail. The move doesn't wait for
-     * it to recover if a database there may already have been promoted (would_be_half_moved),
-     * because the origin then can't serve any more. */
+    /* The destination is sick: it answers, but many of its probes fail. An automatic move waits if
+     * the origin is alive and the destination is not clearly better than the origin. But the move
+     * goes on if a database in the destination may already have been promoted
+     * (would_be_half_moved), because the origin then can't serve any more. */
     case STANDING_SICK:
         return execution->automatic && standing_is_alive(origin) && !would_be_half_moved(s) &&
                        !errors_region_is_better(state, service, execution->to)
@@ -195,9 +202,8 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
 
 bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region) {
     const struct execution *execution = &state->services[service].execution;
-    /* No node probes a cold standby unless a move involves it. The standing of a region that isn't
-     * probed may be out of date. So trust the standing "dead" only if the region is being
-     * probed. */
+    /* A cold standby is probed only while a move involves it, so at other times its standing may be
+     * out of date. Therefore believe that `region` is dead only if the nodes are probing it. */
     bool is_probed = !capacity_is_cold(state, service, region) ||
                      (capacity_probed_regions(state, service) >> region & 1) != 0;
     bool is_known_dead = is_probed && standing_of(state, service, region) == STANDING_DEAD;
@@ -231,10 +237,14 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
     }
     enum standing origin = standing_of(state, service, execution->from);
     if (standing_of(state, service, execution->to) != STANDING_DEAD) {
-        /* The destination isn't dead. Even so, Noctua gives up an automatic move whose switch is
-         * waiting for the destination to recover, provided that no database was promoted and the
-         * origin is healthy enough to serve. The origin gets no lease while the move waits, so
-         * waiting would keep a working region from writing. */
+        /* The destination isn't dead. Noctua still gives the move up if all of these are true:
+         *
+         * - The move is automatic, and its switch is waiting for the destination to recover.
+         * - No database was promoted.
+         * - The origin is healthy enough to serve.
+         *
+         * The origin gets no lease while the move waits, so waiting would keep a working region
+         * from writing. */
         enum move_hold hold = move_hold_of(state, service, STEP_SWITCH);
         if (!execution->automatic || hold == HOLD_NONE || hold == HOLD_PREPARING ||
             !standing_is_settled(origin) || move_has_promoted(execution)) {
@@ -365,9 +375,9 @@ bool move_holds_failover(const struct service *service, bool automatic) {
 }
 
 bool move_needs_person(const struct service *service) {
-    /* A half-moved service normally needs a person. One exception is a failover that replaced
-     * another move (TURN_TAKEOVER) and then lapsed, that is, was dropped before it sent any
-     * request. Noctua decides that failover again by itself. */
+    /* A half-moved service normally needs a person. One exception is marked by has_lapsed: a
+     * failover replaced another move (TURN_TAKEOVER), and was then dropped before it sent any
+     * request. No person is needed then, because Noctua decides that failover again by itself. */
     bool has_lapsed =
         service->execution.turn == TURN_TAKEOVER && service->execution.result == RESULT_LAPSED;
     return service->half_moved && !gives_way_to_failover(service, true) && !has_lapsed;

@@ -50,10 +50,11 @@ bool old_move_keeps_users(const struct state *state, uint32_t service) {
     return !s->execution.has_stages && votes_say_alive(state, service, s->active);
 }
 
-/* Whether all of the service's debts at DNS zones were left by its last automatic repair. A
- * failover needn't settle such debts before it starts. A late request of the repair only points the
- * records to the active region, which does no harm as long as the failover hasn't changed the
- * records yet. */
+/* Whether the service's last automatic repair left all of the service's debts at DNS zones.
+ *
+ * A failover may start before such debts are settled. If a request of the repair arrives late, it
+ * only points the records to the active region. That does no harm before the failover has changed
+ * the records. */
 static bool has_only_debts_of_repair(const struct service *service) {
     bool has = service->repairs.epoch != 0;
     for (uint32_t i = 0; i < service->debt_count; i++) {

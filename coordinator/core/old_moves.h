@@ -15,22 +15,23 @@ enum move_hold old_move_hold_of(const struct state *state, uint32_t service, enu
  * service can simply stay where it is. That requires that no database was promoted, and that the
  * active region is alive and hasn't been down lately. */
 void old_move_note_time(struct apply *a, uint32_t service);
-/* Whether the service's move was opened below feature level 4, and the active region is still
- * alive. In that case, if the destination is a cold standby (a region scaled to zero replicas), the
- * step `capacity` can't end as done until the standby's checks pass. */
+/* Returns true if the service's move was opened below feature level 4, and the active region is
+ * still alive. Such a move must not take users to a cold standby that doesn't work yet. So its step
+ * `capacity` can end as done only after the standby's checks pass. */
 bool old_move_keeps_users(const struct state *state, uint32_t service);
 /* Whether a failover may start its other steps before its debts at DNS zones are settled. If not,
  * it must settle those debts first. */
 bool old_move_passes_zone_debts(const struct state *state, uint32_t service, uint32_t to);
 /* Whether the execution is an automatic move that was opened below feature level 4, has begun, and
- * is still open. Such a move counts towards the limit `max_moves`, but is added to the service's
- * recent moves only when it ends. */
+ * is still open. Such a move is added to the service's list of recent moves only when it ends.
+ * Until then, whoever counts moves for the limit `max_moves` must add this one. */
 bool old_move_is_uncounted(const struct execution *execution);
-/* Whether the service's open move has already switched and only its scaling is unfinished, but the
- * move isn't recorded for `max_moves` yet (old_move_is_uncounted). The `cooldown` after such a move
+/* Whether the service has an open automatic move from below feature level 4 that has switched, and
+ * now only waits for copies to start. Such a move is recorded only when it ends, so its `cooldown`
  * hasn't started yet. */
 bool old_move_only_raises(const struct service *service);
-/* Records a move that has just ended, for `cooldown` and `max_moves`. */
+/* Records a move that has just ended. The gates use the record to enforce the wait between moves
+ * (`cooldown`) and the limit on their number (`max_moves`). */
 void old_move_count(struct apply *a, uint32_t service);
 
 #endif

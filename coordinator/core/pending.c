@@ -179,9 +179,11 @@ const struct run *state_find_before_switch(const struct state *state, uint32_t s
 }
 
 /* Called when a read has shown the wanted fence at the target. That isn't enough to end the step,
- * because the target can still lose a change until it reports the change as in sync. If it is in
- * sync, returns the action that the caller passed as `proved`. Otherwise the returned action makes
- * the leader wait, or write the fence again. */
+ * because the target can still lose a change until it reports the change as in sync.
+ *
+ * If the change is in sync, returns the caller's argument `proved`. If it isn't in sync yet, the
+ * leader must wait. If no change is known that the target could report on, the leader must write
+ * the fence again. */
 static enum step_action action_by_sync(enum target_sync sync, enum step_action proved,
                                        const char **why) {
     switch (sync) {
@@ -210,9 +212,11 @@ static enum step_action action_after_force(const struct execution *execution,
     return reading->late ? ACTION_UNKNOWN : ACTION_WAIT;
 }
 
-/* Whether the fence belongs to the same service as `eid` (a step's effect id), and to a later
- * epoch. If so, no request of that step can succeed any more: its requests expect an older fence,
- * and a target never goes back to an older fence. */
+/* Whether a later operation of the same service has written the fence, which was read at a step's
+ * target. `eid` is the step's ID, and names its service and epoch.
+ *
+ * If so, none of the step's requests can succeed any more. They expect an older fence, and a target
+ * never goes back to an older fence. */
 static bool is_overtaken(const struct state *state, const char *fence, const char *eid) {
     struct fence there;
     struct fence own;
@@ -336,8 +340,9 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     }
     if (is_overtaken(state, fence, eid)) {
         if (burns) {
-            /* The newer fence already makes the debt's request fail, so don't burn it. A burn would
-             * replace it with a fence of the debt's older epoch. */
+            /* This step is to settle a debt, but the target already has a fence of a later epoch.
+             * That fence makes the debt's request fail, so no burn is needed. A burn would even do
+             * harm, because it would write a fence with the debt's older epoch. */
             return action_by_sync(reading->sync, ACTION_DONE, why);
         }
         *why = "a fence of a later epoch is there, which this group doesn't know";
@@ -357,9 +362,9 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     bool as_before =
         text_equal(fence, at->fence_before) && (reading->state_as_before || fence_alone);
     if (!closing && !cancelled && reading->late && reading->obstacle != NULL) {
-        /* An obstacle has blocked a step `readmit` for too long, and only a person can remove it.
-         * Give the step up (ACTION_CLOSE), so that a failover doesn't have to wait for that
-         * person. */
+        /* A step `readmit` has been unable to send its request for too long, for the reason in
+         * reading->obstacle. Only a person can remove that cause. Give the step up (ACTION_CLOSE),
+         * so that a failover doesn't have to wait for that person. */
         *why = reading->obstacle;
         return ACTION_CLOSE;
     }

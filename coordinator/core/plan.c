@@ -62,8 +62,10 @@ static void add_scaling_steps(const struct spec_service *spec, enum step_kind ki
     }
 }
 
-/* Appends the steps that scale. They start first, and run in parallel with all other steps. Returns
- * the bit of the step `capacity`, which the switch must wait for, or 0 if there is no such step. */
+/* Appends the steps that scale the service's copies up or down. These steps wait for no other step.
+ * A move also gets the step `capacity`, which waits until the destination's copies are ready.
+ * Returns the bit of that step, so that the switch can wait for it, or 0 if the plan has no such
+ * step. */
 static uint64_t add_capacity(const struct spec_service *spec, enum execution_kind kind,
                              struct plan *plan) {
     if (kind == EXECUTION_STANDBY) {
@@ -76,8 +78,8 @@ static uint64_t add_capacity(const struct spec_service *spec, enum execution_kin
     return add_step(plan, STEP_CAPACITY, "", NONE_INDEX, 0);
 }
 
-/* If this execution replaces a move that is still scaling up, appends the move's unfinished `scale`
- * steps to the plan, so that the scaling continues after the move has ended. */
+/* This execution may replace a move that is still scaling up. If so, copies that move's unfinished
+ * `scale` steps into the new plan, so that the scaling goes on after the move has ended. */
 static void continue_raise(const struct state *state, uint32_t service, enum execution_kind kind,
                            uint32_t to, struct plan *plan) {
     if (plan->count > 0 && capacity_may_continue(state, service, kind, to)) {
@@ -86,10 +88,12 @@ static void continue_raise(const struct state *state, uint32_t service, enum exe
     }
 }
 
-/* Appends the step at the latch and returns its bit, or returns 0 if the service has no latch. The
- * step must succeed only in the operation that prepares the latch (`noctuactl dns prepare`). Other
- * operations go on if it fails, because the latch's bucket may not exist yet, or may be gone with
- * its region. */
+/* Appends the step that changes the latch, and returns the step's bit. Returns 0 if the service has
+ * no latch.
+ *
+ * If this step fails, the operation normally goes on, because the latch's bucket may not exist yet,
+ * or its region may be dead. The exception is `noctuactl dns prepare`, whose purpose is to set the
+ * latch up. */
 static uint64_t add_latch(const struct spec_service *spec, enum step_kind kind, uint64_t needs,
                           enum execution_kind operation, struct plan *plan) {
     if (!spec_has_latch(spec)) {
@@ -141,8 +145,9 @@ static bool passes_zone_debts(const struct state *state, uint32_t service, enum 
            (state->feature_level >= 4 || old_move_passes_zone_debts(state, service, to));
 }
 
-/* Bitmasks of the steps that settle debts, grouped by which steps must wait for them: all later
- * steps, only those at the latch, or only those at zones. */
+/* The plan's steps that settle debts, as three bitmasks. Every later step must wait for the steps
+ * in `all`. Only steps that change the latch wait for the steps in `latch`. Only steps that change
+ * a DNS zone wait for the steps in `zones`. */
 struct settle_steps {
     uint64_t all, latch, zones;
 };
@@ -188,13 +193,24 @@ static uint64_t add_on_set(struct plan *plan, enum step_kind kind, uint64_t need
  * - `promote` makes a member in the destination the primary.
  * - `write` makes a test write to the new primary. */
 enum promotion {
-    PROMOTION_NONE,   /* no replica set, or nothing is moved */
-    PROMOTION_THERE,  /* the primary is in the region already: prefer, write */
-    PROMOTION_LAST,   /* prefer, promote, write */
-    PROMOTION_FIRST,  /* promote; then write and prefer in parallel */
-    PROMOTION_FORCED, /* force, promote, write */
-    PROMOTION_ELECT,  /* Noctua may not write the config: promote, write */
-    PROMOTION_WAIT,   /* Noctua may not write the config, and promotes no member: write */
+    /* The service has no replica set, or the operation isn't a move. No step is needed. */
+    PROMOTION_NONE,
+    /* The primary is in the destination already. The steps are `prefer` and `write`. */
+    PROMOTION_THERE,
+    /* The config is changed before the promotion. The steps are `prefer`, `promote` and `write`, in
+     * that order. */
+    PROMOTION_LAST,
+    /* The step `promote` comes first. The steps `write` and `prefer` then run in parallel. */
+    PROMOTION_FIRST,
+    /* The set needs a forced config. The steps are `force`, `promote` and `write`, in that
+     * order. */
+    PROMOTION_FORCED,
+    /* The spec forbids Noctua to change the set's config. The steps are `promote` and then
+     * `write`. */
+    PROMOTION_ELECT,
+    /* The spec forbids Noctua to change the set's config. It also forbids a promotion, or the
+     * primary is in the destination already. The only step is `write`. */
+    PROMOTION_WAIT,
     PROMOTION_CANNOT
 };
 
@@ -254,8 +270,9 @@ static bool may_readmit(const struct state *state, uint32_t service,
            mongo_readmit_refusal(state, service, view) == NULL;
 }
 
-/* Whether the latch may be armed (set up so that it can move traffic). If the service is away from
- * home or half-moved, an armed latch would move traffic away from where the service runs. */
+/* Whether `noctuactl dns prepare` may set up the latch now, so that the latch can move traffic. The
+ * service must be in its home region, and must not be half-moved. Otherwise the latch would send
+ * users away from the region in which the service runs. */
 static bool may_prepare(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct spec_service *spec = &state->spec.services[service];
@@ -327,8 +344,9 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     if (kind == EXECUTION_STANDBY) {
         return ret->count > 0 ? CORE_OK : CORE_PLAN;
     }
-    /* `before` collects the steps that all later steps need. In a switchover, nothing else begins
-     * until the new region's capacity is ready. */
+    /* `before` is a bitmask of the steps for which every step that is added later must wait. In a
+     * switchover it starts with the step `capacity`, so nothing else begins until the destination's
+     * copies are ready. */
     uint64_t before = kind == EXECUTION_SWITCHOVER ? capacity : 0;
     uint64_t lease = 0;
     if (lease_must_run_out(state, service, to)) {
@@ -366,15 +384,21 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     return ret->count > 0 ? CORE_OK : CORE_PLAN;
 }
 
-/* What plan_is_sound has found in a plan. The arrays are indexed by the kind of step. */
+/* A summary of a plan's steps, which plan_is_sound collects and then checks. */
 struct plan_facts {
-    uint64_t steps[STEP_KIND_COUNT];   /* bitmask of the steps of each kind */
-    uint32_t targets[STEP_KIND_COUNT]; /* bitmask of the targets or debts that they work on */
-    uint64_t of_latch, zone_debts; /* the steps at the latch, and those that settle zone debts */
+    /* For each kind of step, this is a bitmask of the plan's steps of that kind. */
+    uint64_t steps[STEP_KIND_COUNT];
+    /* For each kind of step, this is a bitmask of the targets on which such steps work. For the
+     * kind `settle`, the bits stand for debts instead of targets. */
+    uint32_t targets[STEP_KIND_COUNT];
+    /* Both are bitmasks of steps. of_latch has the steps that work on the latch. zone_debts has the
+     * steps that settle a debt at a DNS zone. */
+    uint64_t of_latch, zone_debts;
 };
 
-/* Adds step `i` to the facts. Returns false if the step's target doesn't suit its kind, or if an
- * earlier step of the same kind has the same target. */
+/* Adds step `i` to the summary of the plan in `facts`. Returns false if a step of this kind can't
+ * work on the target that the step names. Also returns false if an earlier step of the same kind
+ * names the same target. */
 static bool add_step_to_facts(const struct plan *plan, uint32_t i, const struct spec_service *spec,
                               const struct service *service, struct plan_facts *facts) {
     enum step_kind kind = plan->steps[i].kind;
@@ -426,9 +450,12 @@ static bool needs_all(uint64_t needs, uint64_t steps) {
     return (needs & steps) == steps;
 }
 
-/* Returns false if a step must wait for the step `capacity`, which waits until the destination's
- * copies are ready, but the step's `needs` lack it. In a switchover, all steps except those that
- * scale must wait for `capacity`. In a failover, only the switch must. */
+/* Checks that a step waits for the destination's copies if it has to. `needs` is the bitmask of the
+ * steps for which the step waits. The step `capacity` ends when the copies are ready, so that step
+ * must be in `needs`.
+ *
+ * In a failover, this rule applies only to the switch. In a switchover, it applies to every step
+ * except those that scale. */
 static bool waits_for_capacity(const struct plan_facts *facts, enum execution_kind kind,
                                enum step_stage stage, uint64_t needs) {
     bool must = stage == STAGE_SWITCH || (kind == EXECUTION_SWITCHOVER && stage != STAGE_CAPACITY);
@@ -454,8 +481,9 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
         if (stage == STAGE_CAPACITY) {
             if (needs != 0 ||
                 plan->steps[i].continue_on_failure != (plan->steps[i].kind == STEP_SCALE)) {
-                /* A step that scales or waits for copies must not depend on another step. Of these
-                 * steps, `scale` must have continue_on_failure, and the others must not. */
+                /* Refuse the plan. A step that scales, or that waits for copies, must be able to
+                 * start at once, without waiting for another step. Among these steps, exactly the
+                 * steps `scale` must have continue_on_failure set. */
                 return false;
             }
             continue;
@@ -488,7 +516,9 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
         }
         if (stage != STAGE_TRAFFIC && plan->steps[i].continue_on_failure &&
             (may_fail & step_bit(i)) == 0) {
-            return false; /* steps for leases, debts, fences and the switch must succeed */
+            /* The plan would go on after this step has failed. But steps such as `lease`, `settle`,
+             * `adopt` and `switch` must succeed. Steps at the latch (may_fail) are exempt. */
+            return false;
         }
         if (stage == STAGE_TRAFFIC && !needs_all(needs, steps[STEP_SWITCH] | marks)) {
             /* DNS records may change only after the switch. In `noctuactl dns prepare`, they may
@@ -499,7 +529,7 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
     return true;
 }
 
-/* Returns the `needs` of the step whose bit is given. */
+/* Returns the bitmask of the steps for which one step waits. `bit` has only that step's bit set. */
 static uint64_t needs_of(const struct plan *plan, uint64_t bit) {
     return plan->steps[__builtin_ctzll(bit)].needs;
 }
@@ -528,8 +558,9 @@ static bool promotion_is_sound(const struct plan *plan, const struct plan_facts 
     }
 }
 
-/* Returns a bitmask, by target number, of the service's capacities. With `standby`, only the
- * capacities that have a `standby` setting are included. */
+/* Returns a bitmask with one bit for each of the service's capacities, at the capacity's target
+ * number. If the argument `standby` is true, only capacities that have the key `standby` in the
+ * spec get a bit. */
 static uint32_t capacity_target_bits(const struct spec_service *spec, bool standby) {
     uint32_t targets = 0;
     for (uint32_t i = 0; i < spec->capacity_count; i++) {
@@ -539,8 +570,8 @@ static uint32_t capacity_target_bits(const struct spec_service *spec, bool stand
     return targets;
 }
 
-/* Whether the plan writes to exactly those zones, and to the replica set and the latch, that this
- * kind of execution must write to. */
+/* Whether the plan's steps `dns`, `adopt` and `unmark` work on exactly the right targets. The kind
+ * of execution decides which of the zones, the replica set and the latch they must change. */
 static bool fences_are_sound(const struct spec_service *spec, const struct plan_facts *facts,
                              enum execution_kind kind) {
     uint32_t zones = (UINT32_C(1) << spec->zone_count) - 1;

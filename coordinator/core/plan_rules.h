@@ -39,10 +39,11 @@ void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *v
 struct citations {
     struct cited_report cited[NODE_MAX];
     uint32_t count;
-    /* The regions that vote down, counting only reports that state_apply would accept as
-     * evidence. */
+    /* The number of other regions that vote the active region down. Only reports that state_apply
+     * would accept as evidence are used for this count. */
     uint32_t votes;
-    /* Like `votes`, but also counting reports that are older than the last TICK entry. */
+    /* The same count as in `votes`, except that reports from before the last TICK entry are used
+     * too. */
     uint32_t votes_ignoring_tick;
     /* A majority of all nodes has known of the suspicion for at least this long. Each node measures
      * that time by its own clock, from when it applied the SUSPECT entry. */
@@ -63,18 +64,23 @@ bool destination_is_healthy(const struct state *state, uint32_t service, uint32_
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
 
 /* --- verdict/recent_moves.c --- */
-/* The next three functions are for moves that were opened at feature level 4 or later
- * (`has_stages`). This one is called when a step has started. It counts the move for `max_moves`
- * once the cut-over begins. */
+/* The next three functions record an automatic move for the limits `max_moves` and `cooldown`. They
+ * are for moves that were opened at feature level 4 or later (execution->has_stages).
+ *
+ * move_note_step is called when a step has started. If the move's cut-over has begun, it adds the
+ * move, once, to the number of moves that `max_moves` limits. */
 void move_note_step(struct state *state, uint32_t service);
-/* Called when the switch is done, or when a DNS zone or the latch has accepted a change. If that
- * has moved the users, `cooldown` starts. */
+/* Called when the switch is done, or when a DNS zone or the latch has accepted a change. If users
+ * are now sent to the destination, the service's `cooldown` (the wait before the next automatic
+ * move) starts. */
 void move_note_redirect(struct state *state, uint32_t service);
-/* Called when the move's last step has ended. Starts `cooldown` again. */
+/* Called when the move's last step has ended. Restarts the service's `cooldown`, so that the wait
+ * before the next automatic move is measured from the end of this move. */
 void move_note_end(struct state *state, uint32_t service);
-/* Counts one more move for `max_moves`. */
+/* Adds one move to the service's recent moves, whose number the spec's key `max_moves` limits. */
 void service_note_move(struct state *state, uint32_t service);
-/* Returns the time from which `cooldown` counts, or 0 if there was no automatic move. */
+/* Returns the time at which the service's last `cooldown` started, or 0 if there was no automatic
+ * move. */
 uint64_t service_last_move_ms(const struct state *state, uint32_t service);
 /* The first function counts the service's automatic moves within the time window of `max_moves`.
  * The second counts its false alarms (suspicions that ended without a move) within

@@ -24,8 +24,8 @@ bool run_may_use_node(const struct state *state, const struct run *run, uint32_t
     return named != NONE_INDEX ? named == node : text_equal(state->nodes[node].region, on);
 }
 
-/* A node's report marks the steps of the current spec whose programs the node can't start. But the
- * run may have begun under an older spec, with other steps. So use the report only if this step has
+/* Each node reports which programs it can't start, by naming steps of the current spec. But the run
+ * may have begun under an older spec, with other steps. So believe the report only if this step has
  * the same command line in the run and in the current spec. */
 bool run_program_is_lacking(const struct state *state, const struct report *report,
                             const struct run *run, uint32_t step) {
@@ -60,9 +60,10 @@ uint32_t run_choose_node(const struct state *state, const struct run *run,
                          const struct report *const reports[NODE_MAX]) {
     enum { MAY = 1, IS_IN_NEW_REGION = 1, IS_PREFERRED = 2, HAS_PROGRAM = 4 };
     uint64_t preferred_id = preferred_node_id(state, run);
-    /* A step is "placed" if it has the key `on`, or belongs to a move's `before_switch`. Any other
-     * step stays on the leader, and fails there if the leader lacks the program. Silently moving to
-     * another node, with other files on its disk, would be worse. */
+    /* is_placed is true if Noctua may choose among several nodes for this step. That is so if the
+     * step has the key `on`, or belongs to a move's `before_switch`. Any other step runs on the
+     * leader, and fails there if the leader lacks the program. That is better than silently running
+     * it on another node, which has other files on its disk. */
     bool is_placed = run_step_chooses_node(run, run->step);
     uint32_t best = NONE_INDEX;
     uint32_t best_rank = 0;

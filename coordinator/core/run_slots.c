@@ -44,8 +44,9 @@ static enum core_error check_slot(const struct apply *a, uint32_t service, uint3
     return c->choice == SLOT_BEGUN ? run_refusal(a->state, service, runbook, true) : CORE_OK;
 }
 
-/* Records as missed the slots (scheduled times) that have passed without a run since the last SLOT
- * entry. The slot of the current entry is included if that entry skips it. */
+/* Records an event about the runs that the schedule has missed. Each slot (scheduled time) between
+ * the previous SLOT entry and this one is a missed run. This entry's own slot is missed too if the
+ * entry says to skip it. */
 static void count_missed(struct apply *a, uint32_t service, uint32_t runbook) {
     const struct command_slot *c = &a->command->slot;
     const struct spec_runbook *spec = &a->state->spec.services[service].runbooks[runbook];
@@ -66,12 +67,12 @@ static void record_schedule_slot(struct apply *a, uint32_t service, uint32_t run
     struct runbook_record *record = &a->state->services[service].records[runbook];
     if (c->choice == SLOT_NOTED) {
         record->since_ms = c->slot_ms;
-        /* good_wall_ms is the time of the runbook's last success. If it is more than a day in the
-         * future, it came from a wrong clock, so reset it to the time of this slot.
+        /* good_wall_ms is the time of the runbook's last success. If it is more than a day later
+         * than now, it came from a wrong clock, so reset it to the time of this slot.
          *
-         * Below feature level 3, "the future" is judged by the slot's time. From level 3 on, the
-         * leader's clock is used. The last slot of a yearly runbook can be months ago, and a
-         * correctly dated success would then seem to lie in the future. */
+         * Below feature level 3, the slot's time stands for "now". That is wrong for a yearly
+         * runbook, whose last slot can be months before its last success. So from level 3 on, the
+         * leader's clock is used. */
         uint64_t now_ms = a->state->feature_level >= 3 ? a->command->wall_ms : c->slot_ms;
         if (record->good_wall_ms > now_ms + DAY_MS) {
             record->good_wall_ms = c->slot_ms;

@@ -18,14 +18,16 @@ static bool is_outdated(const struct state *state, const struct run *run) {
     return false;
 }
 
-/* Ranks the ended runs for replacement by a new run; a higher rank is replaced first. The latest
- * run of a runbook is replaced only if no other ended run can be. */
+/* Says how readily a new run may overwrite this run in state->runs; a higher rank is overwritten
+ * first. An open run has rank 0, and is never chosen. An ended run has rank 1 if it is its
+ * runbook's latest run, and rank 2 otherwise. */
 static uint32_t rank_ended(const struct state *state, const struct run *run) {
     return run_is_open(run) ? 0 : 1 + (uint32_t)is_outdated(state, run);
 }
 
-/* Ranks the runs that wait for a person, for replacement by a new run. A run that has done nothing
- * yet is replaced first, and then a run that no person started. */
+/* Says how readily a new run may overwrite this run, among the runs that wait for a person; a
+ * higher rank is overwritten first. A run that has done nothing yet ranks highest. Apart from that,
+ * a run that began by itself ranks above a run that a person started. */
 static uint32_t rank_waiting(const struct state *state, const struct run *run) {
     (void)state;
     bool has_done_nothing = run->step == 0 && run->phase == RUN_OPEN;

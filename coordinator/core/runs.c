@@ -99,9 +99,9 @@ void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_p
     }
 }
 
-/* Whether this is the `before_switch` run of a move that waits for a person's decision if the run
- * fails. A switchover waits, and so does a failover that undoes another move. Other failovers don't
- * wait. */
+/* Whether the run belongs to a move's step `before_switch`, and a person must decide how to go on
+ * if the run fails. That is so in a switchover, and in a failover that undoes another move. Any
+ * other failover goes on without asking. */
 static bool move_waits_for_person(const struct run *run) {
     return run_is_before_switch(run) && (!run->of_failover || run->of_undo);
 }
@@ -395,10 +395,12 @@ static bool is_about_program(const struct apply *a, const struct run_step *step)
            a->command->run_step.node_id == step->node_id;
 }
 
-/* Whether the step's program may be started again on the same node, because the first start never
- * made it run. That is refused if the group's list of nodes has changed since the first start. The
- * node may then have a new data directory, which can't show whether the program has already run.
- * See invariant 26 (docs/internals/protocol.md). */
+/* Whether the leader may start the step's program a second time on the same node. It does so when
+ * the node has shown that the first start never launched the program.
+ *
+ * A second start is refused if the group's list of nodes has changed since the first. The node may
+ * then have a new data directory, so it can't know whether the program has already run. See
+ * invariant 26 (docs/internals/protocol.md). */
 static bool may_start_again(const struct apply *a, const struct run_step *step) {
     return is_about_program(a, step) && !step->has_begun &&
            a->command->run_step.boot >= step->boot && a->state->nodes_index < step->start_index;
@@ -463,11 +465,11 @@ static enum core_error start_step(struct apply *a, struct run *run, struct run_s
     return CORE_OK;
 }
 
-/* Whether the leader may end the run's current step in the phase `as`.
+/* Whether the leader may end the run's current step with the result in the argument `as`.
  *
- * A step `failover` or `switchover` ends together with its move, without an entry from the leader.
- * So the leader may end such a step only before it has started, because no move is needed or none
- * may begin.
+ * Once a step `failover` or `switchover` has started, it ends together with its move, and the
+ * leader may not end it. Before its start, the leader may end it if no move is needed or none may
+ * begin.
  *
  * The leader may end any other step before its start in two cases:
  * - as UNKNOWN, if the step is so late that nobody knows whether it is still wanted;

@@ -9,10 +9,10 @@
 #include "base/text.h"
 #include "core/clocks.h"
 
-/* After the clocks were set back, they may reach the same slot (scheduled time) again. If that slot
- * began the last run (record->begun_ms), the result is false, so that it doesn't begin a second
- * run. Any other repeated slot may begin a run. Otherwise the schedule would start no run until the
- * clocks had caught up. */
+/* When the clocks are set back, they reach some slots (scheduled times) a second time. This
+ * function returns false for the slot that began the last run (record->begun_ms), so that the slot
+ * doesn't begin another run. The other repeated slots may begin runs. If they couldn't, the runbook
+ * would not run at all until the clocks had caught up. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms) {
     if (state->feature_level < 3) {
@@ -113,9 +113,9 @@ bool schedule_due(const struct state *state, const struct policy_input *input,
             (void)TEXT_COPY(slot.runbook, spec->runbooks[i].name);
             slot.spec_index = state->spec_index;
             /* A runbook with `moves: hold` keeps moves from beginning until hold_until_ms.
-             * state_apply refuses the entry unless hold_until_ms is later than committed time
-             * (state->time_ms). Committed time may be ahead of every node's clock, so compute
-             * hold_until_ms from whichever is later: committed time or the latest clock. */
+             * state_apply requires that hold_until_ms is later than committed time
+             * (state->time_ms), which may be ahead of every node's clock. So start from the later
+             * of two times: committed time, and the time on the clock that is furthest ahead. */
             slot.hold_until_ms = run_hold_end_ms(
                 &spec->runbooks[i],
                 clocks.latest_ms > state->time_ms ? clocks.latest_ms : state->time_ms);

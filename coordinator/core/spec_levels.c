@@ -16,14 +16,16 @@
 #define RUNBOOK_OF_MOVES "`before_switch`, or `after` of a runbook"
 #define RUNBOOK_CALENDAR "`time_zone` of a runbook, or `last`, `day` or months in its `at`"
 
-/* Returns `found` if it isn't NULL, so that the first finding is kept. Otherwise returns `feature`
- * if the spec uses it, or else NULL. */
+/* Helps to find the first feature that a spec uses. `found` is the name of the feature that was
+ * found so far, or NULL. Returns `found` if it is set. Otherwise returns `feature` if is_used is
+ * true, and NULL if it isn't. */
 static const char *keep_first(const char *found, bool is_used, const char *feature) {
     return found == NULL && is_used ? feature : found;
 }
 
-/* These macros expand the column LEVEL of spec_fields.def. The result is the feature's name if the
- * field was added at the feature level in the variable `level`, and otherwise NULL. */
+/* In spec_fields.def, each field states its feature level with one of these three macros. Here, the
+ * macro yields the name of the field's feature if the field was added at exactly the level that is
+ * being checked (the variable `level`). Otherwise it yields NULL. */
 #define ANY_LEVEL NULL
 #define SET_WITH(other) NULL
 #define FROM_LEVEL(first, feature) (level == (first) ? (feature) : NULL)

@@ -167,13 +167,13 @@ enum core_error find_owned_service(const struct apply *a, const char *name, uint
     return find_service_owned_by(a->state, &a->command->origin, name, ret_service);
 }
 
-/* Returns the slot of state->clients that remembers the result of the last command of the client
- * `id`. A new client gets a free slot. If none is free, it gets the slot with the oldest command,
- * and that command is forgotten.
+/* Returns the element of state->clients that remembers the last command of the client `id`, and its
+ * result. A new client gets a free element. If none is free, it gets the element with the oldest
+ * command, and that command is forgotten.
  *
- * client_floor is raised to the log index of the forgotten command. check_duplicate refuses an
- * unknown client's command that may date from before that index, because it could be a retry of a
- * forgotten command. */
+ * A retry of a forgotten command must not be applied again. So client_floor is raised to the
+ * forgotten command's log index. check_duplicate then refuses an unknown client's command if the
+ * client may have first sent it before that index. */
 static struct client *client_slot(struct state *state, const uint8_t id[16]) {
     struct client *oldest = &state->clients[0];
     for (uint32_t i = 0; i < CLIENT_MAX; i++) {

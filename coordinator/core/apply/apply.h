@@ -65,10 +65,10 @@ enum core_error check_overrides(const struct state *state, uint32_t service, uin
  * view of the replica set (the nodes' merged observations) allows an automatic promotion. */
 bool leaders_gates_pass(const struct state *state, const struct command_decide *c);
 
-/* Checks the gates that apply to an operator's move as well as to an automatic one. Returns true if
- * all three pass: target_healthy, debts, and the part of target_ready that limits the services in a
- * region (`max_active`). Gates whose bits are in `skip` are ignored. See check_overrides for vetoes
- * and pauses. */
+/* Checks three gates that apply to every move, whether a person or Noctua starts it. Returns true
+ * if all three pass. They are the gate target_healthy, the gate `debts`, and the limit on the
+ * number of services in a region (`max_active`, a part of the gate target_ready). Gates whose bits
+ * are in `skip` are ignored. See check_overrides for vetoes and pauses. */
 bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip);
 
 /* step.c and end.c */
@@ -124,9 +124,9 @@ enum core_error apply_peak(struct apply *a);
 /* Updates the region's standing (its recent health, such as failing or dead). Called when a node's
  * opinion of the region has changed, or when the list of nodes has changed. */
 void standing_note_votes(struct state *state, uint32_t service, uint32_t region);
-/* Called when a move was opened at feature level 4 or higher. If the destination is a cold standby
- * (a region scaled to zero copies), its standing is set to down, unless the votes already say that
- * it is alive. */
+/* Called when a move was opened at feature level 4 or higher. If the destination is a cold standby,
+ * marks that region as down, because it runs no copies yet. Does nothing if the votes already say
+ * that the region is alive. */
 void standing_note_move(struct state *state, uint32_t service);
 /* Called at each TICK entry, to update the standings that change with time, such as from failing to
  * dead. `clocks_ms` is the time that the clocks of a majority of the nodes have reached. */
@@ -194,7 +194,8 @@ struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint3
  * until_ms, or when the run ends. */
 void run_hold_moves(struct apply *a, const struct run *run, uint64_t until_ms);
 /* Ends the run's current step for an outside reason, such as a move of the service, and puts the
- * run into `phase`. `phase` is RUN_ASKS, or one of the phases of an ended run. */
+ * run into `phase`. That is either RUN_ASKS, in which the run asks a person how to go on, or a
+ * phase in which the run has ended. */
 void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_phase phase);
 
 /* run_slots.c */
@@ -218,16 +219,17 @@ void before_switch_note_run(struct apply *a, const struct run *run);
  * reported the end of the program. */
 void before_switch_note_start(struct apply *a, const struct run *run);
 void before_switch_note_report(struct apply *a, const struct run *run);
-/* Called while SWITCH is applied, just before the active region changes. */
+/* Called while SWITCH is applied, just before the active region changes. Updates the set of regions
+ * in which a database may be writable. */
 void before_switch_note_switch(struct apply *a, uint32_t service);
 /* Called after each accepted entry. While a pause holds up a run of the runbook `before_switch`,
  * the run's timeout must not advance. This function suspends the timeout, and resumes it when the
  * pause is over. */
 void before_switch_follow_pauses(struct apply *a);
-/* Returns the region whose database the runbook `before_switch` is to make read-only when it
- * prepares the region `to`. The runbook's programs get that region in the variable NOCTUA_FROM.
- * Returns NONE_INDEX if the state lists no region other than `to` whose database may be
- * writable. */
+/* The runbook `before_switch` makes the database in the region `to` writable, and the database in
+ * another region read-only. Returns that other region, which the runbook's programs get in the
+ * variable NOCTUA_FROM. Returns NONE_INDEX if the state lists no region besides `to` in which a
+ * database may be writable. */
 uint32_t before_switch_from(const struct service *service, uint32_t to);
 
 /* operator_commands.c */

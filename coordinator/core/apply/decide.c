@@ -213,10 +213,11 @@ static enum core_error check_automatic_gates(const struct apply *a) {
     return leaders_gates_pass(state, c) ? check_overrides(state, c->service, c->to, 0) : CORE_GATE;
 }
 
-/* Returns the number of copies of the service (such as pods) that a step `scale` or `lower` asks
- * for, and 0 for other steps. This number is fixed when the execution opens. It can depend on the
- * recorded peak (the most copies that lately ran in the active region), and that peak may fall
- * during the move. */
+/* Returns the number of copies that a step `scale` or `lower` asks for, and 0 for other steps.
+ *
+ * The number is computed once, when the execution opens. It can depend on the most copies that
+ * lately ran in the active region (the peak). The peak may fall during the move, and that must not
+ * change what the step asks for. */
 static uint32_t copies_for_step(const struct state *state, uint32_t service,
                                 const struct step *step) {
     if (step_kinds[step->kind].target != TARGET_COPIES) {
@@ -393,9 +394,11 @@ static bool epoch_is_right(const struct state *state, const struct service *serv
 }
 
 /* Returns true if the service's open operation prevents a new operation of this kind. An open move
- * prevents every kind except, in two cases, a failover. A failover may replace a switchover that
- * still waits for its copies to start. It may also replace a move whose destination has become the
- * active region and is down (move_holds_failover has the exact rule). */
+ * normally prevents every new operation. But a failover may replace an open move in two cases
+ * (move_holds_failover has the exact rule):
+ *
+ * - The open move is a switchover that still waits for its copies to start.
+ * - The open move's destination has become the active region, and is down. */
 static bool is_blocked_by_open_operation(const struct service *service, enum execution_kind kind) {
     const struct execution *execution = &service->execution;
     return kind == EXECUTION_FAILOVER

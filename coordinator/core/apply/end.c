@@ -38,11 +38,11 @@ static enum execution_result compute_execution_result(const struct execution *ex
         const struct step *step = &execution->steps[i];
         bool is_done = step->phase == STEP_DONE;
         released += step->phase == STEP_RELEASED;
-        /* Decide whether a failure of this step makes the whole execution fail. For a step with
-         * continue_on_failure it normally doesn't. After a cancel it does, because the step may
-         * never have been tried.
+        /* `counts` is true if a failure of this step makes the whole execution fail. That is always
+         * so for a step without continue_on_failure.
          *
-         * Two kinds of steps never make the execution fail, even after a cancel. A cancelled
+         * For a step with continue_on_failure, it is so only after a cancel, because the step may
+         * then never have been tried. Even then, two kinds of steps are ignored. A cancelled
          * `scale` only means that some copies were still to start. A step at the latch makes no
          * difference once the DNS records have changed. */
         bool counts = !step->continue_on_failure ||
@@ -100,15 +100,15 @@ static void execution_end(struct apply *a, uint32_t service) {
     s->promoted_away = s->promoted_away || promotes_away(s);
     s->armed = s->armed || has_armed(execution);
     if (execution->has_stages && has_succeeded) {
-        /* users_behind marks an earlier region to which the DNS records still point. The move has
-         * succeeded, so clear it. Clear it even if a person has released (given up) a step `dns`,
-         * because that person is then responsible for the records. */
+        /* The move has succeeded, so forget that DNS records may still point to an earlier region
+         * (users_behind). Do so even if a person has given up a step `dns`, because that person is
+         * then responsible for the records. */
         s->users_behind = 0;
     }
     if (s->active == execution->to && lease_was_outlasted(execution)) {
-        /* The execution has waited until all earlier leases ran out, including any longer leases
-         * that an older spec allowed. So from now on, no lease is longer than the current spec's
-         * `lease`. */
+        /* The execution has waited until all earlier leases ran out. That includes leases from an
+         * older spec, which may have allowed longer ones. So the longest lease that can exist from
+         * now on is the one that the current spec allows. */
         s->longest_lease_ms = a->state->spec.services[service].policy.lease_ms;
     }
     if (execution->kind == EXECUTION_READMIT) {

@@ -27,10 +27,10 @@ void unsuspect(struct apply *a, uint32_t service, const char *why) {
     lapse(a, service, why);
 }
 
-/* Returns true if the entry keeps the node's region and the ID of its data directory (`storage`).
- * Neither may change once it is known. A new region would silently move the node's vote to that
- * region. A new ID means that the directory was wiped, and such a node is no longer the same node.
- */
+/* Returns true if a NODES entry leaves two things about a node unchanged: its region, and the ID of
+ * its data directory (`storage`). Neither may change once it is known. With another region, the
+ * node would silently vote for that region. Another ID means that the directory was wiped, so the
+ * node has lost its data and is no longer the same node. */
 static bool node_is_kept(const struct node *old, const struct configured_node *new) {
     static const uint8_t unknown[sizeof old->storage];
     bool keeps_region = old->region[0] == '\0' || text_equal(old->region, new->region);
@@ -194,10 +194,12 @@ static bool opinion_value_is_alive(enum opinion_value value) {
     return value == OPINION_UP || value == OPINION_DEGRADED;
 }
 
-/* Stores a node's new opinion of a region. last_alive_index is the last log entry up to which the
- * node saw the region alive. It shows whether the node has seen the region down ever since a
- * SUSPECT entry. A change from alive to down updates it too, because the node saw the region alive
- * until this entry. */
+/* Stores a node's new opinion of a region.
+ *
+ * last_alive_index is the index of the last log entry at which the node still saw the region alive.
+ * It is later compared with a SUSPECT entry's index, to find out whether the node has seen the
+ * region alive since the suspicion began. An entry that changes the opinion from alive to down also
+ * sets last_alive_index, because the node saw the region alive until that entry. */
 static void set_opinion(struct apply *a, struct opinion *opinion, enum opinion_value value) {
     if (opinion_value_is_alive(opinion->value) || opinion_value_is_alive(value)) {
         opinion->last_alive_index = a->index;
@@ -228,8 +230,9 @@ static void forget_opinions(struct apply *a, uint32_t node) {
  *
  * 1. Too few regions vote down, and another region sees the suspected region alive. If votes are
  *    merely missing, the window stays open and the decision waits.
- * 2. Enough regions vote down, but too few of them have done so ever since the SUSPECT entry. A
- *    DECIDE entry may not cite the later votes in this window, but may cite them in a new one.
+ * 2. Enough regions vote down now, but too few of them have voted down during the whole window. A
+ *    vote that began after the SUSPECT entry is no evidence for this window. So the window is
+ *    closed, and a new one can open in which that vote is evidence.
  *
  * The log entry that changes the votes also closes the window. If a separate entry closed it, a
  * DECIDE could be committed between the two, as the model in tests/model shows. */
@@ -258,9 +261,11 @@ static void derive_unsuspect(struct apply *a) {
     }
 }
 
-/* Returns true if the node's report with this boot number and sequence number is out of date. That
- * is the case if it is older than the node's last committed report. It is also the case if it is
- * that same report, and the node has since been expired (marked as silent). */
+/* Returns true if a report of the node is out of date. `boot` (which rises when the node restarts)
+ * and `sequence` give the report's place among the node's reports.
+ *
+ * A report is out of date if it is older than the node's last committed report. The last committed
+ * report itself is out of date once an EXPIRE entry has marked the node as silent. */
 static bool report_is_stale(const struct node *node, uint64_t boot, uint64_t sequence) {
     return boot < node->boot ||
            (boot == node->boot &&

@@ -31,11 +31,12 @@ static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
-/* Records the beginning of an outage. The beginning is dated back to the first failed probe of the
- * node whose opinion completed the majority for "down". So the recorded outage includes the time
- * that it took to detect the failure (`fall` probes, and perhaps an election). And a single node
- * that saw failures earlier, because of its own broken network path, doesn't lengthen the
- * outage. */
+/* Records the beginning of an outage. The beginning is dated back, so that the outage includes the
+ * time that it took to detect the failure (`fall` probes, and perhaps an election).
+ *
+ * The date comes from the node whose opinion has just completed the majority for "down": it is the
+ * time of that node's first failed probe. Another node may have seen failures much earlier because
+ * its own network path was broken. That must not lengthen the outage. */
 static void begin_outage(struct apply *a, uint32_t service, bool of_errors) {
     struct service *s = &a->state->services[service];
     const struct command *c = a->command;
@@ -58,9 +59,11 @@ static void end_outage(struct apply *a, struct outage_record *outage) {
 }
 
 /* Clears outage->awaits_traffic once users are sent to the active region, either by the DNS records
- * of every zone or by the latch. After an adoption, or after a person has released (given up) a
- * step `dns`, that person is responsible for the records. They are then assumed to point to the
- * active region. */
+ * of every zone or by the latch.
+ *
+ * In two cases the records are simply assumed to point to the active region: after a person has
+ * adopted the service, and after a person has given up a step `dns`. That person is then
+ * responsible for the records. */
 static void note_traffic(const struct service *s, struct outage_record *outage) {
     const struct execution *execution = &s->execution;
     bool by_latch = false;
@@ -93,9 +96,11 @@ static void note_switch(const struct state *state, uint32_t service, struct outa
     }
 }
 
-/* Returns true if the service's outage is over. For an outage caused by errors (a region fails only
- * some of its probes), the votes can't show that, because they say "alive" throughout. Such an
- * outage is over only when the region is no longer suspected and no move out of it is under way. */
+/* Returns true if the service's outage is over.
+ *
+ * An outage can also be caused by errors, when a region fails only some of its probes. The votes
+ * say "alive" throughout such an outage, so they can't show its end. It ends only when the region
+ * is no longer suspected and no move out of the region is under way. */
 static bool are_users_served(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool is_leaving =

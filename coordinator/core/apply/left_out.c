@@ -32,9 +32,10 @@ enum core_error left_out_check(const struct service *service, const struct step 
     if (step->kind != STEP_FORCE) {
         return c->left_out_count == 0 && c->forced_version == 0 ? CORE_OK : CORE_MALFORMED;
     }
-    /* MongoDB adds a random number to the version of a forced config. That number is below
-     * MONGO_FORCE_JUMP. The version requested now must exceed the highest version that the previous
-     * forced config can have received in this way. */
+    /* Each forced config must have a higher version than the previous one. MongoDB adds a random
+     * number below MONGO_FORCE_JUMP to the version that is requested for a forced config. So the
+     * version requested now must exceed the previously requested one by more than
+     * MONGO_FORCE_JUMP. */
     uint64_t earlier = service->forced_version;
     if (c->forced_version <= (earlier == 0 ? 0 : earlier + MONGO_FORCE_JUMP)) {
         return CORE_MALFORMED;
@@ -85,9 +86,10 @@ static uint64_t newest_known_term(const struct mongo_facts *facts) {
 }
 
 /* Adds the members that this forced reconfiguration leaves out to service->left_out, so that they
- * can be readmitted later. Older records about members of the current config are dropped first,
- * because each such member either stays in the config or gets a new record now. If the list is
- * full, the oldest records are dropped. */
+ * can be readmitted later. If the list is full, its oldest records are dropped.
+ *
+ * Any old record about a member of the current config is removed first. Such a member either stays
+ * in the config and needs no record, or gets a new record now. */
 void left_out_remember(struct service *service, const struct command_step *c) {
     const struct mongo_facts *facts = &service->execution.mongo.facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {

@@ -26,9 +26,9 @@ static enum core_error check_kept_service(const struct state *state, uint32_t ol
                                           const struct spec *spec, uint32_t new) {
     const struct service *service = &state->services[old];
     bool unchanged = spec_service_is_unchanged(&state->spec, old, spec, new);
-    /* A service's spec can't change during an operation that has begun, or that a person asked for.
-     * It may change during an automatic move that has not begun: the new spec closes the service's
-     * confirm window, and that drops the move. */
+    /* Refuse to change a service's spec while the service has an open operation. The exception is
+     * an automatic move that has not begun. The new spec closes the service's confirm window, and
+     * that move is then dropped. */
     bool lapses = service->execution.phase == EXECUTION_DECIDED && service->execution.automatic;
     if (execution_is_open(&service->execution) && !unchanged && !lapses) {
         return CORE_SPEC_IN_USE;
@@ -399,10 +399,9 @@ enum core_error apply_cancel(struct apply *a) {
         return CORE_PHASE;
     }
     event_add_service(a, EVENT_CANCEL, service);
-    /* Close an open confirm window only if it is the one that led to the cancelled move. That is so
-     * if the move keeps new failovers from starting (move_holds_failover), because no new window
-     * opens during such a move. During any other move, an open window is about a new failure, so it
-     * stays open. */
+    /* Close the confirm window that led to the cancelled move, but not a window about a new
+     * failure. move_holds_failover tells the two apart. If it returns true, no new window can open
+     * during the move, so an open window must be the move's own. */
     if (move_holds_failover(&a->state->services[service], true)) {
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }

@@ -175,9 +175,9 @@ enum core_error apply_repair(struct apply *a) {
     }
     struct execution *execution =
         open_execution(a, c->service, s->active, EXECUTION_REPAIR, c->epoch, &plan);
-    /* A repair begins at once, without waiting in the phase DECIDED. It has no confirm window whose
-     * closing could drop it. Instead, repairs_withdraw checks its conditions again after every log
-     * entry. */
+    /* A repair begins at once. An automatic failover first waits in the phase DECIDED, where it is
+     * dropped if its confirm window closes, but a repair has no confirm window. Instead,
+     * repairs_withdraw checks the repair's conditions again after every log entry. */
     execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
     execution->begun_index = a->index;
     execution->tick_index = c->tick_index;

@@ -117,9 +117,10 @@ static void reindex_regions(struct service *service, const struct spec *from,
     }
 }
 
-/* Moves what is stored about each capacity to the capacity's index in the new spec. A capacity that
- * keeps its name keeps its recorded peak (the most copies that lately ran in the active region),
- * and the numbers of copies that the last move asked for. */
+/* A new spec may reorder a service's capacities. This function moves the numbers that are stored
+ * for each capacity to the capacity's new index, matching capacities by name. Those numbers are the
+ * most copies that lately ran in the active region (the peak), and the copies that the last move
+ * asked for. */
 static void reindex_peaks(struct service *service, const struct spec_service *old,
                           const struct spec_service *new) {
     uint32_t kept[CAPACITY_MAX] = {0};

@@ -18,11 +18,12 @@
 /* Checks the fence in an INTENT entry, which begins a step. The leader has read that fence at the
  * step's target.
  *
- * Only a fence makes a target refuse a late request. So a move may continue only if the target
- * holds this service's own fence of an earlier epoch. This ensures that the fence at a target is
- * never replaced by an older one. An adoption may also create a fence, or replace somebody else's.
- * But it never replaces a fence of a later incarnation (a group that was made anew under the same
- * name), because that group owns the target now. */
+ * A move may go on only if the target has this service's own fence, from an earlier epoch. There
+ * are two reasons. A target without a fence can't refuse a late request. And a fence must never be
+ * replaced by an older one.
+ *
+ * An adoption may also create a fence, or replace somebody else's. But it never replaces a fence of
+ * a later incarnation of this group, because that incarnation owns the target now. */
 static enum core_error check_fence(const struct apply *a, const struct service *service,
                                    const struct step *step) {
     struct fence fence;
@@ -52,10 +53,13 @@ static enum core_error check_fence(const struct apply *a, const struct service *
     return old_side ? CORE_CHANGED : CORE_OK;
 }
 
-/* Checks that the execution may begin with its first step. An automatic move may begin only under
- * the leader that decided it, and only while its evidence is fresh: begin_age_ms must be at most
- * BEGIN_WITHIN_MS. The leader measures begin_age_ms from the last TICK entry. So that TICK must
- * still be the one that the DECIDE entry cited. */
+/* Checks that the execution may begin with its first step. An automatic move must meet three
+ * conditions for its evidence to be fresh:
+ *
+ * - The leader that decided the move still leads, in the same Raft term.
+ * - The TICK entry that the DECIDE entry cited is still the last TICK.
+ * - At most BEGIN_WITHIN_MS have passed since that TICK. The leader measures this time, and sends
+ *   it as begin_age_ms. */
 static enum core_error check_execution_begin(const struct apply *a, const struct service *service) {
     const struct execution *execution = &service->execution;
     const struct state *state = a->state;
@@ -91,7 +95,8 @@ static enum core_error check_step_start(const struct apply *a, const struct serv
     return execution->begun_index == 0 ? check_execution_begin(a, service) : CORE_OK;
 }
 
-/* Records that a step leaves the phase WAITING. The first step to do so begins the execution. */
+/* Records that a step starts, and so leaves its first phase, WAITING. When the first step starts,
+ * the execution begins too. */
 static void note_step_start(struct apply *a, struct service *service, struct step *step) {
     struct execution *execution = &service->execution;
     const struct execution_transition *row = execution_transition_find(execution, ON_BEGIN);
@@ -118,8 +123,8 @@ static struct event *step_event(struct apply *a, enum event_kind kind, const str
     return event;
 }
 
-/* Copies `from` into a free blob of the state. Returns the blob's index, or NONE_INDEX if all blobs
- * are in use. */
+/* Copies `from` into one of the state's blobs, which are buffers for the content of a step's
+ * target. Returns the index of that blob, or NONE_INDEX if all blobs are in use. */
 static uint32_t blob_store(struct state *state, const struct blob *from) {
     assert(from->size_bytes <= BLOB_SIZE);
     for (uint32_t i = 0; i < BLOB_MAX; i++) {
@@ -215,9 +220,9 @@ static enum core_error apply_intent(struct apply *a, struct service *service, st
         step->state_after = blob_store(a->state, &c->after);
     }
     if (adopts_set(a->state, step) && !service_is_managed(service)) {
-        /* The service isn't managed yet, so this is the first adoption of its replica set. Record
-         * that now, for note_set_fence. When this step ends, it may be too late to tell, because
-         * the adoption's step `switch` may have made the service managed by then. */
+        /* The service isn't managed yet, so its replica set is being adopted for the first time.
+         * note_set_fence needs to know that when this step ends. Record it now, because the
+         * adoption's step `switch` may have made the service managed by then. */
         service->set_is_new = true;
     }
     if (step->kind == STEP_FORCE) {
@@ -350,18 +355,19 @@ void step_end(struct apply *a, struct step *step, enum step_phase phase) {
     blob_drop(a->state, &step->state_after);
 }
 
-/* Returns true if the fence was written by a later incarnation of the group (a group that was made
- * anew under the same name). Returns false for a newer fence of the same incarnation. Such a fence
- * only means that the nodes' disks were restored from older copies, and an adoption recovers from
- * that by continuing above the fence's epoch. */
+/* Returns true if the fence was written by a later incarnation of this group.
+ *
+ * A fence of the same incarnation gives false, even if its epoch is higher than this group knows.
+ * Such a fence only means that the nodes' disks were restored from older copies. An adoption
+ * recovers from that by choosing an epoch above the fence's. */
 static bool is_of_later_incarnation(const struct state *state, const char *text) {
     struct fence fence;
     return fence_parse(text, state->cluster, &fence) && fence.incarnation > state->incarnation;
 }
 
-/* Called when an adoption has put its fence into the replica set. If the adoption found no fence in
- * a set that had been adopted before, the earlier fence must have vanished. set_fence_restored is
- * then set to true. */
+/* Called when an adoption has put its fence into the replica set. Sets set_fence_restored if the
+ * adoption found no fence there although the set had been adopted before. That flag records that a
+ * fence has vanished from the set once. */
 static void note_set_fence(struct service *service, const struct step *step) {
     if (step->fence_before[0] == '\0') {
         service->set_fence_restored = !service->set_is_new;
@@ -375,10 +381,12 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
                          : c->outcome == STEP_REFUSED ? ON_REFUSED
                                                       : ON_UNKNOWN;
     const struct step_transition *row = step_transition_find(step, on);
-    /* Besides invalid transitions, refuse an OUTCOME entry for a step that is still WAITING in an
-     * automatic move that has not begun. Such an entry would begin the move without the checks of
-     * check_execution_begin. If the move's first step can't start, the whole move must be dropped
-     * (lapse) instead. */
+    /* Refuse the entry if the step can't go from its phase to this outcome.
+     *
+     * Also refuse it if the step hasn't started (WAITING) and belongs to an automatic move that has
+     * not begun. Accepting the entry would begin the move without the checks of
+     * check_execution_begin. If such a move's first step can't start, the whole move must be
+     * dropped instead. */
     if (row == NULL || row->to != c->outcome ||
         (step->phase == STEP_WAITING && service->execution.begun_index == 0 &&
          service->execution.automatic)) {
@@ -411,8 +419,8 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
                step);
     if (a->state->feature_level >= 3 && step->kind == STEP_CAPACITY && row->to == STEP_REFUSED) {
         /* The step that waits for the destination's copies has failed, so the move can never
-         * switch, and users stay in the old region. An automatic move then counts as given up by
-         * Noctua. */
+         * switch, and users stay in the old region. If the move is automatic, mark it as given up
+         * by Noctua (withdrawn). */
         service->execution.withdrawn = service->execution.automatic;
     }
     if (step->kind == STEP_FORCE && row->to == STEP_DONE) {
@@ -429,8 +437,9 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
         move_note_redirect(a->state, c->service);
     }
     if (step->kind == STEP_DNS && row->to == STEP_DONE && step->zone != TARGET_NUMBER_OF_LATCH) {
-        /* The step has pointed both records of each Route 53 failover pair to the active region.
-         * The latch only chooses between those two records, so it can no longer move traffic. */
+        /* With a latch, each DNS name has two records, and the latch chooses which of them Route 53
+         * answers with. This step has pointed both records to the active region. So the latch can
+         * no longer move traffic. */
         service->armed = false;
     }
     if (step->kind == STEP_READMIT && row->to == STEP_DONE) {

@@ -13,9 +13,9 @@
 #include "plan_rules.h"
 #include "words.h"
 
-/* If the move that is being given up leads to a cold standby (a region that was scaled to zero
- * copies), remember that the standby failed to start. Otherwise errors in the active region would
- * scale the same standby up again and again. */
+/* If the move that is being given up leads to a cold standby, remembers that the standby failed to
+ * start. Without this record, an active region that keeps failing many probes would cause one
+ * failover after another, and each would scale up the same standby. */
 static void note_failed_start(struct state *state, uint32_t service) {
     uint32_t cold = capacity_warming_region(state, service);
     if (cold != NONE_INDEX) {
@@ -80,13 +80,16 @@ enum core_error apply_turn(struct apply *a) {
         return error;
     }
     struct service *s = &a->state->services[c->service];
-    /* This points to the old move until open_execution, and to the new move afterwards. */
+    /* `execution` points to the old move until open_execution is called below. That call stores the
+     * new move in the same place. */
     struct execution *execution = &s->execution;
     bool undoes = c->to == s->active;
-    /* Set is_counted if the new move must not add to the count for the limit `max_moves`. An undo
-     * or a first redirection is part of the move that it replaces, so the two are counted only
-     * once. A further redirection is counted as a new move. A person's move is treated as already
-     * counted, because the limit doesn't apply to it. */
+    /* The spec's key `max_moves` limits the number of automatic moves. is_counted is true if the
+     * new move must not add to that number.
+     *
+     * An undo or a first redirection only continues the old move. So it adds nothing if the old
+     * move was already counted, or was a person's move, to which the limit doesn't apply. A second
+     * or later redirection is always counted as a new move. */
     bool was_counted = !execution->automatic || execution->is_counted;
     bool is_counted = was_counted && (undoes || execution->turn != TURN_REDIRECT);
     bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == c->to;
@@ -96,10 +99,10 @@ enum core_error apply_turn(struct apply *a) {
     note_failed_start(a->state, c->service);
     execution_give_way(a, c->service, undoes ? ENDING_UNDONE : ENDING_REDIRECTED);
     (void)open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
-    /* The new move begins at once, and skips the phase DECIDED. In that phase it could still be
-     * dropped (lapse), and the old move, which has already ended, would be left without a
-     * replacement. The health of both regions is still checked before the new move's steps start
-     * (move_hold_of). */
+    /* The new move begins at once, instead of waiting in the phase DECIDED for its first step. A
+     * move in that phase can still be dropped. The old move has already ended, so it would then
+     * have no replacement. move_hold_of still checks the health of both regions before the new
+     * move's steps start. */
     execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
     execution->begun_index = a->index;
     execution->automatic = true;
@@ -107,9 +110,9 @@ enum core_error apply_turn(struct apply *a) {
     execution->is_counted = is_counted;
     for (uint32_t i = 0; undoes && i < execution->step_count; i++) {
         if (execution->steps[i].kind == STEP_BEFORE_SWITCH) {
-            /* The old move's runbook `before_switch` may have made the active region's database
-             * read-only. So the undo may switch back only if its own run of that runbook
-             * succeeds. */
+            /* The new move undoes the old one. The old move's runbook `before_switch` may have made
+             * the active region's database read-only. The undo runs that runbook again, for the
+             * opposite direction, and may switch only if this run succeeds. */
             execution->steps[i].continue_on_failure = false;
         }
     }

@@ -21,9 +21,11 @@ const char *mongo_case_text(enum mongo_case kind) {
     return (unsigned)kind < MONGO_CASE_COUNT ? texts[kind] : "?";
 }
 
-/* A promotion keeps the other members out of elections for a short time, called the hold. These are
- * its limits. MongoDB requires a primary's step-down to last longer than its wait for the
- * secondaries to catch up. Both times are whole seconds, so the hold is at least 2 s. */
+/* During a promotion, Noctua keeps the other members from standing for election for a few seconds.
+ * These are the shortest and the longest such time.
+ *
+ * MongoDB requires a primary's step-down to last longer than the primary's wait for the secondaries
+ * to catch up. Both are given in whole seconds, so the shortest possible step-down is 2 s. */
 #define HOLD_LEAST_S 2
 #define HOLD_MOST_S 10
 
@@ -145,8 +147,8 @@ void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, 
     ret->kind = find_promotion_case(view, to, ret);
     if (ret->kind == MONGO_CASE_FORCED && declaration_holds(mongo, view)) {
         count_members(view, to, view->dead, ret);
-        /* count_members has just recounted without the members that were declared dead, and has
-         * reset `kind`. Set it again, because the set as a whole still needs a forced
+        /* The call above has counted again, without the members that were declared dead. It has
+         * also cleared ret->kind. Restore that value, because the replica set still needs a forced
          * reconfiguration. */
         ret->kind = MONGO_CASE_FORCED;
         ret->declared = true;
@@ -264,7 +266,8 @@ static bool was_left_out(const struct service *service, const char *host) {
     return false;
 }
 
-/* Returns true if majority writes can still be acknowledged once this member has a vote. */
+/* Returns true if the replica set could still acknowledge writes with the write concern "majority"
+ * after the member at `index` got a vote. */
 static bool writes_go_on_with_vote(const struct mongo_view *view, uint32_t index) {
     struct mongo_facts after = view->facts;
     after.members[index].votes = true;

@@ -40,9 +40,9 @@ uint32_t mongo_fence_keeper(const struct state *state, uint32_t service, const c
         !spec_writes_config(&state->spec.services[other].mongo)) {
         return NONE_INDEX;
     }
-    /* The fence in this replica set was written by another service. If that service's `uri` has
-     * since been changed to a different set, the fence is only a leftover, and that service no
-     * longer needs it. */
+    /* Another service has written the fence in this replica set. But that service's `uri` may since
+     * have been changed to a different set. has_left is true in that case: the fence is then a
+     * leftover that the other service no longer needs. */
     bool has_left = is_known(&state->services[service].roster) &&
                     is_known(&state->services[other].roster) &&
                     !mongo_is_shared(state, service, other);

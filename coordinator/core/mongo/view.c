@@ -63,10 +63,12 @@ static const struct mongo_member *find_member(const struct mongo_facts *facts,
     return NULL;
 }
 
-/* `a` and `b` are two nodes' observations of the same member. Returns true if `a` is the newer one,
- * which is the one with the more recent answer from the member. If the member has never answered
- * either node, the nodes know its position in the oplog only from other members. The observation
- * with the more recent such information is then the newer one. */
+/* `a` and `b` are two nodes' observations of the same member. Returns true if `a` is newer than
+ * `b`, that is, if the member has answered a's node more recently.
+ *
+ * A member may never have answered either node. Other members still report its position in the
+ * oplog. In that case, the observation with the more recent report of that position is the newer
+ * one. */
 static bool is_newer_observation(const struct mongo_member *a, uint64_t a_late_ms,
                                  const struct mongo_member *b) {
     uint32_t age = add_to_age(a->age_ms, a_late_ms);
@@ -151,10 +153,12 @@ static void merge_set_facts(struct mongo_facts *into, const struct mongo_facts *
     }
 }
 
-/* Marks a member as silent if the newest report that calls it silent is clearly newer than every
- * report that says it answers. "Clearly" means by more than one and a half report intervals. This
- * matters when a region dies together with its node, because that node's last report still says
- * that the region's members answer. */
+/* Marks a member as silent if only overdue reports still say that it answers. This matters when a
+ * region dies together with its node, because that node's last report still says that the region's
+ * members answer.
+ *
+ * A report is overdue if a report that calls the member silent arrived more than one and a half
+ * report intervals after it. */
 static void discount_overdue_answers(const struct state *state, const struct policy_input *input,
                                      uint32_t service, struct mongo_facts *facts) {
     for (uint32_t i = 0; i < facts->member_count; i++) {
@@ -210,9 +214,9 @@ static void find_head(struct mongo_view *view) {
         const struct mongo_optime *optime = &facts->members[i].optime;
         if (view->primary == NONE_INDEX && mongo_optime_compare(optime, &view->head) > 0) {
             view->head = *optime;
-            /* There is no primary now, and the last primary may have accepted more writes after it
-             * last answered a node. So `head` is known to be the newest position only as of that
-             * answer, and gets the age of that answer. */
+            /* The set has no primary now. The last primary may have accepted writes after it last
+             * answered a node, and no other member may have them. So view->head is only as fresh as
+             * the last primary's last answer, and gets the age of that answer. */
             view->head_age_ms = facts->primary_age_ms;
         }
     }

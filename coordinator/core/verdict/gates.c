@@ -151,10 +151,14 @@ uint32_t policy_choose_destination(const struct state *state, const struct polic
         if (why_not[region] != GATE_COUNT) {
             continue;
         }
-        /* A region that passes the gates is still risky if it shares a risk with the active region,
-         * was down lately, fails many probes, or is a cold standby whose nodes are silent. A risky
-         * region is chosen only if a person has approved it, or if all regions that pass are
-         * risky. */
+        /* A region that passes the gates is still risky in these cases:
+         *
+         * - It has the same `risk_group` in the spec as the active region.
+         * - It was down lately, or it fails many probes.
+         * - It is a cold standby whose nodes have stopped reporting.
+         *
+         * A risky region is chosen only if a person has approved it, or if every region that passes
+         * the gates is risky. */
         bool risky = active < state->spec.region_count && shares_risk(&state->spec, region, active);
         risky = risky || !region_is_steady(state, service, region);
         risky = risky || errors_are_seen(state, service, region);
@@ -191,8 +195,9 @@ uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service) {
     return end_ms == 0 ? 0 : end_ms + state->spec.services[service].policy.cooldown_ms;
 }
 
-/* Returns the time until which a limit of `limit` moves within `window_ms` forbids another move.
- * `times_ms` has the times of the recent moves. Returns 0 if it has fewer than `limit` times. */
+/* At most `limit` moves are allowed within `window_ms`. Returns the earliest time at which that
+ * rule allows another move. times_ms lists the times of the recent moves. Returns 0 if fewer than
+ * `limit` moves are listed. */
 static uint64_t limit_reached_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX], uint32_t limit,
                                        uint64_t window_ms) {
     uint64_t end_ms = 0;
@@ -264,7 +269,7 @@ static void read_destination_gates(const struct state *state, const struct polic
     }
 }
 
-/* Reads the gates `verdict`, `confirmed` and `observers`. */
+/* Evaluates the gates `verdict`, `confirmed` and `observers`, and stores the results in `gates`. */
 static void read_verdict_gates(const struct state *state, const struct policy_input *input,
                                uint32_t service, struct gate_reading gates[GATE_COUNT]) {
     struct citations citations;
@@ -316,9 +321,9 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     gates[GATE_COOLDOWN] = read_cooldown(state, service);
     gates[GATE_FLAPPING] = read_flapping(state, service);
     read_destination_gates(state, input, service, to, gates);
-    /* An automatic move may go to a region that was recently down only after that region has been
-     * alive for `confirm`. Apply this rule only while a confirm window is open. Before that, a
-     * failover is still a whole window away, and the destination can meet the rule in that time. */
+    /* A region that was recently down must be alive for the time `confirm` before an automatic move
+     * may go there. Apply this rule only while a confirm window is open. Without an open window,
+     * any failover is at least `confirm` away, so the destination has time to meet the rule. */
     if (automatic && s->suspect.open && gates[GATE_TARGET_HEALTHY].result == GATE_PASS &&
         !region_is_steady(state, service, to)) {
         gates[GATE_TARGET_HEALTHY].result = GATE_FAIL;
@@ -359,9 +364,10 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     return failing;
 }
 
-/* Evaluates the gates of a turn (an undo or redirection of the open move) to the region `to`. These
- * are the gates of a person's move, except in_progress. Returns the gate that blocks the turn, or
- * GATE_COUNT if none does. GATE_MODE is returned only if no other gate fails. */
+/* Evaluates the gates for turning the open move to the region `to`. A turn has the same gates as a
+ * person's move, except the gate in_progress. Returns the gate that blocks the turn, or GATE_COUNT
+ * if none does. If the service's mode and another gate both block it, the other gate is
+ * returned. */
 static enum gate read_turn_gates(const struct state *state, const struct policy_input *input,
                                  uint32_t service, uint32_t to,
                                  struct gate_reading gates[GATE_COUNT]) {

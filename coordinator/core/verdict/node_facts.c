@@ -138,9 +138,10 @@ static void propose_opinions_of(struct policy_round *r, uint32_t n) {
         }
     }
     if (!proposed && (new_boot || node->expired) && r->state->spec.service_count > 0) {
-        /* No opinion differs, but the node has restarted or was marked as silent (expired). Propose
-         * the opinion "unknown" anyway. Applying that entry drops the opinions from before the
-         * node's restart, and removes the mark. */
+        /* None of the node's opinions has changed, but the node has restarted or was marked as
+         * silent (node->expired). The state must learn of that, so propose an OPINION entry anyway,
+         * with the opinion "unknown". Applying the entry drops the opinions from before the
+         * restart, and clears node->expired. */
         struct command *command = add_proposal(r, COMMAND_OPINION);
         if (command != NULL) {
             command->opinion = (struct command_opinion){.node_id = node->id,

@@ -21,14 +21,17 @@
 /* SUSPECT and REPAIR entries are proposed only if the last TICK entry is at most this old. */
 #define TICK_FRESH_MS 2000
 /* From feature level 4 on, a DECIDE entry is proposed only if the last TICK entry is at most this
- * old. The move must begin within BEGIN_WITHIN_MS of that TICK. This limit leaves enough of that
- * time to wait once for a MongoDB member that hangs. */
+ * old. The move must then begin within BEGIN_WITHIN_MS of that TICK. The difference between the two
+ * limits is long enough for the leader to wait once for a MongoDB member that hangs. */
 #define TICK_FOR_DECISION_MS 4000
-/* The intervals between TICK entries, which advance committed time. */
-#define TICK_IN_EXECUTION_MS 1000 /* while a move is under way */
-#define TICK_FOR_EXPIRY_MS 10000  /* while something, such as a veto, is due to end later */
-/* The interval once the nodes' clocks have passed the end of a veto or the like, for as long as
- * committed time hasn't reached that end. */
+/* The next three values are intervals between TICK entries, which advance committed time. The first
+ * applies while a move is under way. */
+#define TICK_IN_EXECUTION_MS 1000
+/* This interval between TICK entries applies while something, such as a veto, is due to end at a
+ * later time. */
+#define TICK_FOR_EXPIRY_MS 10000
+/* This interval between TICK entries applies when something, such as a veto, is already over by the
+ * nodes' clocks, but not yet by committed time. */
 #define TICK_AT_END_MS 1000
 
 #define AGAIN_MS 250 /* the longest time between two calls of policy_next */
@@ -150,10 +153,11 @@ static uint32_t longest_interval_ms(const struct spec_service *spec) {
     return longest;
 }
 
-/* Returns true if the confirm window is about to end and enough regions vote down. Unlike the
- * evidence for a decision, these votes may come from reports that are older than the last TICK
- * entry. "About to end" means within the time that it takes to get newer reports: one report
- * interval, or one probe interval below feature level 4. */
+/* Returns true if the confirm window is about to end and enough regions vote down.
+ *
+ * The window is about to end if the time left is at most the time that it takes to get new reports.
+ * That is one report interval, or one probe interval below feature level 4. The votes are counted
+ * from all reports, even those from before the last TICK entry, which a decision couldn't use. */
 static bool window_is_about_to_end(const struct state *state, uint32_t service,
                                    const struct citations *citations) {
     uint64_t ahead_ms = state->feature_level >= 4
@@ -228,10 +232,12 @@ static bool clocks_have_reached(const struct policy_round *r, uint64_t end_ms) {
 /* Asks for a TICK entry, which advances committed time, if something in committed state is waiting
  * for time to pass. An idle group needs no TICKs.
  *
- * A decision to fail over needs reports that are newer than the last TICK, so each TICK makes it
- * wait for new reports. If a region with two services died, the first service's move would cause a
- * TICK every second, and the second service might never get its decision. So while a confirm window
- * is about to end, a routine TICK is proposed only if the last TICK is too old for a decision. */
+ * Too many TICKs can prevent a failover, because a decision needs reports that are newer than the
+ * last TICK. Suppose that a region with two services dies. The first service's move causes a TICK
+ * every second, so the reports about the second service might never be new enough.
+ *
+ * Therefore routine TICKs are left out while a confirm window is about to end, unless the last TICK
+ * is too old for a decision. */
 static void want_due_tick(struct policy_round *r) {
     const struct state *state = r->state;
     uint64_t age_ms = tick_age_ms(r);
@@ -410,9 +416,9 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
         propose_decide(r, s, to, &citations, gates);
     } else if (state->feature_level >= 4 && others == GATE_BIT(GATE_MODE) &&
                (failing & evidence) != 0) {
-        /* The service's mode prevents the move, which calls for a NOTE entry. But a TICK entry has
-         * just made the nodes' reports too old to count as evidence. Wait for their next reports,
-         * so that the note shows the evidence for the failure. */
+        /* The service's mode forbids an automatic move, so a NOTE entry should record that. The
+         * note should also show the evidence for the failure. But the nodes' reports are older than
+         * the last TICK entry, so they are no evidence. Wait for the next reports. */
         return;
     } else if (confirmed && others == GATE_BIT(GATE_MODE)) {
         propose_note(r, s, spec->mode == MODE_ADVISE ? NOTE_ASKED : NOTE_WOULD_HAVE, to, others,

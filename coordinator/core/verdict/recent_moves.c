@@ -22,9 +22,11 @@ static bool may_start_cooldown(const struct execution *execution) {
 }
 
 /* Counts an automatic move towards the limit `max_moves` as soon as its cut-over starts. Likewise,
- * move_note_redirect starts the cooldown as soon as users are sent to the new region. Neither
- * function waits for the move's end, because a move may stay open indefinitely. Its effect on these
- * two gates would then last indefinitely too, and block the next failover. */
+ * move_note_redirect starts the cooldown as soon as users are sent to the new region.
+ *
+ * Neither function waits for the move's end, because a move may stay open indefinitely. If the two
+ * limits were measured only from the move's end, such a move could block the next failover
+ * indefinitely. */
 void move_note_step(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     struct execution *execution = &s->execution;

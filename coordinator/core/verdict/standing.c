@@ -73,10 +73,12 @@ void standing_note_votes(struct state *state, uint32_t service, uint32_t region)
     }
 }
 
-/* If the new move's destination is a cold standby, marks that region as down, unless the votes say
- * that it is alive. No node probes a cold standby between moves, so its stored standing may be out
- * of date. The region's standing is then "failing" while the step `capacity` waits for its copies.
- * It becomes "dead" if the region still doesn't answer when that step ends. */
+/* Called when a move opens. If its destination is a cold standby, marks that region as down, unless
+ * the votes say that it is alive. This is needed because no node probes a cold standby between
+ * moves, so its stored standing may be out of date.
+ *
+ * A region that is marked in this way has the standing "failing" while the step `capacity` waits
+ * for its copies. It becomes "dead" if it still doesn't answer when that step ends. */
 void standing_note_move(struct state *state, uint32_t service) {
     uint32_t cold = capacity_warming_region(state, service);
     if (cold != NONE_INDEX && !votes_say_alive(state, service, cold)) {
@@ -85,9 +87,12 @@ void standing_note_move(struct state *state, uint32_t service) {
     }
 }
 
-/* Updates the times from which the regions' standings follow. It uses `clocks_ms`, the time on the
- * clocks of a majority of the nodes, instead of committed time. Committed time never goes back, so
- * it may stand still for hours after clocks that were ahead have been corrected.
+/* Updates, for each region, the stored time at which it went down or came back. The region's
+ * standing is computed from those times.
+ *
+ * The times come from clocks_ms, which is the time on the clocks of a majority of the nodes.
+ * Committed time would not do: it never goes back, so it may stand still for hours after clocks
+ * that were ahead have been corrected.
  *
  * A stored time that is later than clocks_ms is replaced by clocks_ms. Such a time is either the
  * placeholder STEADY_UNDATED, or was stored before the clocks were set back. */
