@@ -92,10 +92,10 @@ void task_attempt(struct task *task, uint32_t service, task_send_cb send) {
     if (!task->busy) {
         task_begin(task);
     }
-    /* Make no attempt while the zone's records must stay, because replacing them would send users
-     * to a region that is down. There is no need to read the zone for this check. The request
-     * succeeds only if the zone still has the records that the step's INTENT entry saved
-     * (`state_before`), so it is enough to check those. */
+    /* Make no attempt if replacing the zone's records would now send users to a region that is
+     * down. This check uses the records that the step's INTENT entry saved (`state_before`), and
+     * doesn't read the zone again. That is enough, because the step's request would fail anyway if
+     * the zone's records were no longer the saved ones. */
     if (step->state_before < BLOB_MAX &&
         task_keeps_records(task, service, &blobs[step->state_before])) {
         return;

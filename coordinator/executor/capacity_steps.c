@@ -1,9 +1,9 @@
-/* Scales a service's replicas up and down, and waits for them (see steps.h). Nothing here
- * delays a failover for longer than the spec allows: if the replicas can't be scaled up, the step
- * records why, and the users are moved anyway.
+/* Scales a service's replicas up and down, and waits for them (see steps.h). This never delays a
+ * failover for longer than the spec allows. If the replicas can't be scaled up, the step records
+ * why, and the users are moved anyway.
  *
- * The exception is a cold standby (a region scaled to zero replicas). It must also pass its checks,
- * and the move waits for it even when the API that scales it doesn't answer. */
+ * A move to a cold standby is the exception. It also waits for the standby's checks to pass, and
+ * keeps waiting for them even if the API that scales the standby doesn't answer. */
 #include "steps.h"
 
 #include <assert.h>
@@ -24,22 +24,24 @@
 #define LOOK_LATER_MS 1000
 #define SOON_MS 10000
 
-/* The shortest back-off after a failed request. Jitter may halve it. */
+/* After a failed request, the step pauses for at least this long, less a random amount of up to
+ * half (jitter). */
 #define TROUBLE_AGAIN_MS 2000
 
 /* A failover stops waiting for replicas if their platform's API hasn't answered for this long. */
 #define SILENT_MS 10000
 
-/* Scaling up is treated as stuck only when the platform has reported it as stuck for this long. A
- * first such report may mislead: the platform may report one replica that it refused before it
- * reports the other replicas, which do start. */
+/* A platform such as Kubernetes may report that it can't start more replicas. A step believes that
+ * only once the report has lasted this long. An early report may mislead: the platform may report
+ * one refused replica before it reports the other replicas, which do start. */
 #define STUCK_MS 5000
 
 /* If somebody has set the number of replicas back down, the step raises it again after this
  * time. */
 #define UNDONE_AGAIN_MS 30000
 
-/* How many times a step raises the number of replicas again before it gives up. */
+/* If the number of replicas keeps being set back down, a step raises it again this many times, and
+ * then gives up. */
 #define RAISE_AGAIN_MAX 3
 
 /* The longest pause before a failed request to scale is repeated. The pause grows up to this limit,
@@ -120,9 +122,9 @@ static void raise_again(struct task *task, uint32_t service, const struct capaci
         return;
     }
     /* Decide whether somebody has set the number of replicas back down. That is certain if an
-     * earlier read showed the higher number. But another controller may undo the scaling before any
-     * read sees it. So also assume it if the target has accepted more than one request, and the
-     * number is still too low. */
+     * earlier read showed the higher number (`was_raised`). But another controller may undo the
+     * scaling so quickly that no read sees the higher number. So also assume it if the target has
+     * accepted two or more requests to scale up (`raises`), and is still set too low. */
     bool is_set_back = task->was_raised || task->raises > 1;
     const char *manager = seen->copies.manager[0] == '\0' ? "somebody" : seen->copies.manager;
     if (since_ms < (is_set_back ? UNDONE_AGAIN_MS : TASK_ACT_AGAIN_MS)) {
@@ -229,8 +231,9 @@ static void on_capacity_read(void *context, const struct error *error,
     bool has_grown = seen->copies.ready > task->copies.ready;
     task->heard_ms = executor_now(task->executor);
     task->copies = seen->copies;
-    /* Believe the target's flag `is_stuck` only once the target is set to the number of replicas
-     * that this step asked for. Before that, the flag is about the previous number of replicas. */
+    /* The target reports in `is_stuck` that it can't start more replicas. Ignore that flag until
+     * this step has made an attempt and the target is set to the wanted number of replicas
+     * (`holds`). Until then, the flag describes the time before this step's request. */
     if (!seen->copies.is_stuck || !seen->holds || step->attempts == 0) {
         task->stuck_ms = 0;
     } else if (task->stuck_ms == 0 || has_grown) {
@@ -315,25 +318,25 @@ static uint64_t time_seen_ms(struct task *task, uint32_t service) {
     return is_seen ? executor_now(task->executor) - wait->since_ms : led_ms;
 }
 
-/* Returns how long the step `capacity` has waited. The result is the longer of two measurements.
+/* Returns how long the step `capacity` has waited for replicas. The function measures this in two
+ * ways, and returns the longer result.
  *
- * The first (`own_ms`) is the time since this node first saw the step waiting. It is too short if
- * the node started after the wait began.
+ * The first measurement (`own_ms`) is the time since this node first saw the step waiting. It is
+ * too short if this node started after the wait began.
  *
- * The second is the difference between two wall-clock times:
+ * The second measurement is the difference between two wall-clock times, from_ms and now_ms.
  *
- * The start is the time of the log entry that began the wait. The time of the request for the move
- * would be wrong, because it may be much older if the group had no quorum. Committed time (the
- * group's time, which TICK entries advance) would be wrong too, because it may have stood still for
- * days before the move.
+ * from_ms is the time of the log entry that began the wait. The time at which the move was
+ * requested isn't used, because it may be much older if the group had no quorum. Committed time
+ * isn't used either, because it may have stood still for days before the move.
  *
- * The end is this leader's clock or committed time, whichever is earlier. Neither is safe alone: a
- * clock may be wrong, and committed time jumps when a node with a wrong clock joins or leaves. But
- * while a switchover waits for its replicas, committed time stands still, so the end is then the
- * leader's clock.
+ * now_ms is the earlier of this leader's clock and committed time, because either may be too far
+ * ahead: the clock may be wrong, and committed time jumps when a node with a wrong clock joins or
+ * leaves. In a switchover, now_ms is always the leader's clock, because committed time stands still
+ * while a switchover waits for its replicas.
  *
- * The start and the end may come from different clocks. Even clocks that are considered right may
- * differ, but by less than TICK_IN_WINDOW_MS. So that much is subtracted from the difference. */
+ * from_ms and now_ms may come from different nodes' clocks. Even clocks that are considered right
+ * may differ by up to TICK_IN_WINDOW_MS, so that much is subtracted from the second measurement. */
 static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     const struct state *state = executor_state(executor);
@@ -347,9 +350,10 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     uint64_t now_ms = clock_wall_ms(executor->options.clock);
     if (execution->start_ms > from_ms) {
         if (state->tick_index < execution->decide_index) {
-            /* The step's start time is earlier than the move's, so it came from a wrong clock. The
-             * move's start time can't replace it, because no TICK entry has brought that time up to
-             * date yet. So use only this node's own measurement. */
+            /* The step's recorded start is earlier than the start of its move, so a node with a
+             * wrong clock recorded it. Normally the move's start is used instead. But that time is
+             * out of date until a TICK entry follows the decision to move, and none has followed
+             * yet. So return only the time that this node has measured itself. */
             return own_ms;
         }
         from_ms = execution->start_ms;
@@ -361,9 +365,10 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     return now_ms > least_ms ? now_ms - from_ms - TICK_IN_WINDOW_MS : own_ms;
 }
 
-/* Returns true if no more replicas can be expected, because the target has refused a request or has
- * been stuck for STUCK_MS. A refusal counts only while the target is set to fewer replicas than the
- * step wants. Once it is set to enough, the replicas start without any further request. */
+/* Returns true if the target can't be expected to start more replicas. That is so in two cases.
+ * Either the target has refused a request, and is still set to fewer replicas than the step wants.
+ * (If it is set to enough, the replicas start without any further request.) Or the target has
+ * reported for STUCK_MS that it can't start more replicas. */
 static bool gets_no_more(const struct task *task, const struct step *step) {
     return (task->is_refused && task->copies.asked < step->number) ||
            (task->stuck_ms != 0 && task->heard_ms - task->stuck_ms >= STUCK_MS);
@@ -371,8 +376,10 @@ static bool gets_no_more(const struct task *task, const struct step *step) {
 
 enum supply { CAPACITY_ENOUGH, CAPACITY_RISES, CAPACITY_HOPELESS };
 
-/* Returns whether the step `scale` with index i has enough replicas, may still get them, or isn't
- * worth waiting for. `waiting` is the task of the step `capacity`. */
+/* Judges the progress of the step `scale` with index i. The result says that enough replicas are
+ * ready (CAPACITY_ENOUGH), that more may still start (CAPACITY_RISES), or that more waiting is of
+ * no use (CAPACITY_HOPELESS). `waiting` is the task of the step `capacity`, which waits for the
+ * replicas. */
 static enum supply supply_of(const struct task *waiting, uint32_t service, uint32_t i,
                              uint64_t waited_ms) {
     const struct state *state = executor_state(waiting->executor);
@@ -421,16 +428,18 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
                       why[0] == '\0' ? "no answer yet" : why);
 }
 
-/* Called when the move has stopped waiting for more replicas. Ends the step `capacity` as done,
- * unless capacity_objection gives a reason why the move must not go on. In that case the step keeps
- * waiting. It may end as refused once the spec's `ready_within` has passed (`late`). */
+/* Called when the move has stopped waiting for more replicas. Normally ends the step `capacity` as
+ * done. But capacity_objection may give a reason why the move must not go on, for example that a
+ * cold standby's checks don't pass. The step then keeps waiting, and may end as refused once `late`
+ * is true, which means that the spec's `ready_within` has passed. */
 static void end_waiting(struct task *task, uint32_t service, bool late, const char *missing) {
     const struct state *state = executor_state(task->executor);
     const struct service *s = &state->services[service];
     const char *objection = capacity_objection(state, service);
-    /* Refusing this step ends the move, and leaves the users in the active region. So for an
-     * automatic move, refuse it only if that region hasn't been down lately (region_is_steady). It
-     * isn't enough that the region answers for a moment. */
+    /* If this step ends as refused, the move ends, and the users stay in the active region. An
+     * automatic move may end that way only if the active region has recovered, which means that it
+     * hasn't been down lately (region_is_steady). A region that merely answers for a moment hasn't
+     * recovered. */
     bool may_end = !s->execution.automatic || region_is_steady(state, service, s->active);
     if (objection == NULL) {
         task->trouble[0] = '\0';

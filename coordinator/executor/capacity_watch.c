@@ -1,6 +1,7 @@
-/* Counts the replicas of each capacity in each region, one after another. Also commits each
- * capacity's peak to the log: the most replicas that the active region has needed, which tells a
- * move how many to start (see executor/capacity_watch.h). */
+/* Counts the replicas of each capacity in each region, one after another (see
+ * executor/capacity_watch.h). From these counts it derives each capacity's peak, which is the most
+ * replicas that the active region has needed. It commits the peak to the log, because a move uses
+ * the peak to decide how many replicas to start. */
 #include "executor/capacity_watch.h"
 
 #include <assert.h>
@@ -10,7 +11,8 @@
 #include "core/capacity.h"
 #include "target.h"
 
-/* The pause between two readings. It leaves room for the other clients of a region's API. */
+/* The pause between two readings. It keeps this poller from crowding out the other clients of a
+ * region's API. */
 #define GAP_MS 100
 
 /* If an answer didn't say how many replicas are ready, the next round of readings begins after at
@@ -19,10 +21,13 @@
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
 
-/* The most ready replicas that this leader has seen since since_ms. */
+/* The highest number of ready replicas (`copies`) that this leader has seen for one capacity since
+ * the time `since_ms`. */
 struct busiest {
     uint32_t copies;
-    uint64_t since_ms; /* CLOCK_BOOTTIME; 0 if nothing was read yet */
+    /* The CLOCK_BOOTTIME from which the highest count has been tracked; 0 if no count was read
+     * yet. */
+    uint64_t since_ms;
 };
 
 struct capacity_watch {
@@ -34,10 +39,13 @@ struct capacity_watch {
     bool is_between_rounds;
 
     uint64_t pause_ms; /* the length of the pause after this round */
-    uint64_t changes;  /* the result of count_changes at the last applied entry */
+    /* The value that count_changes returned after the last applied log entry. When the value
+     * changes, the replicas are counted again soon. */
+    uint64_t changes;
 
-    /* The service's epoch when the read under way began, or 0 if a move was still scaling the
-     * capacity up then. It is copied to capacity_reading.epoch when the answer arrives. */
+    /* The value to store in capacity_reading.epoch when the read under way is answered. It is the
+     * service's epoch at the start of that read, or 0 if a move was still scaling the capacity up
+     * at that time. */
     uint64_t asked_epoch;
 
     uint32_t service, capacity, region; /* indexes of the capacity that is being read */
@@ -202,9 +210,9 @@ static void read_next_capacity(struct poller *poller) {
     read_copies(watch);
 }
 
-/* Returns a number by which the caller notices that the replicas should be counted again. The
- * number changes whenever a step `scale` or `lower` ends, and whenever the destination of such a
- * step becomes the active region. Its value has no other meaning. */
+/* Returns a number that changes whenever the replicas should be counted again. That is when a step
+ * `scale` or `lower` ends, and when the region that such a step scales becomes the active region.
+ * The caller only compares the number with the previous result; the value itself means nothing. */
 static uint64_t count_changes(const struct state *state) {
     uint64_t changes = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

@@ -24,11 +24,12 @@
  * region. */
 #define WRONG_KEPT_MS 60000
 
-/* The average time between two GetHealthCheckStatus requests, as Route 53's rate limit demands. */
+/* The average time between two requests for the status of a Route 53 health check. This pace keeps
+ * the requests within Route 53's rate limit. */
 #define CHECK_GAP_MS 1000
 
-/* Allows short bursts: a request for a health check may be sent up to this much earlier than the
- * pace of one per CHECK_GAP_MS would permit. */
+/* Requests for the status of health checks are normally CHECK_GAP_MS apart. To allow short bursts,
+ * a request may be sent up to this much ahead of that schedule. */
 #define CHECK_BURST_MS 2000
 
 /* The parts of a service's state that decide which region the name servers should answer with. If
@@ -51,13 +52,16 @@ struct watched {
 
     struct set_checks checks;
     uint64_t answers_due_ms, checks_due_ms;
-    uint32_t service, record; /* indexes in the spec; `record` is queried next */
+    /* `service` is the service's index in the spec. `record` is the index of the service's DNS
+     * record that is queried next. */
+    uint32_t service, record;
 };
 
 /* A round reads the Route 53 health checks of one service's record sets, zone by zone. Only one
  * round runs at a time. */
 struct check_round {
-    /* The round's service. NULL if no round is running, or if the findings were reset meanwhile. */
+    /* The service whose health checks this round reads. NULL if no round is running. It is also set
+     * to NULL when the poller discards its findings during a round. */
     struct watched *watched;
 
     struct driver_target target;
@@ -280,7 +284,9 @@ static void read_check(struct dns_watch *watch) {
     struct check_round *round = &watch->round;
     uint64_t now = poller_now_ms(&watch->poller);
     if (now + CHECK_BURST_MS < watch->next_check_ms) {
-        return; /* the rate limit is reached; a later tick continues the round */
+        /* Sending now would exceed the rate limit. A later run of the poller continues the
+         * round. */
+        return;
     }
     watch->next_check_ms = (watch->next_check_ms > now ? watch->next_check_ms : now) + CHECK_GAP_MS;
     assert(round->set < round->set_count);
@@ -315,8 +321,9 @@ static void continue_check_round(struct dns_watch *watch) {
     end_check_round(watch);
 }
 
-/* Continues the current round, or begins a round for `due`, the service whose health checks have
- * waited longest. `due` is NULL if no service is due. */
+/* Continues the current round of reading Route 53 health checks. If no round is running, begins one
+ * for the service `due`. That is the service whose health checks are most overdue for reading, or
+ * NULL if none is due. */
 static void read_checks(struct dns_watch *watch, struct watched *due) {
     struct check_round *round = &watch->round;
     if (watch->is_reading) {

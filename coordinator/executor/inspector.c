@@ -25,7 +25,9 @@
 struct inspector {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
-    uint64_t moving_since_ms; /* CLOCK_BOOTTIME; 0 if no service is moving */
+    /* The CLOCK_BOOTTIME at which the inspector first saw that some service is moving; 0 if none is
+     * moving. */
+    uint64_t moving_since_ms;
     /* The target that is being read: the index of its service, and its index within that service. A
      * service's targets are numbered from 0: its zones, then its replica set if Noctua writes the
      * set's config, then its latch. */
@@ -35,13 +37,15 @@ struct inspector {
     struct inspection found[SERVICE_MAX * (ZONE_MAX + 2)];
     uint32_t found_count;
     uint64_t fence_epochs[SERVICE_MAX]; /* the newest epoch in each service's fences, or 0 */
-    /* When a replica set's config version changes, the set is read at once ("out of turn"), without
-     * waiting for its place in the round over all targets. */
+    /* The inspector normally reads all targets in a fixed order. But when the version of a replica
+     * set's config changes, it reads that set at once ("out of turn"). `config_versions` has the
+     * last version seen for each service. `set_is_due` marks the sets that await such a read, and
+     * `is_out_of_turn` is true during one. */
     uint64_t config_versions[SERVICE_MAX];
     bool set_is_due[SERVICE_MAX];
     bool is_out_of_turn;
-    /* The values of `service` and `target_index` at which the regular round continues after a
-     * replica set was read out of turn. */
+    /* While a replica set is read out of turn (ahead of the regular order), these two save
+     * `service` and `target_index`. The regular round continues from there afterwards. */
     uint32_t turn_service, turn_target_index;
     /* For each service, whether its latch's bucket failed to answer in the current round. */
     bool latch_was_silent[SERVICE_MAX];
@@ -65,8 +69,9 @@ static bool is_at_rest(const struct service *service) {
     return service_is_managed(service) && !execution_is_moving(&service->execution);
 }
 
-/* Returns whether the inspector should read the service's targets now. A service that isn't adopted
- * yet is read too, but only to learn which epochs its fences name. */
+/* Returns whether the inspector should read the service's targets now. It reads them if Noctua
+ * manages the service and isn't moving it. It also reads the targets of a service that isn't
+ * adopted yet, but only to learn the epochs in their fences. */
 static bool is_to_be_read(const struct service *service) {
     return is_at_rest(service) || (!service->adopted && !execution_is_moving(&service->execution));
 }
@@ -155,8 +160,9 @@ static bool fence_is_right(const struct state *state, const struct service *serv
                        "the config is older than the forced one (%.150s): the old side is up",
                        reading->fence);
         /* The members that answered are those that the forced config left out (the old side). Don't
-         * advise `noctuactl adopt`: their data would then win, and the writes that were
-         * acknowledged since the forced config would be lost. */
+         * advise `noctuactl adopt`, which would make Noctua accept these members as the valid
+         * replica set. All writes that the other members have acknowledged since the forced config
+         * would then be lost. */
         finding->remedy = TARGET_REMEDY_INVESTIGATE;
         finding->of_old_side = true;
         return false;
@@ -210,10 +216,12 @@ static void judge_records(const struct zone_view *view, uint32_t active,
     }
 }
 
-/* Returns the replica set's default write concern, or MONGO_CONCERN_UNNEEDED if it doesn't matter.
- * MongoDB may derive that default from the number of arbiters, and refuses a config that would
- * change it. So it matters only if the set has an arbiter, or if an arbiter was left out and may be
- * readmitted. */
+/* Returns the replica set's default write concern, or MONGO_CONCERN_UNNEEDED if that setting can't
+ * affect Noctua.
+ *
+ * MongoDB may derive the default write concern from the number of arbiters, and refuses a new
+ * config that would change the derived value. So the setting matters only in two cases: the set has
+ * an arbiter, or a forced config left out an arbiter that may be readmitted. */
 static enum mongo_concern relevant_write_concern(const struct service *service,
                                                  const struct driver_reading *reading) {
     bool counts = reading->database.has_arbiter;
@@ -269,8 +277,9 @@ static void blame_neighbour(const struct state *state, uint32_t s,
     }
 }
 
-/* Fills in the finding from a successful read. For a replica set, this doesn't check where the
- * primary is, because the check `mongo` does that. */
+/* Fills in the finding from a successful read of a target. For a replica set, the function doesn't
+ * check in which region the primary is. The service's health check of the kind `mongo` does
+ * that. */
 static void judge_reading(const struct inspector *inspector, uint32_t s, uint32_t target_index,
                           const struct driver_reading *reading, struct inspection *finding) {
     const struct state *state = poller_state(&inspector->poller);
@@ -338,12 +347,15 @@ static bool dns_step_is_unproved(const struct state *state, uint32_t s, uint32_t
     return false;
 }
 
-/* Fills in the finding for a target whose read has failed. A failed read must not hide that the
- * records point to the wrong region, so there are two special cases.
+/* Fills in the finding for a target whose read has failed. Normally the finding only reports that
+ * failure. But a failed read must not hide that a zone's records point to the wrong region, so
+ * there are two special cases.
  *
- * If the previous finding says that they do, and no operation can have changed them since, that
- * finding is kept. Otherwise, if the last move's DNS step for the zone didn't end as done, the new
- * finding says that the records may still point to another region. */
+ * If the previous finding showed records that point to the wrong region, and no operation can have
+ * changed them since, the previous finding is kept.
+ *
+ * Otherwise, if the last move's step `dns` for this zone didn't end as done, the new finding says
+ * that the records may still point to another region. */
 static void judge_unreadable_target(const struct inspector *inspector, uint32_t s,
                                     uint32_t target_index, const struct error *error,
                                     struct inspection *finding) {
@@ -359,8 +371,8 @@ static void judge_unreadable_target(const struct inspector *inspector, uint32_t 
         return;
     }
     (void)snprintf(finding->words, sizeof finding->words, "%.250s", error->message);
-    /* If a zone is missing, somebody has deleted it, which is a foreign change. Other errors only
-     * mean that this node can't read the target. */
+    /* A missing zone means that somebody else has deleted it, so the result is INSPECTION_FOREIGN.
+     * Other errors only mean that this node can't read the target. */
     finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_UNREADABLE;
     finding->remedy = of_set ? TARGET_REMEDY_INVESTIGATE : TARGET_REMEDY_EDIT;
     if (!of_set && target_index < state->spec.services[s].zone_count &&
@@ -453,7 +465,8 @@ static bool bucket_is_silent(const struct inspector *inspector, const struct spe
     const struct spec_zone *bucket = &spec->services[inspector->service].latch.bucket;
     for (uint32_t s = 0; s < inspector->service; s++) {
         const struct spec_zone *earlier = &spec->services[s].latch.bucket;
-        /* Compare the roles too, because it may be the request for a role that has timed out. */
+        /* Require the same IAM role as well as the same bucket. The earlier timeout may have come
+         * from assuming that role, and then says nothing about reads with another role. */
         if (inspector->latch_was_silent[s] && text_equal(earlier->id, bucket->id) &&
             text_equal(earlier->role, bucket->role)) {
             (void)error_set(ret_error, ERROR_TIMEOUT, "the bucket %s didn't answer for %s",
@@ -557,7 +570,9 @@ static void hurry_if_unread(struct poller *poller) {
     struct inspector *inspector = (struct inspector *)poller;
     const struct state *state = poller_state(&inspector->poller);
     if (poller->is_busy || any_service_moves(state)) {
-        return; /* the current round or the next one will read the target */
+        /* There is no pause to shorten: a read is under way, or a service is moving. The current
+         * round or the next one will read any target that lacks a finding. */
+        return;
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *service = &state->services[s];

@@ -24,10 +24,12 @@ static void copy_blob(struct blob *to, const struct driver_blob *from) {
 
 _Static_assert(DRIVER_STATE_MAX <= BLOB_SIZE, "every state that a driver reads can be committed");
 
-/* Returns false if the fence that was read names an epoch that is newer than every move that the
- * group remembers for the service. That means that the nodes' disks were restored from older
- * copies, so the active region in the group's state is out of date too. A fence of an earlier
- * incarnation (from before the group was made anew) never counts as newer. */
+/* Returns false if the target's fence comes from a move that the group doesn't remember, because
+ * the fence's epoch is above that of every recorded move of the service. This happens when the
+ * nodes' disks were restored from older copies. The group may then also be wrong about which region
+ * is active.
+ *
+ * Returns true for a fence of an earlier incarnation of the group, whatever its epoch. */
 static bool knows_fence(const struct state *state, uint32_t service,
                         const struct driver_reading *reading) {
     const char *name = state->services[service].name;
@@ -35,7 +37,9 @@ static bool knows_fence(const struct state *state, uint32_t service,
     struct fence fence;
     if (!reading->fence_present || !fence_parse(reading->fence, state->cluster, &fence) ||
         !text_equal(fence.service, name)) {
-        return true; /* a lost or foreign fence says nothing about the group's history */
+        /* The fence is missing, or another group or service wrote it. So it can't show that this
+         * group has forgotten a move of the service. */
+        return true;
     }
     for (uint32_t i = 0; i < MOVE_MAX; i++) {
         const struct move *move = &state->moves[i];
@@ -46,9 +50,9 @@ static bool knows_fence(const struct state *state, uint32_t service,
     return fence.incarnation < state->incarnation || fence.epoch <= newest;
 }
 
-/* Returns true if the latch has no S3 object yet, or if the object already directs traffic as
- * `target` wants. Otherwise sets *error. An adoption needs this check because it doesn't change
- * where an existing object directs traffic. */
+/* Returns true if the latch has no S3 object yet, or if the object already sends users to the
+ * region that `target` asks for. Otherwise sets *error. An adoption needs this check because it
+ * only adds a fence: it wouldn't correct an object that sends users to the wrong region. */
 static bool latch_matches_region(const struct driver_target *target,
                                  const struct driver_reading *reading, struct error *error) {
     struct driver_blob desired;
@@ -63,12 +67,13 @@ static bool latch_matches_region(const struct driver_target *target,
     return diff[0] == '\0';
 }
 
-/* An adoption names the region that is active. Returns whether the target agrees, for example
- * whether a zone's records point to that region. If not, sets *error.
+/* An adoption states which region is active. Returns whether the target agrees, for example whether
+ * a zone's records point to that region. If not, sets *error.
  *
- * The records may point elsewhere if the group already has that region as the active one. The
- * adoption then only restores lost fences, and the records are repaired afterwards. So nobody has
- * to edit records by hand in the middle of an outage. */
+ * There is one exception. If Noctua already manages the service, and the adoption names its current
+ * active region, the records may point elsewhere. Such an adoption only restores lost fences, and a
+ * repair corrects the records afterwards. Without the exception, somebody would have to edit
+ * records by hand in the middle of an outage. */
 static bool target_matches_adoption(struct task *task, uint32_t service,
                                     const struct driver_target *target,
                                     const struct driver_reading *reading, struct error *error) {
@@ -146,10 +151,13 @@ static const char *target_fence_name(const struct driver_target *target) {
                                             : "in the replica set's tags";
 }
 
-/* Checks the reading, and fills in the fields of INTENT. Returns an error if the reading shows that
- * the step must not begin. If the obstacle is a missing or foreign fence, also sets *ret_cause.
- * Below feature level 4 no cause is stored, and cause_of_refusal (explain/concerns/target_advice.c)
- * relies on the words "there is no fence " and "fence" in these messages. */
+/* Checks what was read from the target, and fills in the fields of the log entry INTENT. Returns an
+ * error if the step must not begin. If the reason is that the fence is missing or wrong, also sets
+ * *ret_cause.
+ *
+ * Take care when rewording the error messages. Below feature level 4, the log doesn't store the
+ * cause. cause_of_refusal (explain/concerns/target_advice.c) then derives the cause by searching
+ * the message for "there is no fence " and "fence". */
 static enum error_code prepare_intent(struct task *task, uint32_t service,
                                       const struct driver_target *target,
                                       const struct driver_reading *reading,
@@ -226,12 +234,14 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     return code;
 }
 
-/* Returns true if the read before a step's INTENT has failed with an error that waiting can't cure.
- * No change was sent yet, so the caller then refuses the step with the error's message.
+/* A step reads its target before it proposes INTENT. Returns true if that read has failed with an
+ * error that won't go away by waiting. The caller then ends the step as refused, which is safe
+ * because no change was sent yet.
  *
- * ERROR_CONFLICT from a replica set isn't final: the members disagree, and will come to agree by
- * themselves. ERROR_DENIED from a latch is final after LATCH_DENIED_MAX reads in a row. A latch
- * that isn't set up yet denies every request, and the move must not wait for it forever. */
+ * Two errors need explaining. A replica set's ERROR_CONFLICT means that its members disagree. They
+ * will come to agree by themselves, so the step waits. A latch's ERROR_DENIED ends the step after
+ * LATCH_DENIED_MAX reads in a row, because S3 denies every request for a latch that isn't set up
+ * yet, and the move must not wait forever. */
 static bool read_error_is_final(struct task *task, uint32_t service, enum error_code code) {
     enum target_kind kind = step_target_kind(executor_state(task->executor), service, task->step);
     task->missing = code == ERROR_DENIED ? task->missing + 1 : 0;
@@ -313,10 +323,10 @@ void task_intend_again(struct task *task, uint32_t service, const struct driver_
 void task_intend(struct task *task, uint32_t service) {
     struct driver_target target;
     if (!step_has_fence(task_step(task, service)->kind)) {
-        /* For a step with a fence, the entry INTENT records what the target holds before the
-         * change. This step has no fence, so its target needn't be read now. For example, the step
-         * `lease` only changes which region is granted leases, and the step `promote` reads the
-         * replica set before each attempt. */
+        /* This step has no fence, so propose INTENT without reading the target. Only a step with a
+         * fence needs that read, because its INTENT records the target's content before the change.
+         * For example, the step `lease` has no target: it only changes which region is granted
+         * leases. And the step `promote` reads the replica set later, before each attempt. */
         struct command_step fields = task_fields(task, service);
         fields.begin_age_ms = task_begin_age_ms(task);
         task_begin(task);

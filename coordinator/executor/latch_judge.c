@@ -1,18 +1,20 @@
 /* Pure functions that find out what is still missing from a latch's setup (see
  * executor/latch_watch.h).
  *
- * A latch has two Route 53 health checks. The check `proof` shows that Route 53's checkers can read
- * the latch's S3 object. The check `move` searches the object for the keyword that moves traffic,
- * and its result is inverted. Route 53 reports what each checker saw before that inversion. So
- * "Success" at the check `move` means that the checker found the keyword. */
+ * A latch has two Route 53 health checks, named `proof` and `move`. `proof` shows that Route 53's
+ * checkers can read the latch's S3 object. `move` searches the object for the keyword, and is
+ * inverted: it turns unhealthy when the keyword is there, and Route 53 then sends users to the
+ * standby. The reports of the single checkers aren't inverted. So a checker that reports "Success"
+ * for `move` has found the keyword. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "executor/latch_watch.h"
 
-/* Returns whether `some` of Route 53's checkers are at least 80 % of `all` of them. 100 % isn't
- * required, because a few checkers may be cut off. 80 % is ample, because Route 53 counts a health
- * check as healthy once more than 18 % of its checkers succeed. */
+/* Returns whether at least 80 % of Route 53's checkers are included in the count `some`, where
+ * `all` is their total. The function doesn't demand 100 %, because a few checkers may be cut off.
+ * 80 % is ample, because Route 53 treats a health check as healthy once more than 18 % of its
+ * checkers succeed. */
 static bool are_nearly_all(uint32_t some, uint32_t all) {
     return all > 0 && some * 10 >= all * 8;
 }
@@ -54,9 +56,9 @@ static bool needs_admin_script(const struct latch_findings *found, char words[RE
 }
 
 /* Returns true, and explains the problem in `words`, if some failover pair of DNS records depends
- * on anything but the latch's health check `move`. Such a pair must not be armed, that is, its
- * second record must not be pointed to the standby. Route 53 could then send users to the standby
- * regardless of the latch's object, while the database stays in the old region. */
+ * on anything other than the latch's health check named `move`. The setup must then not point the
+ * pair's secondary record to the standby. If it did, Route 53 could send users to the standby
+ * although nobody has written the latch, while the database stays in the old region. */
 static bool pairs_follow_other_check(const struct latch_findings *found, char words[REASON_SIZE]) {
     bool all = true;
     for (uint32_t z = 0; z < found->zone_count; z++) {
@@ -103,10 +105,10 @@ enum latch_stage latch_find_stage(const struct latch_findings *found, const char
                        "traffic",
                        move->successes);
     } else if (words[0] == '\0' && !are_nearly_all(move->reports, found->checks.proof.reports)) {
-        /* Too few of Route 53's checkers have reported on the health check `move`, so wait. That
-         * check is inverted, and Route 53 treats it as unhealthy until it has data. If the second
-         * record of each failover pair were pointed to the standby now, Route 53 would send the
-         * users there at once. */
+        /* Too few of Route 53's checkers have reported on the latch's health check named `move`, so
+         * the setup must wait. Until that check has data, Route 53 treats it as unhealthy (because
+         * it is inverted), and answers with the secondary record of each failover pair. If the
+         * setup pointed those records to the standby now, users would go there at once. */
         (void)snprintf(words, REASON_SIZE,
                        "%" PRIu32 " of %" PRIu32 " checkers have looked for the word so far",
                        move->reports, found->checks.proof.reports);

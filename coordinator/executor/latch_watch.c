@@ -12,8 +12,9 @@
 #include "target.h"
 #include "driver/zone_records.h"
 
-/* The interval at which a follower tests whether it may write the latches, as long as its tests
- * pass. Followers test at all because one of them may be the leader when a latch is needed. */
+/* A follower tests at this interval whether it may write the latches. After a failed test it tests
+ * more often. Followers need these tests because any of them may be the leader when a move has to
+ * write a latch. */
 #define OTHERS_EVERY_MS 600000
 /* The pause between the tests of two services' latches. Route 53 allows few requests, and moves
  * need them more than these tests do. */
@@ -122,8 +123,9 @@ static void read_next_latch(struct poller *poller) {
 
 /* --- the complete reading of one latch --- */
 
-/* The state of one call of latch_watch_survey. It reads each zone, then the object, then tests the
- * right to write, and finally reads the health checks. */
+/* The state of one survey (one call of latch_watch_survey). A survey first reads each of the
+ * service's zones, and then the latch's S3 object. Next it tests whether this node may write the
+ * object. Finally it reads the latch's Route 53 health checks. */
 struct survey {
     struct latch_watch *watch;
     char service[NAME_SIZE];

@@ -15,16 +15,17 @@
 #include "executor/runs.h"
 #include "program/program.h"
 
-/* A node starts a program only within this time after the program's step was started. If noctuad
- * has been stalled for longer, the leader may have given the program up without this node
- * knowing. */
+/* A node starts a program only within this time after the leader started the program's step. If the
+ * node's noctuad has stalled for longer, the leader may already have given up the step, and the
+ * node may not know that yet. */
 #define START_WITHIN_MS 10000
-/* For this long after a run has ended, the node tries to stop its programs. Later, their own
- * timeouts end them. */
+/* A node keeps trying to stop a run's abandoned programs until this long after the run has ended. A
+ * program that still runs after that is ended by its own timeout. */
 #define STOP_WITHIN_MS 600000
 #define CHECK_EVERY_MS 2000
 
-/* The most programs whose results check_programs caches during one call. */
+/* check_programs tests whether this node can start each program of the runbooks. During one call,
+ * it caches the results for at most this many programs. */
 #define CHECKED_MAX 64
 
 _Static_assert(RUN_TEXT_SIZE <= PROGRAM_COMMAND_SIZE && RUN_MAX <= PROGRAM_RUNNING_MAX,
@@ -49,10 +50,12 @@ static bool is_attempt_of(const struct program_attempt *attempt, const struct ru
            attempt->said.retry == step->retries && attempt->start_index == step->start_index;
 }
 
-/* Fills in the report about a program of which this node has no record on its disk. A missing
- * record means either that the program never began, or that the record was lost. The report says
- * "not begun yet" only if no record can have been lost. Otherwise it says that the outcome is
- * unknown. `is_untried` means that this noctuad process hasn't started the program, and won't. */
+/* Fills in the report about a program for which this node's disk has no record. Either the program
+ * never began, or its record was lost. The report says that the program hasn't begun only if a lost
+ * record can be ruled out. Otherwise it says that the outcome is unknown.
+ *
+ * The caller sets `is_untried` if this noctuad process hasn't started the program, and never
+ * will. */
 static void report_unrecorded_program(const struct local_programs *programs,
                                       const struct run_step *step, bool is_untried,
                                       struct report_program *ret) {
@@ -236,10 +239,12 @@ static bool read_record(const struct local_programs *programs, const struct run 
     return report.state != PROGRAM_NONE;
 }
 
-/* Handles programs of the runbook `before_switch` that were given up but still run on this node:
- * tells them again to stop, and adds them to the node's report. The runbook's next run waits while
- * such a program is reported. A program whose record on the disk can't be read isn't reported, so
- * that a failing disk delays no run. */
+/* A program of the runbook `before_switch` may still run on this node although its step was given
+ * up. This function tells each such program again to stop, and lists it in the node's report. As
+ * long as the program is listed, the leader delays the runbook's next run.
+ *
+ * If the program's record on the disk can't be read, the program isn't listed. Otherwise a failing
+ * disk could delay the next run. */
 static void report_stopped_programs(const struct local_programs *programs, struct report *report) {
     const struct state *state = programs->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

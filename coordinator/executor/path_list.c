@@ -11,9 +11,10 @@
 #include "core/capacity.h"
 #include "target.h"
 
-/* In a capacity's settings from the spec, the lines that begin with these keys name the object that
- * is scaled. They are left out of the path's ID. All other lines say how the object is reached, and
- * are hashed into the ID. */
+/* A capacity's settings in the spec are lines of text. A line that begins with one of these keys
+ * names the object to scale, such as a Deployment. All other lines say how to reach the object.
+ * Only those other lines are hashed into the ID of the network path, so objects that are reached in
+ * the same way share a path. */
 static const char *const object_keys[] = {"deployment ", "statefulset ", "service ", "group "};
 
 static uint64_t hash_settings(uint64_t id, const char *settings) {
@@ -97,7 +98,9 @@ static void set_kind_and_name(struct reach_record *route, enum target_kind kind,
 struct listing {
     const struct state *state;
     struct target_path *before, *now;
-    struct target_path **end; /* where the next path is linked in */
+    /* Points to the `next` pointer at the end of the new list (or to `now` while the list is
+     * empty), where the next path is appended. */
+    struct target_path **end;
 };
 
 /* Adds the network path to one target to the new list. If the list already has that path, only adds
@@ -135,8 +138,10 @@ static void add_target_path(struct listing *listing, enum target_kind kind, uint
     listed->route.services = UINT64_C(1) << service;
     listed->route.region = region;
     if (listed->route.failures > 0 || kind == KIND_LATCH) {
-        /* Test the path again at once if its last test failed, because the new spec may have fixed
-         * the cause. A latch's result holds for one service's object, which may now be another. */
+        /* The spec has changed, so test the path again at once in two cases. If the last test
+         * failed, the new spec may have fixed the cause. If the path leads to a latch, the last
+         * test covered only one service's S3 object, and the new spec may have made another service
+         * the tested one. */
         listed->route.due_ms = 0;
     }
     set_kind_and_name(&listed->route, kind, &target);

@@ -15,29 +15,32 @@ struct target_path {
     enum target_kind kind;
     uint32_t service, target_index; /* indexes of the service, and of its zone or capacity */
 
-    bool lacks_object; /* the last test was answered, but the tested object doesn't exist */
+    /* True if the capacity's API answered the last test, but said that the tested object (such as a
+     * Deployment) doesn't exist. */
+    bool lacks_object;
 
     /* True if the last test's result may be out of date, for example because a request or another
      * node's report contradicts it. The path is then tested before the paths whose regular test is
      * due. */
     bool is_doubted;
 
-    /* When an ordinary request (not a test) that is still unanswered was sent on this path; 0 if
-     * there is none. */
+    /* The time at which a request of a step or poller was sent on this path, if that request is
+     * still unanswered. Otherwise 0. The path's own tests aren't recorded here. */
     uint64_t request_ms;
 
-    /* After a failure, the number of tests that must still pass before this node may report that
-     * the path works. */
+    /* How many more tests in a row must pass before this node may tell the leader that the path
+     * works here. A failed test sets it to REACH_PASSES_AFTER_FAILURE. */
     uint32_t owed_passes;
-    /* The remaining members are used only on a follower, while the leader reports that it can't
-     * reach its targets on this path. */
+    /* The remaining members are used only on a follower, and only while the leader reports that
+     * this path fails. The follower then tests whether the path works from its own node. */
 
-    /* When this node first (`asked_ms`) and last (`heard_ms`) received a report in which the leader
-     * says that this path fails. */
+    /* `asked_ms` is when this follower first heard from the leader that the leader can't use this
+     * path. `heard_ms` is when it last heard that. */
     uint64_t asked_ms, heard_ms;
 
-    /* When this node proved that the path works for it, by a test that began after the leader first
-     * reported the path as failing (`asked_ms`). 0 if there is no such proof. */
+    /* The time at which a test proved that this follower can use the path; 0 if none has. Only a
+     * test that began after the leader first reported its own failure (`asked_ms`) is accepted as
+     * proof. */
     uint64_t proved_ms;
 };
 
@@ -51,7 +54,8 @@ struct target_path *path_list_find(struct target_path *list, uint64_t id);
 /* Returns the ID of the path to a target. The target must not be a replica set. */
 uint64_t path_id_of(enum target_kind kind, const struct driver_target *target);
 uint64_t path_id_of_capacity(enum target_kind kind, const struct capacity_target *target);
-/* Fills in the target at which the path is tested. */
+/* Several targets may share a network path, and one of them is used to test it. Fills *ret with the
+ * description of that target. */
 void path_test_target(const struct state *state, const struct target_path *route,
                       struct driver_target *ret);
 

@@ -11,10 +11,15 @@
 #include "path_list.h"
 #include "target.h"
 
-#define OTHER_TESTS_AT_ONCE 4 /* tests of targets other than zones that one poll may start */
-#define MOVING_SLOWER 4       /* multiplies the gap between tests of zones while a service moves */
+/* The most tests that one run of the poller may start for targets that aren't DNS zones. */
+#define OTHER_TESTS_AT_ONCE 4
+/* While any service is moving, the pause between two tests of DNS zones is this many times
+ * longer. */
+#define MOVING_SLOWER 4
 
-/* The least time between two tests of a path whose last result is in doubt (`is_doubted`). */
+/* A network path is tested again early if its last result is in doubt, for example because a
+ * request on it has failed since (`is_doubted`). Such a test begins at least this long after the
+ * previous one. */
 #define DOUBT_AGAIN_MS 2000
 
 /* The poller runs once a second, but its timer may fire up to this much early. So a test that is
@@ -79,11 +84,13 @@ static struct request *begin_request(struct driver *driver, uint64_t path_id,
 /* Updates what is known about a network path after an ordinary request (not a test) on it has
  * ended.
  *
- * If the request succeeded and the target has a rate limit (Route 53), the request is recorded as a
- * passed test. Any other result proves too little to replace a test. A failure may just mean that
- * an object is missing. A success doesn't show the right to write, which the tests of the other
- * targets check. So if such a result contradicts the path's last test, the function only schedules
- * a new test. */
+ * A successful request to Route 53 is recorded as a passed test, which saves a request under Route
+ * 53's rate limit.
+ *
+ * No other result can replace a test. A request may fail only because an object is missing. And a
+ * request to a latch or capacity may succeed although this node lacks the right to write, which
+ * their tests check. So if such a result contradicts the path's last test, the function only
+ * schedules a new test. */
 static void end_request(const struct request *request, bool is_answered) {
     struct reach_watch *watch = request->watch;
     struct target_path *found = path_list_find(watch->paths, request->path_id);
@@ -171,8 +178,9 @@ void reach_watch_drivers(struct reach_watch *watch, struct driver *ret[TARGET_KI
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
         struct driver *real = watch->drivers[kind];
         watch->watched[kind] = (struct watched_driver){{&forwarding_ops}, watch, kind};
-        /* Replica sets need no forwarding driver, because each node watches their members anyway
-         * (probe/mongo.h). */
+        /* Don't wrap the driver for replica sets. Each node already probes the sets' members
+         * (probe/mongo.h), so it knows whether it can reach them without watching these
+         * requests. */
         ret[kind] = real == NULL || kind == KIND_MONGO ? real : &watch->watched[kind].driver;
     }
 }
@@ -184,11 +192,13 @@ static bool fails_on_leader(const struct target_path *listed, uint64_t now_ms) {
     return listed->heard_ms != 0 && now_ms - listed->heard_ms <= REPORT_EXPIRE_MS;
 }
 
-/* Updates tested->proved_ms, the time at which tests proved that this node can use the path. Such a
- * proof can make the leader hand over to this node, so one passed test isn't always enough. If a
- * target drops some requests of every node, each node passes a test now and then, and the
- * leadership would keep moving to whichever node passed last. So a node on which the path has
- * failed must pass REACH_PASSES_AFTER_FAILURE tests in a row. */
+/* Records the result of a test in tested->proved_ms, the time at which tests proved that this node
+ * can use the network path.
+ *
+ * If the leader can't use the path, such a proof may make it hand the leadership to this node. So
+ * after the path has failed on this node, the proof needs REACH_PASSES_AFTER_FAILURE passed tests
+ * in a row. One passed test would be too little if a target drops some requests of every node. Each
+ * node would then pass a test now and then, and the leadership would keep moving between them. */
 static void note_proof(struct target_path *tested, bool has_passed, uint64_t now_ms) {
     if (!has_passed || tested->route.failing_since_ms != 0) {
         tested->owed_passes = REACH_PASSES_AFTER_FAILURE;
@@ -226,7 +236,8 @@ static void on_test_read(void *context, const struct error *error,
     end_test(&request, error);
 }
 
-/* `denial` says why this node may not change the target, and is NULL if it may. */
+/* Receives the result of a test of whether this node may change a target. `denial` says why it may
+ * not, and is NULL if it may. */
 static void on_test_write(void *context, const struct error *error, const char *denial) {
     struct request request = unwrap_request(context);
     struct error denied;
@@ -311,9 +322,11 @@ static bool is_turn_of_zone(const struct reach_watch *watch, const struct state 
            poller_now_ms(&watch->poller) + TIMER_SLACK_MS >= watch->zone_tested_ms + gap_ms;
 }
 
-/* Handles requests on this path that get no answer. A test that hangs is recorded as failed. An
- * ordinary request that hangs causes a new test. Neither happens to a request to Route 53 while
- * Route 53 answers other requests, because the request is then only waiting in the queue. */
+/* Handles requests on this network path that get no answer. If a test hangs, it is recorded as
+ * failed. If an ordinary request hangs, a new test is scheduled.
+ *
+ * For a path to Route 53, the function does nothing as long as Route 53 answers other requests. The
+ * unanswered request is then only waiting for its turn in the queue. */
 static void note_silence(struct reach_watch *watch, struct target_path *listed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     uint64_t quiet_ms =

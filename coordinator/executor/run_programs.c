@@ -55,10 +55,11 @@ static bool end_step_as(struct command_run_step *ret, enum run_step_phase phase,
     return true;
 }
 
-/* Handles a program whose node reports that it never began: the node has no record of it, and won't
- * act on the log entry that told it to start the program. Fills *ret with an entry that either ends
- * the step, or tells the node's current noctuad process to start the program. Returns true if *ret
- * should be proposed. */
+/* Handles a node's report that a program never began there: the node has no record of the program,
+ * and won't act on the old log entry that told it to start the program.
+ *
+ * Fills *ret with a new log entry. That entry either ends the step, or tells the noctuad process
+ * that now runs on the node to start the program. Returns true if *ret should be proposed. */
 static bool judge_never_begun(const struct state *state, const struct run *run,
                               const struct program_sight *sight, struct command_run_step *ret) {
     const struct run_step *step = &run->steps[run->step];
@@ -70,8 +71,9 @@ static bool judge_never_begun(const struct state *state, const struct run *run,
         return end_step_as(ret, RUN_STEP_UNKNOWN,
                            "it hasn't begun for an hour; is it still wanted?");
     }
-    /* If the node's clock is far ahead of the leader's, every new entry to start the program would
-     * look too old to the node, and it would start nothing. So the step fails. */
+    /* A node starts a program only if the log entry that orders the start is recent by the node's
+     * own clock. If that clock is far ahead of the leader's, the node would reject every new entry
+     * as too old. Trying again is then useless, so the step fails. */
     if (node_wall_ms > sight->wall_ms + CLOCK_SPREAD_MAX_MS) {
         return end_step_as(ret, RUN_STEP_FAILED,
                            "it never began; the clock of its node is ahead of the leader's");

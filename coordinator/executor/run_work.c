@@ -31,12 +31,14 @@
 #define AWS_RESTART_EVERY_MS 5000
 /* The longest that a step `notify` waits for its receivers. */
 #define TOLD_WITHIN_MS 10000
-/* A runbook's step that moves a service normally ends when the move ends. But if the latch has
- * moved the users, and the move only waits for Route 53 to change the DNS records, the step may end
- * this long after it started. Usually the records have changed within this time anyway. */
+/* A runbook's step that moves a service normally ends when the move ends. But the latch may already
+ * have moved the users, while the move still waits for Route 53 to change the DNS records. The
+ * runbook's step may then end without the move, once the step has run for this long. Usually the
+ * records have changed by then anyway. */
 #define LATCHED_AFTER_MS 180000
-/* How long a step retries a move or program that can't begin. A gate may be closed only briefly, or
- * a node may be restarting. */
+/* If a runbook's step can't begin its move or its program, the step keeps trying for this long
+ * before it fails. The obstacle may be brief, such as a closed gate or a node that is
+ * restarting. */
 #define REFUSED_FOR_MS 30000
 
 const struct state *runs_state(const struct runs *runs) {
@@ -212,9 +214,9 @@ static void work_on_capacity(struct work *work, const struct run *run,
     target.capacity.asked_ms_ago = runs_since_ms(runs, step->started_wall_ms);
     run_step_eid(run, state->incarnation, eid);
     work->busy = true;
-    /* Repeat the request only for a step `scale`. A step `restart` must restart its object only
-     * once, and if another runbook has restarted the same object meanwhile, a repeated request
-     * could restart it again. */
+    /* Only a step `scale` repeats its request periodically. A step `restart` doesn't, because it
+     * must restart its object only once. If another runbook had restarted the same object
+     * meanwhile, a repeated request could cause a further restart. */
     bool again = aim == CAPACITY_RAISED && now_ms - work->acted_ms >= ACT_AGAIN_MS;
     if (work->acted_ms == 0 || again) {
         work->acted_ms = now_ms;
@@ -265,9 +267,9 @@ static void begin_program(struct work *work, const struct run *run) {
     uint32_t node = run_choose_node(state, run, reports);
     if (node == NONE_INDEX) {
         describe_missing_node(work, run);
-        /* No node can run the program now. Normally wait up to REFUSED_FOR_MS for one to come back.
-         * But if the run belongs to a failover and no node is allowed to run the program at all,
-         * fail at once, because users are waiting. */
+        /* No node can run the program now. Normally the step waits up to REFUSED_FOR_MS for a
+         * suitable node to come back. But in a failover, users are waiting. So there the step fails
+         * at once if the group has no node at all that is allowed to run the program. */
         if ((run->of_failover && allowed == 0) || now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
             work_propose_phase(work, RUN_STEP_FAILED, work->trouble);
         }

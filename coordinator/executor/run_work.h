@@ -30,17 +30,18 @@ struct work {
     bool is_hopeless;
 
     /* `acted_ms` is when the step's request was sent, or 0 if it is still to be sent.
-     * `holds_since_ms` is since when `holds` has been true, or 0 if it is false. Both are
-     * CLOCK_BOOTTIME. */
+     * `holds_since_ms` is the time since which every answer has shown what the step waits for, or 0
+     * if the last answer didn't. Both are CLOCK_BOOTTIME. */
     uint64_t acted_ms, holds_since_ms;
 
-    /* CLOCK_BOOTTIME when this leader first saw the current try of the step. It is set anew when
-     * the step is retried, or gets a new start time. */
+    /* The CLOCK_BOOTTIME at which this leader first saw the run at this step. It is set again when
+     * the step is retried, or when the log gives the step a new start time. */
     uint64_t seen_ms;
 
     uint64_t next_ms; /* no request goes to a capacity before this time */
-    /* The wall time from which the run's timeout counts, and the CLOCK_BOOTTIME when this leader
-     * first saw that value. */
+    /* `timed_wall_ms` is a copy of run.timed_wall_ms, the wall-clock time from which the run's
+     * timeout is measured. `timed_ms` is the CLOCK_BOOTTIME at which this leader first saw that
+     * value. */
     uint64_t timed_wall_ms, timed_ms;
     uint64_t wanted_ms; /* when this leader first tried to begin the step's move or program */
     char trouble[REASON_SIZE];
@@ -67,20 +68,21 @@ struct runs {
 };
 
 const struct state *runs_state(const struct runs *runs);
-/* Returns the time since wall_ms. It uses the wall clock, so the count survives a change of
- * leader. */
+/* Returns how much time has passed since the wall-clock time wall_ms. Unlike CLOCK_BOOTTIME, a
+ * wall-clock time still means the same on another node after a change of leader. */
 uint64_t runs_since_ms(const struct runs *runs, uint64_t wall_ms);
-/* Returns the time that has passed since the wall-clock time wall_ms. `seen_ms` is the
+/* Returns how much time has passed since the wall-clock time wall_ms. `seen_ms` is the
  * CLOCK_BOOTTIME at which this leader first saw wall_ms.
  *
- * wall_ms may come from an earlier leader whose clock was ahead, so the wall clock alone could give
- * too short a result. Therefore the result is at least the time since seen_ms, less 1 % because
- * CLOCK_BOOTTIME may run fast. */
+ * An earlier leader whose clock was ahead may have recorded wall_ms. The difference of wall-clock
+ * times would then be too short. So the function also measures the time since seen_ms, and returns
+ * the longer of the two. It subtracts 1 % from that second measurement, because CLOCK_BOOTTIME may
+ * run fast. */
 uint64_t runs_time_passed_ms(const struct runs *runs, uint64_t wall_ms, uint64_t seen_ms);
 
 /* Proposes the log entry RUN_STEP that puts the step into this phase. */
 void work_propose_phase(struct work *work, enum run_step_phase phase, const char *detail);
-/* Tries to start the run's current step, which is still waiting. */
+/* Tries to start the run's current step, which hasn't started yet. */
 void work_begin_step(struct work *work, const struct run *run, const struct service *service);
 /* Runs one round of work on the run's current step, which has started. */
 void work_continue_step(struct work *work, const struct run *run, const struct run_step *step);

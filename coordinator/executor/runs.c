@@ -15,7 +15,9 @@
 
 #define LOOK_EVERY_MS 1000
 
-/* Returns whether `work` describes the current try of the run's current step, in this Raft term. */
+/* Returns whether `work`, the leader's memory of a step, is up to date. It must be about the run's
+ * current step and that step's latest retry, and must have been filled in during the current Raft
+ * term. */
 static bool is_current_work(const struct work *work, const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
     return work->number == run->number && work->step == run->step &&

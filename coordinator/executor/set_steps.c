@@ -1,7 +1,10 @@
 /* Promotes a member of a replica set, makes the move's test write, and checks that write before the
- * switch (see steps.h). No fence protects these steps, so a delayed request may still take effect.
- * That is acceptable, because no such request can lose a write that a majority of the members has.
- * Each round of a step reads the set first, and repeats the request only if it had no effect. */
+ * switch (see steps.h).
+ *
+ * The requests of these steps carry no fence, so a delayed request may still take effect later.
+ * That is acceptable, because none of these requests can destroy data that a majority of the
+ * members has stored. Before a step repeats a request, it reads the set to see whether the earlier
+ * request had an effect. */
 #include "steps.h"
 
 #include <stdio.h>
@@ -83,7 +86,10 @@ static void on_set_answered(void *context, const struct driver_sent *sent) {
     LOG_EVENT(EFFECT_SENT, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
               LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
-        task->acted_ms = 0; /* after the back-off, read the set and send again */
+        /* Clear the time of the failed request, so that the next round may send again as soon as it
+         * has read the replica set. */
+        task->acted_ms = 0;
+
         task->delay_ms = sent->retry_now ? 0 : task->delay_ms;
         if (sent->asked_step_down) {
             uint32_t doublings = task->failed_handovers < 2 ? task->failed_handovers : 2;
@@ -102,8 +108,8 @@ static void on_set_answered(void *context, const struct driver_sent *sent) {
     task_end(task, 0);
 }
 
-/* Sends the replica set the requests that achieve `aim`. The deadline for sending them counts from
- * from_ms. */
+/* Sends the replica set the requests that achieve `aim`, such as promoting a member. The requests
+ * must be sent within a limited time, which starts at from_ms. */
 static void send_to_set(struct task *task, uint32_t service, enum database_aim aim,
                         uint64_t from_ms, driver_send_cb on_sent) {
     struct driver_target target;
@@ -158,9 +164,10 @@ static void verify_write(struct task *task, uint32_t service, uint32_t write) {
         return;
     }
     if (!spec_writes_config(&target.database.set)) {
-        /* Let the check before the switch accept a primary in any region. Noctua doesn't write this
-         * replica set's config, so if the primary has left the new region, no later step would
-         * bring it back. Waiting for a primary there could block the switch forever. */
+        /* Noctua doesn't write this replica set's config. So if the primary has left the
+         * destination region again, no later step would bring it back. If the check of the test
+         * write demanded a primary in the destination, it could block the switch forever.
+         * MONGO_STEER_NONE makes the check accept a primary in any region. */
         target.database.set.steer = MONGO_STEER_NONE;
     }
     step_eid(state, service, write, eid);
@@ -201,9 +208,9 @@ void task_end_preferred(struct task *task, uint32_t service) {
     const struct execution *execution =
         &executor_state(task->executor)->services[service].execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        /* If the step `promote` is still to come, this move hasn't frozen any members (kept them
-         * out of elections) yet. A request to unfreeze could only disturb that step's change of
-         * primary. So end the step `prefer` without sending that request. */
+        /* If the step `promote` is still to come, end the step `prefer` without asking the members
+         * to unfreeze (to take part in elections again). The move hasn't frozen any member yet, so
+         * that request could only disturb the coming change of primary. */
         if (execution->steps[i].kind == STEP_PROMOTE && !step_is_ended(execution->steps[i].phase)) {
             task_propose_outcome(task, service, STEP_DONE, "");
             return;

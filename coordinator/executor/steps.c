@@ -58,9 +58,10 @@ static void send_attempt(struct task *task, uint32_t service) {
     struct driver_change change = {
         .fence_before = step->fence_before[0] == '\0' ? NULL : step->fence_before,
         .fence_after = step->kind == STEP_UNMARK ? NULL : fence,
-        /* The request must quote the old fence exactly as the target stores it. If this leader
-         * hasn't read that fence, pass "", and the driver assumes the usual form. If the target
-         * then refuses the request, the next round reads the fence. */
+        /* The request must quote the old fence exactly as the target stores it, including its TTL
+         * and quotation marks. This leader knows that form only if it has read the old fence
+         * itself. Otherwise pass "", which makes the driver assume the usual form. If that guess is
+         * wrong, the target refuses the request, and the next round reads the real form. */
         .fence_form = text_equal(task->fence_read, step->fence_before) ? task->fence_form : "",
         .comment = eid,
         .deadline_boottime_ms = task_send_until_ms(task->proposed_ms, &target),
@@ -93,11 +94,10 @@ void task_attempt_first(struct task *task, uint32_t service) {
                                                           : task_act);
 }
 
-/* Returns how long to wait before asking again whether a change is in sync (has reached all of the
- * target's servers). For a replica set, the wait is fixed. For other targets, it is as long as the
- * task has waited so far, so it doubles, up to TASK_LONGEST_DELAY_MS. Asking more often would waste
- * the rate limit that all requests of an AWS account share, since a zone's change may take a
- * minute. */
+/* Returns how long to wait before asking the target again whether a change has reached all of its
+ * servers. For a replica set, the wait is always TASK_WAIT_MS. For other targets, the wait doubles
+ * each time, up to TASK_LONGEST_DELAY_MS. A change of a DNS zone may take a minute, and frequent
+ * questions would use up the rate limit that the whole AWS account shares. */
 static uint32_t next_sync_check_ms(struct task *task, uint32_t service) {
     uint32_t wait_ms = TASK_WAIT_MS;
     if (!step_is_of_set(executor_state(task->executor), service, task->step)) {
@@ -109,9 +109,9 @@ static uint32_t next_sync_check_ms(struct task *task, uint32_t service) {
     return wait_ms;
 }
 
-/* Called when the proposal of the entry ACCEPTED has ended. A change of a DNS zone never reaches
- * all name servers at once, so the task waits before it first asks about the change. For a replica
- * set it doesn't wait. */
+/* Called when the proposal of the log entry ACCEPTED has ended. The task's next job is to ask
+ * whether the accepted change has reached all of the target's servers. A DNS zone always needs some
+ * time for that, so the task pauses first. For a replica set, the task asks at once. */
 static void on_accepted_proposed(void *context, enum error_code error, enum core_error answer,
                                  uint64_t index) {
     struct task *task = context;
@@ -153,8 +153,9 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     task->delay_ms = 0;
     task->waited_ms = 0;
     if (step_is(step->kind, CLASS_ONCE)) {
-        /* That a forced config was accepted doesn't prove that it is in effect. So propose nothing:
-         * the next round reads the config back. */
+        /* The replica set has accepted a forced config, but that doesn't prove that the config is
+         * in effect. So propose no log entry now. The next round reads the set's config to find
+         * out. */
         task_end(task, 0);
         return;
     }
@@ -179,11 +180,12 @@ static void on_sent(void *context, const struct driver_sent *sent) {
 /* Sends a change that replaces only the target's fence, on the condition that the fence is still
  * the one that was last read.
  *
- * ACTION_BURN writes the burnt fence "void(group/eid)", so that the step's earlier requests fail.
+ * ACTION_BURN replaces the fence with "void(group/eid)", where eid is the step's ID. The step's
+ * earlier requests expect the old fence, so they fail if they still arrive.
  *
- * ACTION_TOUCH writes the same fence again. The task thereby gets a change whose status it can ask
- * for. Once that change has reached all of the target's servers, the fence is known to be
- * durable. */
+ * ACTION_TOUCH writes the same fence again, to learn whether that fence is durable. The target
+ * returns an ID for this new change, with which the task can ask for its status. Once the change
+ * has reached all of the target's servers, the fence is known to be durable. */
 static void send_fence(struct task *task, uint32_t service, enum step_action action) {
     assert(action == ACTION_BURN || action == ACTION_TOUCH);
     const struct state *state = executor_state(task->executor);
@@ -238,7 +240,8 @@ static void carry_out_action(struct task *task, uint32_t service,
         task_propose_refusal(task, service, STEP_CAUSE_OTHER, why_refused(task, service, why));
         break;
     case ACTION_UNKNOWN:
-        /* If the request failed, the target's reply explains more than `why`. */
+        /* If the step's only request has failed, record the target's error message (task->trouble).
+         * It tells people more than the general reason in `why`. */
         task_propose_outcome(task, service, STEP_UNKNOWN, task->force_failed ? task->trouble : why);
         break;
     case ACTION_ATTEMPT:
@@ -275,13 +278,13 @@ static bool state_is_as_before(const struct state *state, const struct step *ste
            memcmp(before->bytes, read->bytes, read->size_bytes) == 0;
 }
 
-/* The task has just read a target's fence (`fence`), and the status of one change of that target.
- * Returns true if that change is the one that wrote `fence`. Only then does the status "in sync"
- * (on all name servers) prove that `fence` is durable.
+/* The task has just read two things from a target: its fence (`fence`), and whether one particular
+ * change has reached all name servers. Returns true if that change is the one that wrote `fence`.
+ * Only then can the change's status prove that `fence` is durable.
  *
- * Another change may have written `fence`. For example, the step's request may have arrived before
- * this task's burn, or another leader may have burnt the fence. The task doesn't know the status of
- * that other change. */
+ * The result is false if another change wrote `fence`, because the task hasn't asked for that
+ * change's status. For example, the task asked about its own burn, but the step's original request
+ * reached the target first. Or another leader has burnt the fence. */
 static bool change_wrote(const struct task *task, uint32_t service, const char *fence) {
     const struct state *state = executor_state(task->executor);
     if (!target_kinds[step_target_kind(state, service, task->step)].needs_sync) {
@@ -299,10 +302,13 @@ static bool change_wrote(const struct task *task, uint32_t service, const char *
     return text_equal(wanted, fence);
 }
 
-/* Returns true if a step `force` or `readmit` should stop waiting. `force` waits up to
- * FORCE_SHOWS_MS for reads of the replica set to show its config, unless its request is known to
- * have failed. `readmit` waits up to READMIT_TRIES_MS for an obstacle to go away. The time counts
- * from this task's first call. Returns false for all other steps. */
+/* Returns true if a step `force` or `readmit` has waited long enough and should stop. Returns false
+ * for all other steps.
+ *
+ * `force` waits up to FORCE_SHOWS_MS for its forced config to appear in a read of the replica set.
+ * It stops at once if its request is known to have failed. `readmit` waits up to READMIT_TRIES_MS
+ * for an obstacle to go away. Both waits begin with the first call of this function for the
+ * task. */
 static bool has_waited_enough(struct task *task, uint32_t service) {
     uint64_t now_ms = executor_now(task->executor);
     enum step_kind kind = task_step(task, service)->kind;

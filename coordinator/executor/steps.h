@@ -1,6 +1,7 @@
-/* The work on the steps of an execution. For each effect (a piece of pending work, core/pending.h),
- * executor.c calls task_intend, task_attempt_first, task_resolve, task_outlast or task_switch. Each
- * runs one round of the step's task (task.h), with the help of the other functions here. */
+/* Declares the functions that carry out the steps of an execution. core/pending.h tells executor.c
+ * what each step needs next. Depending on that, executor.c calls task_intend, task_attempt_first,
+ * task_resolve, task_outlast or task_switch. Each of these five runs one round of work on the step
+ * (task.h). The other functions here are their helpers. */
 #ifndef EXECUTOR_STEPS_H
 #define EXECUTOR_STEPS_H
 
@@ -17,12 +18,14 @@ void task_resolve(struct task *task, uint32_t service);
 
 /* --- intents.c: beginning a step --- */
 
-/* Begins a step. If the step has a fence, reads its target first. Then proposes one of three log
- * entries: normally INTENT; CLOSING if the step only burns a fence; or OUTCOME if the step must be
- * refused. */
+/* Begins a step. If the step has a fence, the function reads the step's target first. It then
+ * normally proposes the log entry INTENT. For a step whose only job is to burn a fence, it proposes
+ * CLOSING instead. If the step can't be carried out, it proposes an OUTCOME entry that ends the
+ * step as refused. */
 void task_intend(struct task *task, uint32_t service);
-/* Starts a step over: proposes a second INTENT entry, based on `reading`. Call this when
- * step_after_read (core/pending.h) has returned ACTION_INTEND for that reading. */
+/* Starts a step over, by proposing a second INTENT entry that is based on `reading`, the latest
+ * read of the target. Call this when step_after_read (core/pending.h) has decided from that read
+ * that the step must start over (ACTION_INTEND). */
 void task_intend_again(struct task *task, uint32_t service, const struct driver_reading *reading);
 
 /* --- attempt.c: committing an attempt before its request is sent --- */
@@ -30,16 +33,17 @@ void task_intend_again(struct task *task, uint32_t service, const struct driver_
 /* Returns true if the step's first attempt should wait, because too many other changes of DNS zones
  * are under way, either in total or in the step's own zone. */
 bool task_is_crowded_out(const struct task *task, uint32_t service);
-/* Returns true if the task's step is a step `dns` that must not replace `records` (the DNS records
- * of its zone) now, because that would send users to a region that is down. In that case the
- * function has also ended the task's round, and has stored the reason in task->trouble. */
+/* Returns true if a step `dns` must leave its zone's current records (`records`) unchanged for now,
+ * because the move's destination is down and new records would send users there. The function has
+ * then also ended the task's round, with the reason in task->trouble. Returns false for all other
+ * kinds of steps. */
 bool task_keeps_records(struct task *task, uint32_t service, const struct blob *records);
 /* Proposes the log entry ATTEMPT, and calls `send` once the entry is applied. `send` isn't called
  * if the commit took too long, the execution was cancelled, or this node has lost the
  * leadership. */
 void task_attempt(struct task *task, uint32_t service, task_send_cb send);
 
-/* --- set_steps.c: work on a replica set that no fence protects --- */
+/* --- set_steps.c: steps on a replica set whose requests carry no fence --- */
 
 /* Runs one round of `promote` or `write`: reads the set, and then ends the step, waits, or attempts
  * it again. */
@@ -57,9 +61,11 @@ void task_switch(struct task *task, uint32_t service);
  * refused here. */
 bool task_waits_for_set(struct task *task, uint32_t service, const struct driver_reading *reading);
 
-/* Ends the step `prefer` as done. Call this once the replica set's config prefers members in the
- * new region as primary. The function first unfreezes the members that this move has kept out of
- * elections. If they stayed frozen and the new region failed, the set could elect no primary. */
+/* Ends the step `prefer` as done. Call this once the replica set's config gives the destination's
+ * members the highest priority to become primary.
+ *
+ * The move may have "frozen" other members, which keeps them out of elections. The function first
+ * unfreezes them. Otherwise the set could elect no primary if the destination failed. */
 void task_end_preferred(struct task *task, uint32_t service);
 
 /* --- capacity_steps.c: the steps `scale`, `lower` and `capacity` --- */

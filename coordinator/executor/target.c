@@ -16,8 +16,8 @@ static void begin_target(enum target_family family, struct driver_target *ret) {
     ret->family = family;
 }
 
-/* Describes a zone as a target that has only a fence, and no DNS records. `zone` is either a zone
- * of the spec, or the zone that a debt has recorded. */
+/* Describes a zone for a request that concerns only its fence, so the description lists no DNS
+ * records. `zone` is either a zone of the spec, or the zone that a debt has recorded. */
 static void fill_zone(const struct state *state, uint32_t service, const struct spec_zone *zone,
                       struct driver_target *ret) {
     begin_target(FAMILY_ZONE, ret);
@@ -87,9 +87,9 @@ static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct data
     }
 }
 
-/* Lists in ret->voteless the surviving members that must get no vote in a forced config. A newly
- * added member is an example: the forced config would give it a vote unless it is listed here.
- * `view` is the replica set as it was when the move was decided. */
+/* Lists in ret->voteless the members that stay in a forced config, but must have no vote in it. The
+ * driver needs this list for a newly added member, for example, to which it would otherwise give a
+ * vote. `view` is the replica set as it was when the move was decided. */
 static void fill_voteless(const struct mongo_view *view, struct database_target *ret) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
@@ -101,9 +101,9 @@ static void fill_voteless(const struct mongo_view *view, struct database_target 
     }
 }
 
-/* For a readmission, copies to ret->left_out the member's entry of the replica set's config, as it
- * was saved when the member was left out. Does nothing if the member was already back in the config
- * when the readmission was decided. */
+/* When a forced config leaves a member out, Noctua saves the member's settings from the replica
+ * set's config. For a readmission, this function copies those saved settings to ret->left_out. It
+ * does nothing if the member was already back in the config when the readmission was decided. */
 static void fill_left_out(const struct service *service, struct database_target *ret) {
     const struct mongo_facts *facts = &service->execution.mongo.facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {

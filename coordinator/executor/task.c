@@ -99,17 +99,18 @@ struct command_step task_fields(const struct task *task, uint32_t service) {
 }
 
 /* An automatic move may begin only if the last TICK entry is recent. This function measures the
- * TICK's age when the entry that begins the move is proposed, and not when it is committed. A stall
- * may delay that commit for any time, but it can't let a forbidden move begin.
+ * TICK's age at the moment when the entry that begins the move is proposed. That entry may be
+ * committed much later if the leader stalls. Such a delay can't let a forbidden move begin, for
+ * these reasons.
  *
- * Suppose that an entry which forbids the move is logged meanwhile (a veto, a pause, UNSUSPECT,
- * another LEADER). If it is in the log before the move's entry, state_apply refuses the move's
- * entry. If it is in the log after the move's entry, it would have come too late even without the
- * stall.
+ * Suppose that another entry forbids the move during the delay: a veto, a pause, the end of the
+ * suspicion (UNSUSPECT), or a new leader's LEADER entry. If the forbidding entry comes first in the
+ * log, state_apply refuses the move's entry. If the forbidding entry comes second, it would have
+ * been too late even without the delay.
  *
- * The whole group may also stall between the proposal and the commit. That has the same effect as a
- * stall just after the move has begun, which no rule can prevent. In both cases, the fences make a
- * late request harmless at the target. */
+ * The whole group may also stall between the proposal and the commit. The effect is the same as if
+ * the group stalled just after the move had begun, and no rule can prevent that. In both cases, the
+ * target's fence makes a late request harmless. */
 uint64_t task_begin_age_ms(const struct task *task) {
     const struct executor *executor = task->executor;
     uint64_t tick_ms = executor->options.tick_proposed_ms(executor->options.context);

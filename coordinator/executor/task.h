@@ -9,9 +9,9 @@
 #include "driver/capacity.h"
 #include "executor/executor.h"
 
-/* The number of tasks. It is enough for every step even if all services run their longest plans at
- * once. With fewer, steps that can't end because their target's API is down could use up all tasks,
- * and another service's step `switch` would get none. */
+/* The size of the array of tasks. It has a task for every step, even if all services run their
+ * longest plans at once. A smaller array could fill up with steps that can't end because their
+ * target's API is down. The step `switch` of another service would then get no task. */
 #define TASK_MAX (SERVICE_MAX * (DEBT_MAX + ZONE_MAX + 7 + CAPACITY_MAX + 1))
 #define TASK_FIRST_DELAY_MS 100
 #define TASK_LONGEST_DELAY_MS 8000
@@ -25,9 +25,14 @@
 /* If reads of the replica set don't show a forced config after this time, the step's outcome is
  * unknown, and a person must investigate. */
 #define FORCE_SHOWS_MS 60000
-#define READMIT_TRIES_MS 30000 /* the longest that a readmission may delay a failover */
-#define SET_WAITS_MS 30000     /* how long a step waits for a replica set to accept configs */
-#define SET_LOOKS_MS 2000      /* the longest pause between reads of such a replica set */
+/* A step `readmit` stops retrying after this time, which limits how long it delays a failover. */
+#define READMIT_TRIES_MS 30000
+/* If a replica set can't accept a new config, a step waits this long before it ends as refused. The
+ * step `prefer` waits without limit. */
+#define SET_WAITS_MS 30000
+/* While a step waits for a replica set to accept a new config, the step pauses at most this long
+ * between two reads of the set. */
+#define SET_LOOKS_MS 2000
 
 /* The shortest pause between two rounds of a waiting task, for example while its change hasn't
  * reached all name servers. */
@@ -45,7 +50,8 @@
 /* A step is given up when the target has refused its change this many times in a row because of
  * what the change contains. */
 #define REFUSAL_MAX 3
-#define MISSING_MAX 6 /* a zone counts as deleted after this many reads in a row don't find it */
+/* A DNS zone is treated as deleted when this many reads in a row haven't found it. */
+#define MISSING_MAX 6
 /* A step that writes a latch ends as refused when S3 has denied this many reads in a row. These
  * reads take about half a minute. */
 #define LATCH_DENIED_MAX 10
@@ -59,18 +65,26 @@ typedef void (*task_send_cb)(struct task *task, uint32_t service);
 
 struct task {
     struct executor *executor;
-    task_send_cb send; /* called when the ATTEMPT under way is applied */
+    /* The function that sends the step's request. It is called once the proposed log entry ATTEMPT
+     * has been applied. */
+    task_send_cb send;
+
     char service[NAME_SIZE];
     uint64_t epoch;
     uint32_t step;
     uint64_t term;
 
-    bool busy;                  /* a read, a send or a proposal is under way */
-    uint64_t next_ms;           /* the earliest CLOCK_BOOTTIME for the next round */
-    uint32_t delay_ms;          /* the length of the next back-off */
+    bool busy;        /* a read, a send or a proposal is under way */
+    uint64_t next_ms; /* the earliest CLOCK_BOOTTIME for the next round */
+    /* The pause (back-off) that follows if the next round fails. It grows with each failure. */
+    uint32_t delay_ms;
+
     enum command_kind proposed; /* the kind of the last proposed entry */
-    uint64_t proposed_ms;       /* when the ATTEMPT under way was proposed */
-    char zone[NAME_SIZE];       /* the zone that this ATTEMPT changes; "" for other targets */
+    /* The time at which this task last proposed the log entry ATTEMPT. */
+    uint64_t proposed_ms;
+    /* The ID of the DNS zone that the task's last attempt was to change; "" if the step has no
+     * zone. */
+    char zone[NAME_SIZE];
 
     /* How long the task has waited for its change to be in sync, that is, to reach all name
      * servers. */
@@ -79,19 +93,26 @@ struct task {
     /* When the last request to the replica set or the capacity was sent; 0 if none was sent in this
      * Raft term. */
     uint64_t acted_ms;
-    /* Why the last request to the replica set failed. An attempt may be skipped because it is too
-     * early to ask the primary to step down again (`next_handover_ms`). The text then still
-     * describes the earlier failure. */
+    /* The error message of the last failed request to the replica set. It is kept because an
+     * attempt may fail without a message of its own. That happens when the attempt is skipped
+     * because the primary may not be asked to step down again yet (`next_handover_ms`). People are
+     * then shown this earlier message. */
     char obstacle[REASON_SIZE];
     uint32_t failed_handovers;
-    uint64_t next_handover_ms; /* no primary is asked to step down before this time */
-    /* For `force` and `readmit`, when the task first checked the result of its request; 0 if it
-     * hasn't yet. */
+    /* After a failed attempt to change the MongoDB primary, the task doesn't ask the primary to
+     * step down again before this time. */
+    uint64_t next_handover_ms;
+    /* The steps `force` and `readmit` wait only a limited time for their change to succeed. That
+     * wait began at this time, when the task first read the replica set to check the result. 0 if
+     * the wait hasn't begun. */
     uint64_t resolving_ms;
-    bool force_failed; /* the only request of `force` or `lower` is known to have failed */
-    /* The ID that the target gave to the last change that it accepted from this task and that wrote
-     * only the fence. Such a change either burns the fence (ACTION_BURN), or writes the same fence
-     * again (ACTION_TOUCH). */
+    /* The steps `force` and `lower` send their request only once. This is true if that request is
+     * known to have failed. */
+    bool force_failed;
+    /* A task may send a change that writes nothing but the fence, either to burn the fence
+     * (ACTION_BURN) or to write the same fence again (ACTION_TOUCH). This is the ID that the target
+     * gave to the last such change that it accepted. The task uses the ID to ask whether the change
+     * has reached all name servers. */
     char sync_change_id[CHANGE_ID_SIZE];
 
     /* The fence that the change `sync_change_id` wrote. Once that change has reached all name
@@ -99,11 +120,12 @@ struct task {
      * that a read may find. */
     char sync_fence[FENCE_SIZE];
 
-    /* While a request that writes only the fence (ACTION_BURN or ACTION_TOUCH) is under way, the
-     * fence that the request writes. */
+    /* The fence that the task has sent in its last request that writes nothing but the fence. It is
+     * copied to `sync_fence` if the target accepts the request. */
     char fence_sent[FENCE_SIZE];
 
-    /* What the last request was for: ACTION_ATTEMPT, ACTION_BURN or ACTION_TOUCH. */
+    /* The purpose of the last request: to make the step's own change (ACTION_ATTEMPT), to burn the
+     * fence (ACTION_BURN), or to write the same fence again (ACTION_TOUCH). */
     enum step_action sending;
 
     char fence_read[FENCE_SIZE];
@@ -112,10 +134,15 @@ struct task {
     char fence_form[DRIVER_FENCE_FORM_MAX];
 
     bool fence_present;
-    /* How many times in a row the target has refused the step's change because of its content. For
-     * a step that scales replicas, it counts every request in a row that wasn't accepted. */
+    /* How many times in a row the target has refused the step's change because of what the change
+     * contains. The steps `scale` and `lower` count more broadly: any request that wasn't accepted
+     * raises this number. */
     uint32_t refusals;
-    uint32_t missing; /* reads in a row that found no zone, or were denied */
+    /* How many reads of the target in a row have failed in one particular way. Before the step's
+     * INTENT entry, this counts reads for which access was denied. Afterwards it counts reads that
+     * didn't find the zone. */
+    uint32_t missing;
+
     char trouble[REASON_SIZE];
 
     /* The remaining members are for the steps `scale` and `lower`, and for the step `capacity`,
@@ -129,12 +156,12 @@ struct task {
 
     bool is_refused; /* the target has refused a read or a change */
 
-    /* True if the last attempt didn't raise the number of replicas, but only woke the target: it
-     * told the platform to retry starting replicas at once. */
+    /* True if the last attempt was sent only to make the platform retry at once to start the
+     * missing replicas. Such an attempt doesn't raise the requested number of replicas. */
     bool wakes;
 
-    /* How many requests to scale the target has accepted from this leader. Requests that only made
-     * the platform retry (see `wakes`) don't count. */
+    /* How many of this leader's requests to change the number of replicas the target has accepted.
+     * A request that only made the platform retry (see `wakes`) isn't counted. */
     uint32_t raises;
     /* Since when scaling up has been stuck, meaning that the platform starts no more replicas; 0 if
      * it isn't stuck. */
@@ -144,7 +171,10 @@ struct task {
 /* Records when this node first saw that a move was waiting for its replicas. Followers record this
  * too, because they may become leader during the wait. */
 struct seen_wait {
-    uint64_t start_index; /* the start_index of the step `capacity`; 0 if none was seen */
+    /* The log index at which the move's step `capacity` started, which tells one wait from another.
+     * 0 if this node has seen no such step. */
+    uint64_t start_index;
+
     uint64_t since_ms;
 };
 
@@ -185,16 +215,17 @@ const struct step *task_step(const struct task *task, uint32_t service);
 /* Returns the fields for a log entry about the task's step, with the service, the epoch and the
  * step's index filled in. All other fields are zero. */
 struct command_step task_fields(const struct task *task, uint32_t service);
-/* Returns how long ago, by CLOCK_BOOTTIME, this node proposed the last applied TICK (the log entry
- * that records the time). The age matters because a move may begin only soon after that TICK.
- * Returns TIME_MAX_MS if there is no such TICK. */
+/* Returns how many milliseconds ago this node proposed the last applied TICK entry, measured with
+ * CLOCK_BOOTTIME. Returns TIME_MAX_MS if there is no such entry. The caller puts this age into its
+ * proposal, because a move may begin only if the last TICK entry is recent. */
 uint64_t task_begin_age_ms(const struct task *task);
 /* Returns the deadline for sending the first byte of a request. The allowed time starts at from_ms,
  * which is usually when the request's ATTEMPT entry was proposed. A replica set gets more time,
  * because its driver first reads every member, and waits for those that hang. */
 uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target);
-/* Describes the step's target, and writes the step's eid (effect id), which marks its requests.
- * Returns false if the target is gone (see target_of_step). */
+/* Fills *ret with the description of the step's target that a driver needs. Also writes the step's
+ * ID (eid), with which its requests are marked. Returns false if the target is gone (see
+ * target_of_step). */
 bool task_target(const struct task *task, uint32_t service, struct driver_target *ret,
                  char ret_eid[EID_SIZE]);
 struct driver *task_driver(const struct task *task, uint32_t service);
@@ -203,12 +234,14 @@ struct driver *task_driver(const struct task *task, uint32_t service);
 void task_on_proposed(void *context, enum error_code error, enum core_error answer, uint64_t index);
 void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
                           const char *detail);
-/* Proposes the outcome REFUSED with its cause. Steps with a fence use this function, because the
- * advice for people depends on the cause. */
+/* Proposes the log entry OUTCOME that ends the step as refused, and includes the cause, such as a
+ * missing fence. Steps with a fence use this function, because the cause decides which advice
+ * people are given. */
 void task_propose_refusal(struct task *task, uint32_t service, enum step_cause cause,
                           const char *detail);
-/* Stores the fence from `reading` in the task. The task's next change of the target, or its OUTCOME
- * entry, names that fence. */
+/* Remembers in the task which fence the target had in `reading`. A later burn of the fence is sent
+ * on the condition that the target still has that fence. The step's OUTCOME entry records the fence
+ * too. */
 void task_keep_fence(struct task *task, const struct driver_reading *reading);
 
 /* Returns whether the execution is being cancelled. A request that wasn't sent yet must then not be

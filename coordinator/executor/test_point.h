@@ -1,10 +1,11 @@
-/* Test points are named instants of a move at which a test can make the process kill or stop
- * itself. They let tests crash the real program at every boundary. In shipped builds they compile
- * to nothing.
+/* A test point is a named place in the code of a move, at which a test can make the process kill or
+ * stop itself. So tests can crash the real program between any two actions of a move. In shipped
+ * builds, test points compile to nothing.
  *
- * The environment variable NOCTUA_TEST_POINT names a file that contains "NAME kill" or "NAME stop",
- * optionally followed by " N" for the N-th time that the process reaches the point. A test creates
- * the file by a rename. A process deletes the file before it acts, so only one process acts. */
+ * The environment variable NOCTUA_TEST_POINT names a file that contains "NAME kill" or "NAME stop".
+ * An optional " N" after that makes the process act only when it reaches the point for the N-th
+ * time. A test creates the file by a rename. A process deletes the file before it acts, so only one
+ * process acts. */
 #ifndef EXECUTOR_TEST_POINT_H
 #define EXECUTOR_TEST_POINT_H
 

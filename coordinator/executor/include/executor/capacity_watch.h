@@ -18,11 +18,12 @@ struct capacity_reading {
      * scaling this capacity up at that time. */
     uint64_t epoch;
     struct driver_copies copies;
-    /* If the last reading failed, `copies` and `epoch` are from the last successful reading. */
+    /* True if the last reading failed. `copies` and `epoch` then still have their values from the
+     * last successful reading. */
     bool failed;
 
-    /* A warning about something that a person should check, but that may not prevent scaling up. It
-     * is a copy of capacity_seen.caution. */
+    /* A warning from the dry run of scaling up (capacity_seen.caution). It names something that a
+     * person should check, although scaling up may still work. */
     char caution[REASON_SIZE];
 
     /* Why the reading failed, or what would prevent scaling up; "" if there is no problem. */

@@ -1,12 +1,13 @@
 /* The executor carries out the plans of open executions. It works only on the leader, and does only
  * the work that core/pending.h derives from committed state. For each piece of work (an effect), it
- * reads the target and proposes a log entry. Before each request to a target, it commits a log
- * entry ATTEMPT. It then sends the request once, and only if that entry was applied in the leader's
- * own Raft term.
+ * reads the target and proposes a log entry. Before each attempt to change a target, it commits a
+ * log entry ATTEMPT. It then sends the request once, and only if that entry was applied in the
+ * leader's own Raft term.
  *
- * The executor's own memory may be lost at any moment without harm. That memory only holds which
- * requests are under way, when to read again, and which change to ask a target about to learn
- * whether a rewritten fence is durable. */
+ * The executor's own memory may be lost at any moment without harm. It remembers only which
+ * requests are under way, and when to read each target again. After it has rewritten a fence, it
+ * also remembers the ID of that change, so that it can ask the target whether the change is
+ * durable. */
 #ifndef EXECUTOR_EXECUTOR_H
 #define EXECUTOR_EXECUTOR_H
 
@@ -23,7 +24,9 @@ struct executor_options {
     uv_loop_t *loop;
     const struct clock *clock;
     const struct entropy *entropy;
-    struct driver *drivers[TARGET_KIND_COUNT]; /* the caller closes them, after the executor */
+    /* The caller owns these drivers, and closes them after executor_close has finished. */
+    struct driver *drivers[TARGET_KIND_COUNT];
+
     struct proposer proposer;
     /* Returns the CLOCK_BOOTTIME at which this process proposed the last applied TICK (the log
      * entry that records the time), or 0 if there is none in this Raft term. */

@@ -21,10 +21,15 @@ enum inspection_result {
     INSPECTION_NONE,
 
     INSPECTION_RIGHT,
-    INSPECTION_FOREIGN,    /* somebody else changed the fence or a record */
-    INSPECTION_UNREADABLE, /* no credentials, no such zone, no answer ... */
-    INSPECTION_ELSEWHERE,  /* the fence is right, and the records point to another region */
-    INSPECTION_IMMOVABLE,  /* everything is right, but Route 53 would refuse a move */
+    INSPECTION_FOREIGN, /* somebody else changed the fence or a record */
+    /* The target couldn't be read, for example because this node has no credentials or got no
+     * answer. A latch that isn't set up yet has this result too. */
+    INSPECTION_UNREADABLE,
+    /* The fence is right, but the records point to a region other than the active one. */
+    INSPECTION_ELSEWHERE,
+    /* The fence and the records are right, but Route 53 would refuse the change that a move
+     * needs. */
+    INSPECTION_IMMOVABLE,
 };
 
 /* The value of `inspection.zone` in a finding about a replica set. It can't be mistaken for a
@@ -37,22 +42,27 @@ struct inspection {
     enum target_kind kind;
     uint64_t epoch; /* the service's epoch when the target was read */
 
-    /* True if the target was read while the operation of `epoch` was still open, and could still
-     * change the target. Such a finding is out of date once that operation has ended. */
+    /* True if the target was read during an operation that could still change it, such as an
+     * automatic repair (see inspection_is_early). The finding is out of date once that operation
+     * has ended. */
     bool is_early;
 
     uint64_t read_ms; /* CLOCK_BOOTTIME */
     enum inspection_result result;
-    char words[REASON_SIZE];   /* describes the problem; "" if the target is right */
-    enum target_remedy remedy; /* valid only for INSPECTION_FOREIGN and _ELSEWHERE */
+    char words[REASON_SIZE]; /* describes the problem; "" if the target is right */
+    /* What a person should do about the problem. Valid only if `result` is INSPECTION_FOREIGN or
+     * INSPECTION_ELSEWHERE. */
+    enum target_remedy remedy;
     /* A region other than the active one to which some or all records point; "" if none is
      * known. */
     char points_to[NAME_SIZE];
-    /* If the result is INSPECTION_ELSEWHERE and all wrong records point to the same region, this is
-     * 1 << that region's index. Otherwise it is 0. */
+    /* The region to which the wrong records point, as the bit 1 << (index of the region). It is set
+     * only if `result` is INSPECTION_ELSEWHERE and all wrong records point to that one region.
+     * Otherwise it is 0. */
     uint16_t stray_to;
 
-    /* True if the target's fence names a later epoch than the group has reached for the service. */
+    /* True if the epoch in the target's fence is higher than the service's epoch in the group's
+     * state. */
     bool is_newer;
 
     /* True if the config that was read is older than the replica set's last forced config. This
@@ -64,20 +74,24 @@ struct inspection {
 
     /* `ttl` and `sets` are warnings for people. Each is "" if no such problem is known. */
     char ttl[REASON_SIZE]; /* describes a TTL that differs from the spec */
-    /* Describes the weighted or failover record sets that would still be wrong after a move. */
+    /* Describes a problem with the zone's weighted or failover records that a move wouldn't
+     * correct, such as a value that differs from the spec. */
     char sets[REASON_SIZE];
-    /* These are for a zone whose service has a latch. `are_pairs` says whether the records are
-     * failover pairs, as the latch requires. `is_armed` says whether the pairs are set up so that
-     * writing the latch would move traffic. */
+    /* These two are for a zone whose service has a latch. `are_pairs` is true if each record is a
+     * Route 53 failover pair (a primary and a secondary record), which the latch requires.
+     * `is_armed` is true if the secondary records point to the standby, so that writing the latch
+     * would send users there. */
     bool are_pairs, is_armed;
-    /* The ID of the Route 53 health check that alone decides which record of each failover pair is
-     * served; "" if there is no such check. */
+    /* The ID of the Route 53 health check that decides whether the zone's failover pairs answer
+     * with their primary or their secondary record. "" unless one single check decides that for all
+     * pairs. */
     char check_id[NAME_SIZE];
 };
 
-/* Returns true if the service has an automatic repair that is still changing records, or a
- * switchover that still waits for its replicas. The inspector reads targets during these
- * operations, but its findings are "early": the operation may still change the targets. */
+/* Returns true during two operations: an automatic repair that is still changing records, and a
+ * switchover that still waits for its replicas. The inspector keeps reading the service's targets
+ * during these operations. It marks such findings as "early", because the operation may still
+ * change the targets. */
 static inline bool inspection_is_early(const struct service *service) {
     return execution_is_preparing(&service->execution) ||
            execution_is_repairing(&service->execution);
@@ -97,9 +111,9 @@ struct inspector;
  * moved or was adopted. The caller closes the drivers. */
 struct inspector *inspector_create(const struct poller_options *options,
                                    struct driver *const drivers[TARGET_KIND_COUNT]);
-/* Call this each second. `version` is the version of the MongoDB config that a majority of the
- * members of the service's replica set have. When the version changes, the inspector reads the
- * set's fence at once. */
+/* Tells the inspector which version of the MongoDB config a majority of the members of the
+ * service's replica set have. Call this each second. When the version changes, the inspector reads
+ * the set's fence at once. */
 void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_t version);
 /* Returns the last finding about a service's target, or NULL if there is none yet. `zone` is a
  * zone's ID, INSPECTION_SET or LATCH_NAME. */
@@ -110,9 +124,9 @@ const struct inspection *inspector_find(const struct inspector *inspector, const
  * service's epoch in the state, the group has forgotten some operations, for example because its
  * disks were restored from older copies (core/policy.h). */
 void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]);
-/* Reports the zones whose records point to a wrong region. If all wrong records of a service's zone
- * point to the same region, the function sets that zone's bit in ret[service][region]. It clears no
- * bit. The result is used as policy_input.stray_zones (core/policy.h). */
+/* Reports the zones whose records point to a wrong region. ret[service][region] is a bitmask of the
+ * service's zones. The function sets a zone's bit if all of the zone's wrong records point to that
+ * region. It never clears a bit. The result is used as policy_input.stray_zones (core/policy.h). */
 void inspector_stray_zones(const struct inspector *inspector, uint8_t ret[SERVICE_MAX][REGION_MAX]);
 
 #endif

@@ -1,10 +1,10 @@
 /* Checks that the latches would work if a move needed them. The findings are shown to people, and
  * never block a move.
  *
- * Every node tests whether it may write each latch's S3 object. reach_watch.h does that for one
- * latch of each bucket, and this poller does it for the other latches. The leader also reads each
- * latch's Route 53 health checks, to learn whether Route 53's checkers can read the object. The
- * object's content and the DNS records aren't checked here, but by inspector.h.
+ * Every node tests whether it may write each latch's S3 object. Two pollers share that work: the
+ * one in reach_watch.h tests one latch in each bucket, and this one tests the other latches. The
+ * leader also reads each latch's Route 53 health checks, to learn whether Route 53's checkers can
+ * read the object. The object's content and the DNS records are checked elsewhere (inspector.h).
  *
  * This header also offers latch_watch_survey, which reads everything about one latch for `noctuactl
  * dns prepare`. */
@@ -21,22 +21,33 @@
 
 /* The last findings about one service's latch. */
 struct latch_reading {
-    uint64_t write_ms; /* CLOCK_BOOTTIME when the last write test ended; 0 if none has */
-    char write_error[REASON_SIZE]; /* why this node can't write the object; "" if it can */
-    uint64_t checks_ms; /* CLOCK_BOOTTIME when the health checks were last read; 0 if never */
-    char checks_problem[REASON_SIZE];  /* what is wrong with the health checks; "" if nothing is */
-    char move_id[LATCH_CHECK_ID_SIZE]; /* the health check that moves traffic; "" if missing */
-    char checks_error[REASON_SIZE];    /* why the last read of the health checks failed; "" if it
-                                          didn't */
+    /* The CLOCK_BOOTTIME at which this node last finished testing whether it may write the latch's
+     * S3 object; 0 if it never has. */
+    uint64_t write_ms;
+    /* Why this node can't write the latch's S3 object; "" if it can. */
+    char write_error[REASON_SIZE];
+    /* The CLOCK_BOOTTIME at which the latch's Route 53 health checks were last read; 0 if they
+     * never were. */
+    uint64_t checks_ms;
+    /* What is wrong with the latch's Route 53 health checks; "" if nothing is. */
+    char checks_problem[REASON_SIZE];
+    /* The ID of the latch's Route 53 health check named `move`; "" if that check doesn't exist.
+     * When the check finds the keyword in the S3 object, Route 53 sends the users to the
+     * standby. */
+    char move_id[LATCH_CHECK_ID_SIZE];
+    /* Why the last read of the latch's Route 53 health checks failed; "" if it succeeded. */
+    char checks_error[REASON_SIZE];
 };
 
 /* The next thing to do in setting up a latch with `noctuactl dns prepare`. */
 enum latch_stage {
-    LATCH_NEEDS_ADMIN,  /* an administrator must run the script in `latch_survey_result` */
-    LATCH_NEEDS_OBJECT, /* Noctua must write the object */
+    /* An AWS administrator must run the setup script (latch_survey_result.script). */
+    LATCH_NEEDS_ADMIN,
+    /* Noctua must write the latch's S3 object. */
+    LATCH_NEEDS_OBJECT,
 
-    /* The setup must wait, for Route 53's checkers or for something else that
-     * latch_survey_result.words describes. */
+    /* The setup can't go on yet, for example because Route 53's checkers haven't read the S3
+     * object. latch_survey_result.words gives the reason. */
     LATCH_WAITS,
 
     LATCH_MAY_BE_ARMED,
@@ -46,8 +57,10 @@ enum latch_stage {
 /* The result of latch_watch_survey. */
 struct latch_survey_result {
     enum latch_stage stage;
-    char words[REASON_SIZE]; /* what is missing, or what the preparation waits for */
-    struct buffer script;    /* only with LATCH_NEEDS_ADMIN */
+    /* Tells people what the latch's setup still lacks, or what the setup is waiting for. */
+    char words[REASON_SIZE];
+
+    struct buffer script; /* only with LATCH_NEEDS_ADMIN */
 };
 
 struct latch_watch;
@@ -64,11 +77,13 @@ uint64_t latch_watch_unwritable(const struct latch_watch *watch);
 const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t service,
                                     uint64_t *ret_tested_ms);
 /* Returns what this poller has found out about the service's latch, or NULL if it has no findings
- * yet. The result doesn't include the write tests that reach_watch.h runs. */
+ * yet. For some latches, another poller (reach_watch.h) tests the right to write, and the result
+ * lacks that test. latch_watch_write_error covers both pollers. */
 const struct latch_reading *latch_watch_find(const struct latch_watch *watch, const char *service);
 
-/* Called once, and never from inside latch_watch_survey. If something couldn't be read, `error`
- * says what, and `look` is NULL. Both are valid only during the callback. */
+/* Receives the result of latch_watch_survey. It is called exactly once, and only after that
+ * function has returned. If something couldn't be read, `error` says what, and `look` is NULL. Both
+ * pointers are valid only during the callback. */
 typedef void (*latch_surveyed_cb)(void *context, const struct error *error,
                                   const struct latch_survey_result *look);
 /* Reads the service's zones, latch object and health checks afresh, and passes to on_looked how far
@@ -94,8 +109,9 @@ struct latch_findings {
     uint32_t zone_count;
     bool are_pairs[ZONE_MAX], are_armed[ZONE_MAX];
 
-    /* For each zone, true if the latch's health check `move` alone decides which record of each
-     * failover pair Route 53 serves. */
+    /* For each zone, true if the zone's failover pairs depend only on the latch's Route 53 health
+     * check named `move`. That check then decides whether Route 53 answers with a pair's primary or
+     * secondary record. */
     bool follow[ZONE_MAX];
 };
 /* Returns the stage of the latch's preparation, and writes what is missing to `words`. `home` is

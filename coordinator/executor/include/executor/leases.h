@@ -1,7 +1,9 @@
-/* The leader's memory of how long each lease that it granted may be held. A move's step `lease`
- * waits until the old region's lease has run out. This memory is lost with the leadership. So a new
- * leader assumes that a lease of the longest length was granted at the moment of its own election,
- * and waits for that one (docs/topics/http.md#leases).
+/* The leader remembers here when the leases that it has granted will end. A move's step `lease`
+ * needs that, because it waits until the old region's lease has run out.
+ *
+ * A new leader doesn't know which leases its predecessor granted. So it assumes the worst case:
+ * that a lease of the longest possible length was granted at the moment of its own election. It
+ * waits until that lease would have run out (docs/topics/http.md#leases).
  *
  * All times are the leader's CLOCK_BOOTTIME. 1 % is added to the length of each lease, because the
  * holder's clock may be that much slower. */
@@ -26,18 +28,19 @@ struct leases {
  * earlier Raft terms. */
 void leases_lead(struct leases *leases, bool leads, uint64_t now_ms);
 
-/* Grants those of the requested leases that the state allows, and remembers when they end.
+/* Grants each requested lease that the committed state allows, and remembers when the lease ends.
  * `services` has a bit for each service whose lease is requested, by index in the spec. The caller
- * sets `boot` and `number` in *answer.
+ * fills in answer->boot and answer->number.
  *
- * The caller must first make sure that this node is still the leader. It does so by waiting until a
- * log entry of this node's Raft term is committed after the request for the leases arrived. */
+ * Before the call, the caller must prove that this node is still the leader. The proof is a log
+ * entry of this node's Raft term that was committed after the request for the leases arrived. */
 void leases_grant(struct leases *leases, const struct state *state, uint64_t services,
                   uint64_t now_ms, struct lease_answer *answer);
 
-/* Returns how much longer the service's active region may hold a lease: 0 if all its leases have
- * run out, and UINT64_MAX if this node isn't the leader. Each new lease extends this time. Once a
- * move has stopped new leases for the region, the time can only run down. */
+/* Returns how much longer the service's active region may hold a lease. The result is 0 if all of
+ * the region's leases have run out, and UINT64_MAX if this node isn't the leader. Each newly
+ * granted lease raises the result again. Once a move has stopped the granting of leases to the
+ * region, the result only falls. */
 uint64_t leases_wait_ms(const struct leases *leases, const struct state *state, uint32_t service,
                         uint64_t now_ms);
 

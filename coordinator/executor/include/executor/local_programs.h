@@ -11,8 +11,9 @@
 /* What this noctuad process did about one log entry that told it to start a program. */
 struct program_attempt {
     uint64_t start_index;
-    /* What to report about the program. Its phase is RUN_STEP_STARTED if the program was started.
-     * Otherwise it says why this process will never start the program. */
+    /* What this node will report to the leader about the program. If the program was started,
+     * `said.phase` is RUN_STEP_STARTED. Otherwise `said` explains why this process will never start
+     * the program. */
     struct report_program said;
 };
 
@@ -25,16 +26,17 @@ struct local_programs {
 
     struct program_attempt attempts[RUN_MAX]; /* indexed like state->runs */
 
-    /* This node has lost no record of a program since the start of noctuad that had this boot
-     * number (see program_records_since). 0 if the number hasn't been read yet. */
+    /* A node keeps a record on its disk of each program that it starts. These records are complete
+     * from the start of noctuad with this boot number onwards (see program_records_since). The boot
+     * number rises with each start of noctuad. 0 until the value has been read from the disk. */
     uint64_t records_since;
 
-    /* For each runbook, a bitmask of the steps whose programs this node can't start. The layout is
-     * that of report.lacking_programs. */
+    /* For each runbook, a bitmask of the steps whose programs this node can't start. The index is
+     * service * RUNBOOK_MAX + runbook, as in report.lacking_programs. */
     uint32_t lacking[SERVICE_MAX * RUNBOOK_MAX];
 
-    /* When `lacking` was last computed: the log index of the spec at that time, and the
-     * CLOCK_BOOTTIME. */
+    /* The spec's log index and the CLOCK_BOOTTIME at the moment when this node last checked which
+     * programs it can't start (the array `lacking`). */
     uint64_t checked_spec_index, checked_ms;
 };
 

@@ -14,17 +14,17 @@
 #include "poller/poller.h"
 #include "poller/reach_record.h"
 
-/* A node waits this long, multiplied by the number of nodes, between two tests of DNS zones. So all
- * nodes together send Route 53 at most four tests a second. While a service moves, the regular
- * tests slow down to one a second. */
+/* Between two tests of DNS zones, a node waits this long, multiplied by the number of nodes. So the
+ * whole group sends Route 53 at most four tests a second. While a service moves, the whole group
+ * sends only one regular test a second. */
 #define REACH_ZONE_GAP_MS 250
 
 /* If an ordinary request to a target is unanswered for this long, its network path is tested. */
 #define REACH_OVERDUE_MS 3000
 
-/* After a network path has failed, this many tests in a row must pass before the node reports that
- * the path works. While the leader reports that it can't reach the target, the tests follow each
- * other quickly, and take 30 s in all. */
+/* After a network path has failed on a node, this many tests in a row must pass before the node
+ * tells the leader that the path works there. If the path fails on the leader meanwhile, the node
+ * runs these tests in quick succession, so that they take 30 s in all. */
 #define REACH_PASSES_AFTER_FAILURE 15
 
 struct reach_watch;
@@ -43,13 +43,15 @@ void reach_watch_drivers(struct reach_watch *watch, struct driver *ret[TARGET_KI
  * reports. A follower calls it with the leader's report, and sets `of_leader`. */
 void reach_watch_compare_report(struct reach_watch *watch, const struct report *report,
                                 bool of_leader);
-/* Returns the test results of the network path to this service's latch. Services that share a
- * bucket and a role share a path, and its test tries to write the latch of only one of them. The
- * function returns NULL for the other services, and also if the path has no result yet. */
+/* Returns the result of testing whether this node may write the service's latch, or NULL if this
+ * poller has no such result. It has none before the first test has ended. It also has none if it
+ * tests another service's latch instead: of all latches with the same S3 bucket and IAM role, it
+ * tests only one. */
 const struct reach_record *reach_watch_find_latch_test(const struct reach_watch *watch,
                                                        uint32_t service);
-/* Adds two kinds of network paths to report->routes: the paths that fail on this node, and the
- * paths that fail on the leader but that tests have proved to work on this node. */
+/* Adds this node's results for network paths to report->routes. It adds each path that fails on
+ * this node. On a follower, it also adds each path that the leader can't use, if tests have proved
+ * that the follower can. */
 void reach_watch_add_to_report(struct reach_watch *watch, struct report *report);
 
 #endif

@@ -22,7 +22,9 @@ typedef void (*runs_message_sent_cb)(void *context, const char *words);
 struct runs_options {
     uv_loop_t *loop;
     const struct clock *clock;
-    struct driver *drivers[TARGET_KIND_COUNT]; /* the caller closes them, after the runs */
+    /* The caller owns these drivers, and closes them after runs_close has finished. */
+    struct driver *drivers[TARGET_KIND_COUNT];
+
     struct proposer proposer;
     /* `boot` returns this process's boot number, which rises with each start of noctuad. `report`
      * returns a node's last report, or NULL if the node has sent none in this Raft term. */
@@ -37,7 +39,8 @@ struct runs_options {
      * on_told. */
     bool (*tell)(void *context, const struct run *run, runs_message_sent_cb on_told,
                  void *told_context);
-    /* Returns where the name servers send the users of the service with this index in the spec. */
+    /* Returns whether the name servers send the service's users to the active region or elsewhere,
+     * as far as the last DNS queries show. `service` is an index in the spec. */
     enum answers_result (*dns_answers)(void *context, uint32_t service);
     void *context;
 };
