@@ -42,10 +42,12 @@ static const char choose_lines[] =
     "const horizon = names.find(([, name]) => name === me)?.[0];\n"
     "require('fs').writeFileSync(process.env.HEIR, heir.horizons?.[horizon] ?? heir.host);\n";
 
-/* The mongosh lines that make the primary step down. Without `force`, the primary would hand over
- * to a member of its own choice. Even with `force`, it first waits for the secondaries to catch up.
- * The old primary is barred from elections for only 10 s, so the bar has ended before the set would
- * hold an election by itself. */
+/* The mongosh lines that make the primary step down. They set the option `force`, because otherwise
+ * the primary would hand over to a member of its own choice. Even with `force`, the primary first
+ * waits for the secondaries to catch up.
+ *
+ * After the step-down, the old primary can't be elected for 10 s. That time is short on purpose: if
+ * the set later holds an election by itself, the old primary can be elected again. */
 static const char step_down_lines[] =
     "if (!isIn(1)(heir)) {\n"
     "  const lag = states.find((s) => s.state === 1).optimeDate -\n"

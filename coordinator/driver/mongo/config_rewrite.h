@@ -13,7 +13,9 @@ struct member_rewrite {
     /* The new value of the tag MONGO_WAS_TAG, which records the member's former votes and priority.
      * NULL removes the tag. Used only if sets_was is true. */
     const char *was;
-    const char *delay_name; /* the new name of the member's delay field; NULL keeps the name */
+    /* The name under which the member's replication delay is to be written: "slaveDelay" or
+     * "secondaryDelaySecs". If this is NULL, the delay keeps its current name. */
+    const char *delay_name;
     int32_t votes;
     bool left_out;
     bool sets_priority, sets_votes, sets_was;
@@ -21,16 +23,27 @@ struct member_rewrite {
 
 /* The changes that config_rewrite makes while it copies a config. */
 struct rewrite {
-    bool keeps_fence;  /* if false, the old fence and the field `term` are removed */
-    const char *fence; /* the new fence, unless keeps_fence; NULL for no fence */
-    uint64_t version;  /* 0 keeps the version */
-    const struct member_rewrite *members; /* in the config's order; NULL changes no member */
-    const bson_t *added;                  /* a further member to append to the config, or NULL */
-    struct member_rewrite added_change;   /* the changes to that member */
+    /* If true, the copy keeps the config's fence. If false, the copy has neither the old fence nor
+     * the config's field `term`. */
+    bool keeps_fence;
+    /* The fence to write into the copy, or NULL for a copy without a fence. This field is used only
+     * if keeps_fence is false. */
+    const char *fence;
+    /* The version number of the copy. If this is 0, the copy keeps the config's version. */
+    uint64_t version;
+    /* The changes to the members: one entry for each member, in the config's order. If this is
+     * NULL, no member changes. */
+    const struct member_rewrite *members;
+    /* The config entry of a new member, which is appended to the copy. NULL if no member is
+     * added. */
+    const bson_t *added;
+    /* The changes that are made to the new member's entry (the field `added`) while it is
+     * appended. */
+    struct member_rewrite added_change;
 };
 
-/* Stores a copy of `config` with the changes in `how` in *ret. Returns ERROR_CORRUPT if the config
- * is malformed, and ERROR_LIMIT if the copy doesn't fit. */
+/* Copies `config` into *ret, and makes the changes that the argument `how` describes. Returns
+ * ERROR_CORRUPT if the config is malformed, and ERROR_LIMIT if the copy doesn't fit. */
 enum error_code config_rewrite(const bson_t *config, const struct rewrite *how,
                                struct driver_blob *ret, struct error *error);
 /* Sets and returns ERROR_CORRUPT, with the message that the config can't be read. */

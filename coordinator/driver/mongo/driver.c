@@ -17,8 +17,8 @@
  * hung member costs 32 to 64 s. A second request would start this wait again, so the timeout is
  * long. */
 #define RECONFIG_TIMEOUT_MS 100000
-/* Opening a new connection may take up to this many times the timeout that the spec gives for the
- * replica set, because it has this many blocking steps. */
+/* Opening a connection to a member has this many blocking steps. Each step may last as long as the
+ * timeout that the spec gives for the replica set. */
 #define CONNECT_STEPS 2
 /* A MongoDB server raises the version of a forced config that it receives. It adds at least
  * FORCE_JUMP_LEAST, and at most MONGO_FORCE_JUMP. */
@@ -26,7 +26,8 @@
 
 /* --- the end of an operation --- */
 
-/* Counts one of the driver's timers as closed. After the last one, a closing driver is freed. */
+/* Is called each time one of the driver's timers has finished closing. If the driver is being
+ * closed and this was its last timer, frees the driver. */
 static void count_closed_timer(struct mongo_driver *driver) {
     if (--driver->open_count == 0 && driver->closing) {
         if (driver->on_closed != NULL) {
@@ -49,8 +50,9 @@ static void on_timer_closed(uv_handle_t *handle) {
     count_closed_timer(driver);
 }
 
-/* Releases the operation's links, and unlinks it from the driver. This must precede the operation's
- * callback, which may close the driver. `op` itself is freed later, when its timer has closed. */
+/* Releases the operation's connections, and removes the operation from the driver's list. Call this
+ * before the operation's callback, because that callback may close the driver. `op` itself is freed
+ * later, when its timer has closed. */
 static void release_op(struct mongo_op *op) {
     TAILQ_REMOVE(&op->driver->ops, op, link);
     assert(op->driver->closing || op->open_freezes == 0);
@@ -143,10 +145,10 @@ void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply) {
 
 static void send_listener_hello(uv_timer_t *timer);
 
-/* While the operation waits for a member's reply to a request, it sends `hello` on a second link to
- * check that the member is alive. This function handles the result of one such check. If as many
- * checks in a row get no answer as the spec's `fall` says, the operation stops waiting, and ends
- * with an unknown outcome. */
+/* Handles the result of one `hello` request. While an operation waits for a member's reply, it
+ * keeps sending `hello` on a second connection, to check that the member is alive. The spec's key
+ * `fall` says how many of these checks in a row may go unanswered. When that number is reached, the
+ * operation stops waiting, and ends with an unknown outcome. */
 static void on_listener_reply(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
     char message[256];
@@ -198,28 +200,30 @@ bool mongo_op_ends_too_late(struct mongo_op *op) {
 
 void mongo_op_send_once(struct mongo_op *op, const char *host, const char *database,
                         const bson_t *command, uint32_t timeout_ms, mongo_reply_cb callback) {
-    /* The request gets a new link, because an older request may still be stuck in an old
-     * connection. */
+    /* The request gets a new connection, because an earlier request may still be stuck in an
+     * existing one. */
     (void)TEXT_COPY(op->host, host);
     mongo_link_destroy(op->sender);
     op->sender = scan_open_link(&op->scan, op->host);
     if (mongo_op_ends_too_late(op)) {
         return;
     }
-    /* The member may need a long time to reply, for example because other members hang. So a second
-     * link, the listener, keeps checking that the member still answers, and ends the wait if the
-     * member itself hangs. */
+    /* The member may need a long time to reply, for example because other members hang. So start a
+     * timer that keeps sending `hello` to the member on a second connection (op->listener). If
+     * those requests go unanswered, the member itself hangs, and the operation stops waiting. */
     (void)uv_timer_start(&op->timer, send_listener_hello, op->scan.target.timeout_ms, 0);
     mongo_link_ask(op->sender, database, command, MONGO_ONCE, timeout_ms, callback, op);
 }
 
 /* --- the fence and the config --- */
 
-/* Sets ret->obstacle if the primary couldn't accept a new config now. From MongoDB 4.4 on, a
- * primary accepts a new config only when a majority has its writes. That can't happen if no
- * majority has a write of the primary's election term yet, and too few members with data are alive
- * to form one. The primary would keep each replSetReconfig waiting, even after the sender has given
- * up. The obstacle keeps such a request from being sent. */
+/* Sets ret->obstacle if the primary couldn't accept a new config now, so that no config is sent.
+ *
+ * From MongoDB 4.4 on, a primary accepts a new config only after a majority of the members has
+ * copied its writes. That is impossible if both of these are true: no write of the primary's
+ * election term has reached a majority yet, and too few members with data are alive to form a
+ * majority. The primary would then keep each replSetReconfig waiting, even after Noctua has given
+ * the request up. */
 static void find_stalled_writes(const struct mongo_op *op, const struct scan_member *primary,
                                 struct driver_reading *ret) {
     struct mongo_view view;
@@ -312,26 +316,29 @@ static bool is_as_expected(const struct mongo_op *op, const struct driver_readin
            (!op->has_states || same_blob(&reading->state, op->before));
 }
 
-/* Returns the version for the next config, which is above the version in `state`.
+/* Returns the version number for the next config, which is above the version of the config `state`.
  *
- * If Noctua has sent a forced config earlier, `forced_version` is the version that it sent;
- * otherwise it is 0. The server may have raised that version by up to MONGO_FORCE_JUMP, so the
- * result is above that sum too. The new config therefore wins wherever its version is compared with
- * the forced config's, for example when a member that has the forced config returns. */
+ * `forced_version` is the version that Noctua put into its latest forced config, or 0 if it has
+ * never forced one. MongoDB may have raised that version by up to MONGO_FORCE_JUMP. So the result
+ * is also above forced_version + MONGO_FORCE_JUMP. If a member that has the forced config returns
+ * later, the new config then has the higher version and replaces the forced one. */
 static uint64_t next_version(const struct driver_blob *state, uint64_t forced_version) {
     uint64_t next = mongo_config_version(state) + 1;
     uint64_t least = forced_version == 0 ? 0 : forced_version + MONGO_FORCE_JUMP + 1;
     return next > least ? next : least;
 }
 
-/* Returns the version for a config that isn't forced. Usually that is next_version.
+/* Returns the version number for a config that isn't forced. Usually that is the result of
+ * next_version.
  *
- * The exception follows a forced config, which can split a set in two: the members that got the
- * forced config, and the "old side", which was left out and still has the old config. If a person
- * adopts the old side, the config that is sent there must win against the other side's configs. But
- * the other side's versions have also continued from next_version, so the old side gets a version
- * that is MONGO_FORCE_JUMP higher. Before MongoDB 4.4 only versions decide, and of two configs with
- * equal versions neither would replace the other. */
+ * There is one exception. A forced config can split a replica set in two: the new side, which got
+ * the forced config, and the old side, which was left out. A person may later decide to adopt the
+ * old side. The config that Noctua then sends to the old side must have a higher version than the
+ * new side's configs. But the new side's later configs took their versions from next_version too.
+ * So for the old side, this function adds MONGO_FORCE_JUMP to the result.
+ *
+ * Equal versions wouldn't be enough. Before MongoDB 4.4 only the version decides which config is
+ * newer, so neither config would replace the other. */
 static uint64_t version_to_send(const struct mongo_op *op, const struct driver_blob *state) {
     uint64_t forced_version = op->target.forced_version;
     uint64_t next = next_version(state, forced_version);
@@ -389,9 +396,9 @@ static void after_scan_to_send(struct mongo_op *op) {
     if (code != ERROR_OK) {
         mongo_op_answer_error(op, &error);
     } else if (op->has_states && reading.obstacle[0] != '\0') {
-        /* This branch refuses only a change of the config's content (has_states). A request that
-         * only replaces the fence, such as a burn, adds no member, so it is sent even if there is
-         * an obstacle. */
+        /* An obstacle stops only a request that changes more than the fence (op->has_states). A
+         * request that only replaces the fence, such as a burn, adds no member to the set. Such a
+         * request skips this branch, and is sent despite the obstacle. */
         mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, reading.obstacle_is_temporary,
                              reading.obstacle);
     } else if (!is_as_expected(op, &reading)) {
@@ -429,7 +436,9 @@ static void start_scan(uv_timer_t *timer) {
         op->scan.book = *book;
     }
     op->scan.asks_concern = op->kind == OP_READ;
-    if (op->kind == OP_LOOK || op->kind == OP_ACT) { /* these steps are urgent: users are waiting */
+    /* Users may be waiting for a promotion or its test write. So save time: don't wait for dead
+     * members, and reuse open connections. */
+    if (op->kind == OP_LOOK || op->kind == OP_ACT) {
         op->scan.skips_dead = true;
         op->scan.kept = &op->driver->kept;
     }
@@ -458,8 +467,9 @@ static struct mongo_op *begin_op(struct driver *base, enum op_kind kind,
 
 static void read_set(struct driver *base, const struct driver_target *target, const char *change_id,
                      driver_read_cb on_read, void *context) {
-    /* The ID of the last change isn't needed: a config that was read from a majority of the voters
-     * is known to be in effect. */
+    /* This driver needn't ask whether an earlier change has reached all servers, so it ignores
+     * change_id. It reads the config from a majority of the voters, and such a config is known to
+     * be in effect. */
     (void)change_id;
     begin_op(base, OP_READ, &target->database, context)->on_read = on_read;
 }
@@ -511,7 +521,9 @@ static void close_driver(struct driver *base, driver_closed_cb on_closed, void *
     const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
     driver->on_closed = on_closed;
     driver->closed_context = context;
-    driver->open_count++; /* also wait for driver->kept.timer, which is closed below */
+    /* The driver may be freed only after all its timers have closed. Count one more timer for
+     * driver->kept.timer, which is closed below. */
+    driver->open_count++;
     driver->closing = true;
     while (!TAILQ_EMPTY(&driver->ops)) {
         struct mongo_op *op = TAILQ_FIRST(&driver->ops);

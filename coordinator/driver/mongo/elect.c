@@ -21,8 +21,9 @@
 /* For how long one attempt keeps trying to get its candidate elected, if no primary was asked to
  * step down. The next attempt chooses a candidate again. */
 #define ELECTION_TRIES_MS 2000
-/* A member with a higher priority takes over by itself if it lags by no more than this
- * (MongoDB's priorityTakeoverFreshnessWindowSeconds). */
+/* MongoDB makes a secondary primary by itself if that secondary has a higher priority than the
+ * current primary, and lags by no more than this time. MongoDB calls the setting
+ * priorityTakeoverFreshnessWindowSeconds. */
 #define TAKEOVER_LAG_MS 2000
 
 static uint64_t now_ms(const struct mongo_op *op) {
@@ -66,9 +67,10 @@ static bool would_be_elected(const struct mongo_view *view, const struct mongo_m
     return votes >= mongo_vote_majority(voters);
 }
 
-/* Whether some live member may have writes that the newly elected `primary` lacks and could still
- * fetch. A member that answers this node is compared with the primary. A member that answers only
- * the primary's heartbeats can't be compared, so it is assumed to have newer writes. */
+/* Whether the newly elected `primary` might still fetch newer writes from some live member. If a
+ * member has answered this node's scan, its newest write is compared with the primary's. If a
+ * member has answered only the primary's heartbeats, its newest write is unknown, so it is assumed
+ * to have newer writes. */
 static bool can_catch_up(const struct mongo_view *view, const struct mongo_member *primary) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
@@ -83,10 +85,11 @@ static bool can_catch_up(const struct mongo_view *view, const struct mongo_membe
 /* Chooses the member to promote. The default is verdict->member, the destination's member with the
  * newest data.
  *
- * If the set has a working primary that will step down (MONGO_CASE_HANDOVER), a member that lags a
- * little can still get all writes. A member of the destination with a small lag and a higher
- * priority is then chosen instead. Otherwise MongoDB would make that member primary some seconds
- * later, in an election that rolls back `w: 1` writes. */
+ * There is an exception if the set has a working primary that will step down (MONGO_CASE_HANDOVER).
+ * A member that lags only a little can then still get all writes. If such a member is in the
+ * destination and has a higher priority than the default, it is chosen instead. If it weren't
+ * chosen, MongoDB would make it primary some seconds later anyway. That second election would roll
+ * back `w: 1` writes. */
 static const struct mongo_member *choose_candidate(const struct mongo_op *op,
                                                    const struct mongo_view *view,
                                                    const struct mongo_verdict *verdict) {
@@ -99,7 +102,9 @@ static const struct mongo_member *choose_candidate(const struct mongo_op *op,
         }
         if (verdict->kind == MONGO_CASE_ELECTION && member->state == MONGO_PRIMARY &&
             member->term >= chosen->term) {
-            return member; /* elected already, and not writable yet */
+            /* This member has already won an election, but accepts no writes yet. Choose it, so
+             * that no second election is needed. */
+            return member;
         }
         uint64_t lag_ms = mongo_lag_ms(&view->head, &member->optime);
         if (verdict->kind == MONGO_CASE_HANDOVER && lag_ms <= TAKEOVER_LAG_MS &&
@@ -111,13 +116,15 @@ static const struct mongo_member *choose_candidate(const struct mongo_op *op,
     return chosen;
 }
 
-/* Looks for a member that is primary although the scan found no writable primary, and that may
- * therefore accept writes at any moment. There are three cases: the member was just elected, it is
- * still stepping down, or only the other members can reach it. Returns NULL if there is no such
- * member. */
+/* Looks for a member that is in the state PRIMARY but isn't known to accept writes. Such a member
+ * may begin to accept writes at any moment. It may have just been elected, it may still be stepping
+ * down, or it may be reachable for the other members but not for this node. Returns NULL if there
+ * is no such member. */
 static const struct mongo_member *find_possible_primary(const struct mongo_op *op,
                                                         const struct mongo_view *view) {
-    uint32_t heard = 0; /* bit i: member i answers the heartbeats of some member with data */
+    /* Bit i of this mask will be set if member i answers the heartbeats of at least one member that
+     * has data. */
+    uint32_t heard = 0;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
         heard |= mongo_member_has_data(member) ? ~member->unheard : 0;
@@ -179,10 +186,10 @@ static void on_request_answered(void *context, const struct mongo_reply *reply) 
     (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
 }
 
-/* Sends the command `name` to the candidate on the scan's open connection. A new connection would
- * need a new login, and the set accepts no writes in the meantime. Reusing the connection is safe
- * for these commands: they do no harm if they arrive twice, and an election continues even if the
- * reply times out. */
+/* Sends the command `name` to the candidate, on the connection that the scan has already opened. A
+ * new connection would need a new login, which would prolong the time in which the set accepts no
+ * writes. Reusing the connection is safe for the election's commands: they do no harm if they
+ * arrive twice, and an election continues even if the reply times out. */
 static void ask_candidate(struct mongo_op *op, const char *name) {
     if (mongo_op_ends_too_late(op)) {
         return;
@@ -192,10 +199,13 @@ static void ask_candidate(struct mongo_op *op, const char *name) {
              BCON_NEW(name, BCON_INT32(1)), on_request_answered, op);
 }
 
-/* Called when a read during the election shows a writable primary. Returns true if this function
- * has ended the election: with success if `primary` is in the destination, and otherwise with
- * failure. Returns false in one case: `primary` is still the old primary, and the move is a
- * failover (may_depose). The caller then goes on to get the candidate elected in its place. */
+/* Decides what to do when a read during the election shows the writable primary `primary`. There
+ * are three cases.
+ *
+ * If that primary is in the destination, the election ends with success. If it is still the old
+ * primary and the move is a failover (may_depose), the election goes on, so that the candidate
+ * replaces it. In any other case the election ends with failure. Returns true if the election has
+ * ended. */
 static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *primary) {
     const struct election_try *election = &op->election;
     bool has_stayed = primary->term == election->old_term;
@@ -233,10 +243,10 @@ static void continue_election(void *context) {
     if (candidate->state == MONGO_PRIMARY) {
         note_obstacle(op, "%.120s is elected, and takes no writes yet", candidate->host);
         if (!election->has_ended_catch_up && !can_catch_up(&view, candidate)) {
-            /* The candidate is elected, but is still in MongoDB's catch-up phase. It accepts no
-             * writes until every member has answered its heartbeat, which takes 10 s if a member is
-             * unreachable. No live member has newer writes that it could fetch, so tell it to stop
-             * waiting. */
+            /* The candidate is elected, but accepts no writes yet, because it is in MongoDB's
+             * catch-up phase. In that phase it waits until every member has answered a heartbeat,
+             * which takes 10 s if a member is unreachable. No live member has newer writes for the
+             * candidate to fetch, so tell the candidate to stop waiting. */
             election->has_ended_catch_up = true;
             ask_candidate(op, "replSetAbortPrimaryCatchUp");
             return;
@@ -303,14 +313,18 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
                            const struct mongo_member *candidate) {
     uint64_t hold_ms = UINT64_C(1000) * mongo_hold_s(&view->facts);
     bool has_primary = view->primary != NONE_INDEX;
-    /* The primary is asked to step down only if the candidate is near enough to catch up within
-     * hold_ms. Otherwise the step-down would stop the application's writes in vain. */
+    /* While a primary steps down, it blocks the application's writes. So ask it to step down only
+     * if the candidate lags by at most hold_ms, the time that the whole attempt may last. A
+     * candidate that lags more wouldn't catch up in time. */
     bool is_near = mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
     bool hands_over = has_primary && is_near && !op->target.pauses_step_down;
     if (has_primary && !hands_over && !op->target.may_depose) {
-        /* The old primary stays, so give up this attempt. If is_near is true, the only cause is
-         * that step-downs are paused after one has failed. In that case note no obstacle, so that
-         * the executor goes on showing why that step-down failed. */
+        /* The old primary won't be asked to step down, and only a failover may replace it without a
+         * step-down. So give up this attempt.
+         *
+         * Either the candidate lags too much, or step-downs are paused because one has just failed.
+         * Record a reason only in the first case. In the second case, the executor goes on showing
+         * why the last step-down failed. */
         if (!is_near) {
             note_obstacle(op,
                           "%.120s is more than %u s behind the primary, which goes on taking "
@@ -323,7 +337,9 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
     (void)TEXT_COPY(op->election.candidate, candidate->host);
     op->election.old_term = has_primary ? view->facts.members[view->primary].term : 0;
     op->election.until_ms = now_ms(op) + (hands_over ? hold_ms : ELECTION_TRIES_MS);
-    mongo_op_freeze(op, candidate->host, 0); /* an earlier move may have frozen the candidate */
+    /* End any freeze of the candidate (0 seconds). An earlier move may have frozen it, and a frozen
+     * member can't be elected. */
+    mongo_op_freeze(op, candidate->host, 0);
     if (hands_over) {
         freeze_the_others(op, view, candidate);
     }

@@ -61,10 +61,12 @@ void mongo_op_find_obstacle_to_force(const struct mongo_op *op, char *words, siz
 
 /* --- readmission --- */
 
-/* Whether the config that `member` runs with lists `host`. If Noctua couldn't log in to the member,
- * it can't read that config, and uses the list of hosts in the member's reply to `hello`. That list
- * may have the members' names for another network (a split horizon), so the address book translates
- * them to the names in the config. */
+/* Whether the member's own copy of the replica set's config lists `host`.
+ *
+ * If Noctua couldn't log in to the member, it can't read that config. It then uses the list of
+ * hosts in the member's reply to `hello`. That list may have the names by which clients in another
+ * network know the members (MongoDB's "horizons"). So `book` first translates each name to the name
+ * that the config uses. */
 static bool config_names_host(const struct scan_member *member, const struct address_book *book,
                               const char *host) {
     const struct set_answer *answer = &member->answer;
@@ -78,11 +80,13 @@ static bool config_names_host(const struct scan_member *member, const struct add
     return named;
 }
 
-/* Finds the server `wanted` among the scanned members, and returns it if it still runs with a
- * config that lists the left-out member `returning`. Otherwise returns NULL.
+/* Checks whether one member of the old config is still running with that config. `wanted` is that
+ * member's entry in the old config. The old config is recognized by the fact that it lists
+ * `returning`, the left-out member that is to be readmitted. Returns the scan's record of the
+ * running member, or NULL.
  *
- * A server can have several names, and all names of `wanted` are tried. The scan may have reached
- * it under a name from the spec's `uri`, which the address book can't translate to the name in the
+ * A member can have several names, so all names in `wanted` are tried. The scan may have reached
+ * the member under a name from the spec's `uri`, which it couldn't translate to the name in the
  * config. */
 static const struct scan_member *find_running(const struct mongo_scan *scan,
                                               const struct mongo_config_member *wanted,
@@ -120,17 +124,18 @@ static const char *find_partner(const struct mongo_op *op, const struct scan_mem
  * caller has checked that the member answers, because a member that hangs would delay the
  * reconfiguration for up to 90 s. There are two more conditions.
  *
- * First, the member must have no writes from an election term that the set went through without it.
- * MongoDB orders positions in the oplog by term and then by time, and assumes that equal positions
- * mean the same entry on all members. So it would mistake such writes for the set's own entries, or
- * regard them as newer than everything acknowledged since. Either the member would keep writes that
- * it must roll back, or other members would roll back to match it, even if it has no vote.
+ * First, the member's last write must be from an election term before the terms in which the set
+ * ran without this member. MongoDB orders oplog entries by term and then by time, and assumes that
+ * the same term and time mean the same entry on all members. So it would mistake the member's later
+ * writes for the set's own entries, or regard them as newer than everything that the set has
+ * acknowledged. Then either the member would keep writes that it must roll back, or other members
+ * would roll back to match it. That can happen even if the member has no vote.
  *
- * Second, too few left-out members must be running to elect a primary among themselves. The writes
- * of such a primary would have a newer term, and would win against the writes that the set has
- * acknowledged. So operators must start left-out members one at a time. That also applies to a
- * member with an empty data directory: it accepts the first config that it hears, even the old
- * config of another left-out member. */
+ * Second, the left-out members that are running must not be able to elect a primary among
+ * themselves. The writes of such a primary would have a newer term, and would replace the writes
+ * that the set has acknowledged. So operators must start left-out members one at a time. That also
+ * applies to a member with an empty data directory: it accepts the first config that it hears of,
+ * even the old config of another left-out member. */
 static void check_returning_member(const struct mongo_op *op, const struct scan_member *primary,
                                    struct driver_reading *ret) {
     const char *host = op->target.hosts[0];
@@ -171,8 +176,10 @@ bool mongo_driver_is_arbiter(const struct left_out *left_out) {
 /* Whether this step of the readmission adds a voter to the set. */
 static bool gives_a_vote(const struct mongo_op *op) {
     const struct left_out *left_out = &op->target.left_out;
-    return left_out->size_bytes == 0 || /* added earlier, so this step restores its vote */
-           mongo_driver_is_arbiter(left_out);
+    /* A readmission has two steps: the first adds the member, and the second restores its vote.
+     * `left_out` is empty in the second step. An arbiter is added with its vote, so in its case the
+     * first step adds a voter. */
+    return left_out->size_bytes == 0 || mongo_driver_is_arbiter(left_out);
 }
 
 static void explain_silent_member(const struct mongo_op *op, struct driver_reading *ret) {

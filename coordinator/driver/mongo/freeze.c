@@ -11,10 +11,10 @@
  * take over. The freeze must last until the move's step `prefer` has lowered that priority. The
  * value is somewhat more than that step's reconfiguration can take if a member hangs. */
 #define RIVAL_FREEZE_S 120
-/* Used instead of RIVAL_FREEZE_S if the service's moves don't change the set's config. Such moves
- * have no step that ends the freeze early. A long freeze would be harmful, because a frozen member
- * can't replace a primary that fails. So this freeze is only long enough to last until the next
- * attempt of the test write. */
+/* For how long a secondary with a higher priority than the new primary is frozen, if the service's
+ * moves don't change the set's config. Such a move has no step that ends the freeze early. A long
+ * freeze would be harmful, because a frozen member can't replace a primary that fails. So this
+ * freeze is only long enough to last until Noctua next tries its test write on the new primary. */
 #define RIVAL_SHORT_FREEZE_S 20
 
 static void continue_if_answered(struct mongo_op *op) {
@@ -62,10 +62,13 @@ static void answer_unfrozen(struct mongo_op *op) {
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "members elsewhere may stand again");
 }
 
-/* Ends the freeze of every member outside the destination, so that it may be elected again. It
- * isn't enough to thaw the members that mongo_op_freeze_rivals would choose now, for two reasons.
- * An earlier leader of the group may have frozen other members. And a frozen member may be in a
- * rollback now, so that it isn't listed as a secondary, but it could be elected afterwards. */
+/* Ends the freeze of every member outside the destination, so that these members may be elected
+ * again.
+ *
+ * mongo_op_freeze_rivals freezes only the secondaries with a higher priority than the primary.
+ * Thawing only those secondaries wouldn't be enough, for two reasons. First, an earlier Noctua
+ * leader may have frozen other members. Second, a frozen member may be rolling back now. It then
+ * isn't listed as a secondary, but it could be elected after the rollback. */
 void mongo_op_thaw_rivals(struct mongo_op *op) {
     struct mongo_view view;
     mongo_op_view(op, &view);

@@ -11,8 +11,8 @@
 #include "base/allocate.h"
 #include "base/text.h"
 
-/* An unused link is closed after one to two of these periods. That is long before a NAT gateway
- * would forget the connection. */
+/* The period of the timer that closes unused connections. A connection is closed after it has been
+ * unused for one to two periods. That is long before a NAT gateway would forget the connection. */
 #define PERIOD_MS 5000
 
 struct kept_link {

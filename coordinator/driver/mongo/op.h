@@ -24,7 +24,9 @@ struct election_try {
     /* The MongoDB election term of the old primary when this attempt began; 0 if the set had no
      * primary. A primary with another term has been elected since. */
     uint64_t old_term;
-    uint64_t until_ms; /* when this attempt ends; the next attempt starts from the beginning */
+    /* The time at which this attempt is given up. A later attempt starts again from the
+     * beginning. */
+    uint64_t until_ms;
     bool asked_step_down, has_stood, has_ended_catch_up;
     char obstacle[256]; /* for people: why the candidate isn't primary yet */
 };
@@ -36,13 +38,16 @@ struct mongo_op {
     struct database_target target;
     struct mongo_scan scan;
     struct mongo_link *sender;
-    /* While a slow request is waiting for its reply on the link `sender`, this second link checks
-     * that the member which got the request still answers. */
+    /* A second connection to the member that has received a request on the connection `sender`.
+     * While the reply is outstanding, the driver sends `hello` on this second connection, to check
+     * that the member is still alive. */
     struct mongo_link *listener;
-    uint32_t silences; /* how many checks in a row on `listener` got no answer */
-    /* This timer has three uses, one at a time. It starts the operation from the event loop. It
-     * schedules the checks on `listener`. During an election, it times the pause before the members
-     * are read again. */
+    /* How many of the `hello` requests on the connection `listener` have gone unanswered in a
+     * row. */
+    uint32_t silences;
+    /* This timer has three uses, one at a time. First, it starts the operation from the event loop.
+     * Second, it schedules the `hello` requests that check whether a slow member is still alive.
+     * Third, during an election, it times the pause before the members are read again. */
     uv_timer_t timer;
     union {
         driver_read_cb on_read;
@@ -56,7 +61,8 @@ struct mongo_op {
     struct driver_blob *before, *after;
     uint64_t deadline_ms;
     uint64_t version; /* the version of the config that was sent */
-    /* For OP_LOOK and OP_ACT. */
+    /* The fields `aim` and `eid` are only for the operations that promote a member or check a
+     * promotion (OP_ACT and OP_LOOK). */
     enum database_aim aim;
     char eid[EID_SIZE];
     char host[MONGO_HOST_SIZE]; /* the member to which the latest request went */
@@ -94,9 +100,9 @@ bool mongo_op_ends_too_late(struct mongo_op *op);
  * near, this sends nothing and ends the operation instead of calling `callback`. */
 void mongo_op_send_once(struct mongo_op *op, const char *host, const char *database,
                         const bson_t *command, uint32_t timeout_ms, mongo_reply_cb callback);
-/* While mongo_op_send_once waits for a reply, it keeps checking that the member is alive, with
- * op->listener and op->timer. This function stops those checks, so that op->timer is free for other
- * uses. Call it after the reply, if the operation continues. */
+/* While mongo_op_send_once waits for a member's reply, it uses op->timer and the connection
+ * op->listener to check regularly that the member is alive. This function stops those checks, so
+ * that op->timer is free for other uses. Call it after the reply, if the operation continues. */
 void mongo_op_stop_listening(struct mongo_op *op);
 /* A callback for mongo_op_send_once that ends the operation with the result of the command. */
 void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply);
@@ -107,7 +113,8 @@ void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply);
 void mongo_refusal_explain(const char *host, const struct mongo_reply *reply,
                            struct driver_sent *ret);
 
-/* force.c: writes to `words` why no config may be forced now, or "" if nothing is in the way. */
+/* Checks whether a forced config may be sent now (force.c). If it may not, writes the reason to
+ * `words`. Otherwise writes "". */
 void mongo_op_find_obstacle_to_force(const struct mongo_op *op, char *words, size_t size);
 /* force.c: if the member op->target.hosts[0] can't be readmitted now, writes the reason to
  * ret->obstacle. `primary` is NULL if the set has no primary. */
@@ -116,15 +123,19 @@ void mongo_op_find_obstacle_to_return(const struct mongo_op *op, const struct sc
 
 /* These three functions are in promote.c, and need a finished scan.
  *
- * mongo_op_view fills *ret with the view of the replica set that the members' answers give.
- * mongo_op_look does the rest of the driver's call `look`: it reports whether op->aim is reached.
- * mongo_op_act does the rest of the call `act`: it makes one attempt to reach op->aim. */
+ * mongo_op_view combines the members' answers into a view of the replica set, and stores it in
+ * *ret.
+ *
+ * mongo_op_look continues a call of database_look: it reports whether the condition op->aim is met.
+ * mongo_op_act continues a call of database_act: it makes one attempt to bring that condition
+ * about. */
 void mongo_op_view(const struct mongo_op *op, struct mongo_view *ret);
 void mongo_op_look(struct mongo_op *op);
 void mongo_op_act(struct mongo_op *op);
-/* Call this once the writable primary is in the destination. It first freezes the secondaries that
- * could take over from that primary (mongo_op_freeze_rivals). Then, if op->aim is DATABASE_WRITTEN,
- * it sends the test write. Otherwise it ends the operation with success. */
+/* Call this when the destination has a writable primary. The function first freezes the secondaries
+ * that have a higher priority, so that they can't replace that primary (mongo_op_freeze_rivals). If
+ * the operation is to prove that the primary accepts writes (DATABASE_WRITTEN), it then sends the
+ * test write. Otherwise it ends the operation with success. */
 void mongo_op_on_promoted(struct mongo_op *op);
 
 /* elect.c: makes a member in the destination primary, or ends the operation with the reason why
@@ -142,11 +153,13 @@ void mongo_op_after_freezes(struct mongo_op *op, void (*next)(struct mongo_op *o
  * priority than the new primary. Without the freeze, MongoDB would make a rival primary after about
  * ten seconds. That danger ends when the move's step `prefer` has changed the priorities. */
 void mongo_op_freeze_rivals(struct mongo_op *op);
-/* Lets the members outside the destination stand for election again, and ends the operation. */
+/* Ends the freezes of the members outside the destination, so that they can be elected again. Then
+ * ends the operation. */
 void mongo_op_thaw_rivals(struct mongo_op *op);
-/* Ends the operation with ERROR_UNAVAILABLE, when a new config can't be sent because the set has no
- * primary. Before that, it thaws the destination's best candidate for primary. The previous move
- * may have frozen that member, which would keep the set from electing it. */
+/* Call this if a new config can't be sent because the set has no primary. The function first ends
+ * any freeze of the destination's best candidate for primary. The previous move may have frozen
+ * that member, and the set can't elect a frozen member. The function then ends the operation with
+ * the reply DRIVER_REPLY_NOT_SENT. */
 void mongo_op_thaw_candidate(struct mongo_op *op);
 
 #endif

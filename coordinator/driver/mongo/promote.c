@@ -9,9 +9,9 @@
 
 #define WRITE_TIMEOUT_MS 5000
 
-/* Whether, by the members' answers, the writable primary is in the destination. If the service's
- * moves never promote a member (`steer: none`), a primary in any region will do. `words` describes
- * the finding for people. */
+/* Whether the scan found a writable primary in the destination. If the spec says `steer: none`,
+ * moves never promote a member, so a writable primary in any region is enough. `words` receives a
+ * description of the result for people. */
 static bool primary_is_there(const struct mongo_op *op, char *words, size_t size) {
     uint32_t region;
     const struct scan_member *primary = scan_primary(&op->scan, &region);
@@ -110,8 +110,9 @@ void mongo_op_look(struct mongo_op *op) {
     struct error error;
     const struct scan_member *primary = scan_primary(&op->scan, NULL);
     if (is_old_side(op, &error)) {
-        /* Answer "the aim isn't reached", and not with an error. If the step has been cancelled,
-         * the executor can end it only after `look` has given an answer. */
+        /* Report that the promotion isn't complete, instead of reporting an error. If the step has
+         * been cancelled, the executor can end it only after this function has given an answer, and
+         * an error isn't an answer. */
         mongo_op_answer_look(op, false, error.message);
         return;
     }
@@ -120,8 +121,9 @@ void mongo_op_look(struct mongo_op *op) {
         mongo_op_answer_look(op, is_in_destination, words);
         return;
     }
-    /* Check that a majority has a write of this primary's own term. Finding the test write isn't
-     * enough, because an earlier primary may have accepted that write. */
+    /* Check that a write from this primary's own election term has reached a majority of the
+     * members. Merely finding Noctua's test document wouldn't prove that this primary works,
+     * because an earlier primary may have written that document. */
     if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {
         mongo_op_answer_look(op, false, "no majority follows the new primary yet");
         return;
@@ -192,10 +194,10 @@ static void answer_promoted(struct mongo_op *op) {
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, words);
 }
 
-/* Freezes the secondaries with a higher priority even if the set has elected the new primary by
- * itself, without Noctua. Such a secondary can take over until the step `prefer` has lowered its
- * priority. It may well have time for that, because both the test write and `prefer` can take long
- * while members hang. */
+/* A secondary with a higher priority can replace the new primary, until the move's step `prefer`
+ * has lowered that priority. Both the test write and that step can take long while members hang. So
+ * this function freezes such secondaries, even if the set has elected the new primary without
+ * Noctua's help. */
 void mongo_op_on_promoted(struct mongo_op *op) {
     if (spec_promotes(&op->target.set)) {
         mongo_op_freeze_rivals(op);
@@ -213,9 +215,9 @@ void mongo_op_act(struct mongo_op *op) {
     } else if (op->aim == DATABASE_WRITTEN && primary_is_there(op, words, sizeof words)) {
         mongo_op_on_promoted(op);
     } else if (spec_promotes(&op->target.set)) {
-        /* Promote a member of the destination. That is also needed before the test write
-         * (DATABASE_WRITTEN), if the primary has moved out of the destination again since the
-         * promotion. */
+        /* Promote a member of the destination. This branch is also reached when the caller only
+         * wants the test write (DATABASE_WRITTEN), but the destination has lost its primary since
+         * the promotion. */
         mongo_op_promote(op);
     } else {
         mongo_op_answer_unavailable(

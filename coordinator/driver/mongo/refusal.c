@@ -9,9 +9,15 @@
 #include "base/text.h"
 
 enum remedy {
-    REMEDY_WAIT,   /* the replica set must change first; the step waits */
-    REMEDY_RETRY,  /* the next attempt reads the set anew, and may succeed */
-    REMEDY_PERSON, /* a retry would be refused too, so the step is given up */
+    /* A retry can succeed only after something has changed in the replica set. The step waits for
+     * that. */
+    REMEDY_WAIT,
+    /* The cause is probably over soon. The next attempt reads the replica set again, and may
+     * succeed. */
+    REMEDY_RETRY,
+    /* A retry would be refused too, until a person removes the cause. If such refusals continue,
+     * the executor gives the step up. */
+    REMEDY_PERSON,
 };
 
 /* The known refusals, by MongoDB's error code. The first row that matches a reply is used. */
@@ -21,9 +27,9 @@ static const struct refusal {
     const char *words; /* text that the server's message must contain; NULL matches any */
     const char *advice;
 } refusals[] = {
-    /* If Noctua's user lacks a permission, the step waits, and is not given up. To give the step
-     * up, Noctua would have to burn its fence. That is a reconfiguration too, and needs the same
-     * permission. */
+    /* If Noctua's MongoDB user lacks a permission, the step waits until a person grants it. Giving
+     * the step up wouldn't work: Noctua would have to burn the step's fence, which changes the
+     * config too, and so needs the same permission. */
     {13, REMEDY_WAIT, NULL,
      "give Noctua's user the role of docs/topics/mongodb.md"},     /* Unauthorized */
     {74, REMEDY_WAIT, NULL, "too few members answer the primary"}, /* NodeNotFound */
@@ -44,10 +50,11 @@ static const struct refusal {
     {11602, REMEDY_RETRY, NULL, ""}, /* InterruptedDueToReplStateChange */
     {13435, REMEDY_RETRY, NULL, ""}, /* NotPrimaryNoSecondaryOk */
     {13436, REMEDY_RETRY, NULL, ""}, /* NotPrimaryOrSecondary */
-    /* 103 is NewReplicaSetConfigurationIncompatible, which has several causes. The first row gives
-     * advice for one of them. Another cause is that a different config already has the version
-     * number that was sent. That needs no row of its own, because the next read of the set shows
-     * that config. */
+    /* Code 103 (NewReplicaSetConfigurationIncompatible) has several causes. The first of the two
+     * rows below adds advice for one cause, which concerns the default write concern. The second
+     * row covers all other causes. One of those is that another config already has the version
+     * number that Noctua sent. That needs no special handling, because Noctua sees the other config
+     * when it next reads the set. */
     {103, REMEDY_PERSON, "default write concern",
      "run setDefaultRWConcern as `noctuactl ready` shows"},
     {103, REMEDY_PERSON, NULL, ""},

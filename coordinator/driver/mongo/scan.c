@@ -46,9 +46,10 @@ static void record_answer(struct scan_member *member) {
     if (replica_set_take(&scan->set, member->host, &member->answer)) {
         address_book_learn(&scan->book, &scan->set.config);
     }
-    /* A member can have a second name for clients in another network; MongoDB calls such a set of
-     * names a horizon. If the scan has reached this member under such a name, and not under its
-     * host name in the config, then use the same horizon's names for the other members too. */
+    /* A member can have a second name, by which clients in another network reach it. MongoDB calls
+     * the members' names for one network a horizon. If the scan has reached this member under such
+     * a second name, this node is in that network. So use that network's names for the other
+     * members too. */
     if (member->answer.has_config &&
         strcasecmp(address_book_host(&scan->book, member->host), member->host) != 0) {
         address_book_choose(&scan->book, member->host);
@@ -61,9 +62,9 @@ static void record_answer(struct scan_member *member) {
     }
 }
 
-/* Whether the set itself regards `member` as dead. That is so if a majority of the voters has
- * answered the scan, and every member whose status lists `member` reports that its heartbeats fail.
- * At least one status must list it. */
+/* Whether the other members regard `member` as dead. Three things must be true. A majority of the
+ * voters has answered the scan. At least one member's status (replSetGetStatus) lists `member`. And
+ * every status that lists `member` says that the heartbeats to it fail. */
 static bool is_given_up(const struct mongo_scan *scan, const struct scan_member *member) {
     uint32_t voters = 0;
     uint32_t answering = 0;
@@ -97,9 +98,10 @@ static void skip_the_dead(struct mongo_scan *scan) {
     }
 }
 
-/* Subtracts 1 from scan->pending. It is called when one member has answered all its requests or has
- * failed, and after a loop that starts the requests to several members. When the count reaches 0,
- * the scan asks any members that it has newly learned of, or else ends. */
+/* Counts down scan->pending, the number of things for which the scan is waiting. This function is
+ * called when a member has answered all its requests or has failed. It is also called after each
+ * loop that starts requests to several members. When the count reaches 0, the scan asks the members
+ * that it has newly learned of. If there are none, the scan ends. */
 static void finish_part(struct mongo_scan *scan) {
     if (scan->skips_dead) {
         skip_the_dead(scan);
@@ -198,9 +200,10 @@ static void on_status(void *context, const struct mongo_reply *reply) {
     }
 }
 
-/* Stores the member's config, and then asks for its status, which has the newest election term that
- * the member knows. The status must be read after the config. is_of_its_term (scan_conclusions.c)
- * needs a term that the member reported when it already had this config. */
+/* Stores the member's config, and then asks for the member's status. The status contains the newest
+ * election term that the member knows. The order matters: is_of_its_term (scan_conclusions.c)
+ * compares that term with the config's term, and needs a term that the member reported when it
+ * already had this config. */
 static void on_config(void *context, const struct mongo_reply *reply) {
     struct scan_member *member = context;
     bson_iter_t iter;
@@ -232,9 +235,10 @@ static void on_role(void *context, const struct mongo_reply *reply) {
     } else if (set_answer_take_hello(&member->answer, reply->document, reply->is_anonymous)) {
         send_member_command(member, "replSetGetConfig", on_config);
     } else {
-        /* The member can't be asked any further. If it has neither Noctua's user nor a config, its
-         * data directory is empty. Its oplog is then known to be empty too, so tells_oplog is
-         * set. */
+        /* Noctua couldn't log in, because this member stores no users, so the member will answer no
+         * further request. If it has no config either, its data directory is empty, and so is its
+         * oplog. In that case set tells_oplog, which means that the scan knows where the member's
+         * oplog ends. */
         member->tells_oplog = set_answer_is_uninitiated(&member->answer);
         finish_member(member);
     }
@@ -302,8 +306,9 @@ static void ask_remaining_members(struct mongo_scan *scan) {
         finish_part(scan);
         return;
     }
-    /* An answer that arrived before the set's config was known couldn't be matched to a member of
-     * scan->set. So pass all answers to scan->set again. */
+    /* scan->set combines the members' answers, but it can assign an answer to a member only when it
+     * knows the set's config. Some answers may have arrived before the config did, so pass all
+     * answers in again. */
     for (struct scan_member *member = scan->members; member != NULL; member = member->next) {
         (void)replica_set_take(&scan->set, member->host, &member->answer);
     }
@@ -321,7 +326,10 @@ static void on_seeds(void *context, const struct mongo_reply *reply) {
     } else {
         (void)snprintf(scan->trouble, sizeof scan->trouble, "the seeds: %s", reply->detail);
     }
-    if (!scan->book.choice.is_made) { /* no member has answered this node yet */
+    /* A member may have different names in different networks. If no member has answered this node
+     * yet, it is unknown which names work here. In that case use the names of the network to which
+     * the URI's first host belongs. */
+    if (!scan->book.choice.is_made) {
         address_book_choose(&scan->book, seeds.hosts[0]);
     }
     roster_add_to_seeds(&scan->roster, &seeds);
@@ -337,10 +345,10 @@ static void on_seeds(void *context, const struct mongo_reply *reply) {
     finish_part(scan);
 }
 
-/* Fills the scan's address book with the members' names that the group's state has stored, because
- * this node may never have read these names from the set itself. There are two sources: the roster,
- * which lists the members as a leader last read them, and `left_out`, the saved config entry of a
- * member that a forced config removed. */
+/* Adds the members' names that are stored in Noctua's replicated state to the scan's address book.
+ * This node may never have read these names from the replica set itself. The names have two
+ * sources. scan->roster lists the members as a leader last read them. `left_out` is the saved
+ * config entry of a member that a forced config removed. */
 static void add_stored_names(struct mongo_scan *scan, const struct left_out *left_out) {
     struct mongo_config_member member;
     bson_t document;

@@ -17,8 +17,8 @@
 struct kept_link;
 
 struct kept_links {
-    /* Must be the first member. The timer closes unused links; the owner of this struct closes the
-     * timer. */
+    /* This timer closes connections that have been unused for a while. It must be the first member
+     * of this struct. The owner of the struct must close the timer itself. */
     uv_timer_t timer;
     struct kept_link *first;
 };
@@ -26,10 +26,12 @@ struct kept_links {
 void kept_links_init(struct kept_links *kept, uv_loop_t *loop);
 /* Destroys all links. */
 void kept_links_clear(struct kept_links *kept);
-/* Takes ownership of a link to `target`. The link must have no open request. */
+/* Keeps `link`, an open connection to the member `target`, for later reuse. The list takes
+ * ownership of the connection, which must have no unanswered request. */
 void kept_links_put(struct kept_links *kept, const struct mongo_target *target,
                     struct mongo_link *link);
-/* Removes and returns a kept link to `target`. Returns NULL if there is none. */
+/* Looks for a kept connection to the member `target`, removes it from the list and returns it.
+ * Returns NULL if there is none. */
 struct mongo_link *kept_links_take(struct kept_links *kept, const struct mongo_target *target);
 
 /* --- scan.c --- */
@@ -42,11 +44,12 @@ struct scan_member {
     struct set_answer answer;
     bool awaits_hello;
     struct mongo_target target; /* the address and login with which `link` was opened */
-    bson_t *config;             /* as the member sent it; NULL if it sent none */
-    /* These two fields are filled in only for the member that is to be readmitted
-     * (mongo_scan.other). tells_oplog is true if the scan found out where the member's oplog ends.
-     * oplog_term is then the election term of the member's last write, or 0 if the member has no
-     * write or an empty data directory. */
+    /* The replica set's config, as this member sent it. NULL if the member sent no config. */
+    bson_t *config;
+    /* These two fields matter only for the member that is to be readmitted. tells_oplog is true if
+     * the scan has found out where that member's oplog ends. oplog_term is then the election term
+     * of the member's last write. It is 0 if the member has no write, or has an empty data
+     * directory. */
     bool tells_oplog;
     uint64_t oplog_term;
     /* The set's default write concern. It is read only from the primary, and only if
@@ -59,13 +62,16 @@ struct mongo_scan {
     struct mongo_client *client;
     struct mongo_target target;
     char region_tag[NAME_SIZE];
-    char other[MONGO_HOST_SIZE]; /* a host to ask even if no config names it, or "" */
-    /* If true, the scan also reads the default write concern from the primary. The caller sets this
-     * field, skips_dead, book and kept before scan_begin. */
+    /* The host of the member that is to be readmitted, or "" if there is none. The scan asks this
+     * host even if no config lists it. */
+    char other[MONGO_HOST_SIZE];
+    /* If true, the scan also asks the primary for the set's default write concern. The caller must
+     * set this field before scan_begin, and likewise the fields `skips_dead`, `book` and `kept`. */
     bool asks_concern;
-    /* If true, the scan doesn't wait for a member that the other members can't reach either. An
-     * election doesn't need such members, and each would cost a timeout. For a change of the config
-     * this must be false, because every member must be heard. */
+    /* If true, the scan stops waiting for a member as soon as the other members report that they
+     * can't reach it either. An election doesn't need such a member, and waiting for it would cost
+     * a timeout. Before a change of the config this field must be false, because the scan must then
+     * give every member the time to answer. */
     bool skips_dead;
     struct address_book book; /* the members' addresses; the scan adds those that it learns */
     struct kept_links *kept;  /* open links that the scan may reuse, or NULL */
@@ -77,22 +83,26 @@ struct mongo_scan {
     uint32_t pending;
     uint64_t start_ms;
     struct roster roster;
-    struct replica_set set;                          /* the members' answers, combined */
-    char trouble[MONGO_DETAIL_SIZE + NAME_SIZE + 8]; /* the first failure, for messages; or "" */
+    /* What is known about the replica set, combined from all members' answers. */
+    struct replica_set set;
+    /* A description of the first request of the scan that failed, for messages to people. It is ""
+     * if no request has failed. */
+    char trouble[MONGO_DETAIL_SIZE + NAME_SIZE + 8];
     void (*on_done)(void *context);
     void *context;
 };
 
-/* Starts a scan. The caller owns `scan`, zeroes it apart from the fields asks_concern, skips_dead,
- * book and kept, and must not move it until scan_end. */
+/* Starts a scan. The caller owns `scan`, and must first zero it. It may then set the fields
+ * `asks_concern`, `skips_dead`, `book` and `kept`. The struct must stay at the same address until
+ * scan_end. */
 void scan_begin(struct mongo_scan *scan, const struct clock *clock, struct mongo_client *client,
                 const struct database_target *target, const char *secrets,
                 void (*on_done)(void *context), void *context);
 /* Repeats a finished scan on the same connections. Only the members that answered are asked
  * again. */
 void scan_again(struct mongo_scan *scan, void (*on_done)(void *context));
-/* Hands the links of the members that answered to scan->kept, so that a later scan can reuse them.
- * Call this before scan_end, while no request is open. */
+/* Moves the connections to the members that answered into the list scan->kept, so that a later scan
+ * can reuse them. Call this before scan_end, at a time when no request is waiting for a reply. */
 void scan_keep_links(struct mongo_scan *scan);
 /* Frees the scan's members and links. The replies to open requests are dropped. */
 void scan_end(struct mongo_scan *scan);
@@ -120,10 +130,10 @@ const bson_t *scan_config(const struct mongo_scan *scan, struct error *error);
  * whether a majority of the voters has that config, as scan_config requires. */
 const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_committed,
                                  struct error *error);
-/* Whether enough members have the acknowledged writes that a voter can safely be added or removed.
- * Returns true if all writes that the primary knows to be acknowledged are on the disks of a write
- * majority (the members that `w: majority` needs) of the newest config. Then every possible new
- * primary has these writes, even in a config with one voter more or less.
+/* Whether a voter can be added or removed without the risk of losing acknowledged writes. That is
+ * so if enough members have on disk all writes that the primary knows to be acknowledged. "Enough"
+ * is the number of members that a `w: majority` write needs under the newest config. Every possible
+ * new primary then has these writes, even in a config with one voter more or less.
  *
  * From MongoDB 4.4 on, servers check this themselves before they accept a config: see "Oplog
  * Commitment" in the paper that scan_conclusions.c cites. */

@@ -13,15 +13,15 @@ static bool has_config(const struct scan_member *member, const struct mongo_conf
            text_equal(member->answer.config.set_name, config->set_name);
 }
 
-/* Whether the member's config is from the newest MongoDB election term that the member knows. Only
- * such members count towards the majority that makes a config safe from being lost.
+/* Whether the member's config is from the newest MongoDB election term that the member knows. A
+ * config can no longer be lost once this is true for a majority of the voters.
  *
- * From MongoDB 4.4 on, a new primary rewrites its config with its own term, and the config with the
- * higher term wins, whatever the versions are. A member that knows of a newer term may have voted
- * for a primary that lacks the config, and have received the config only afterwards. That primary's
- * config would then replace it. See Schultz et al. 2021, "Design and Analysis of a Logless Dynamic
- * Reconfiguration Protocol", which requires a quorum of members that both have the config and are
- * in its term.
+ * It isn't enough that a majority merely has the config. From MongoDB 4.4 on, a new primary
+ * rewrites its config with its own term. Of two configs, the one with the higher term wins,
+ * whatever their versions are. Suppose that a member first votes for a primary that lacks our
+ * config, and receives our config only afterwards. That primary's config would later replace ours.
+ * Such a member can be recognized, because it knows of a newer term than our config's. See Schultz
+ * et al. 2021, "Design and Analysis of a Logless Dynamic Reconfiguration Protocol".
  *
  * If the config has no term, only versions decide, and the result is true. */
 static bool is_of_its_term(const struct scan_member *member) {
@@ -30,14 +30,15 @@ static bool is_of_its_term(const struct scan_member *member) {
     return answer->config.term == 0 || (knows_term && answer->status.term <= answer->config.term);
 }
 
-/* Whether the heartbeats that another member has received show that `member` has the newest config.
+/* Whether another member's status shows that `member` has the newest config, and knows of no newer
+ * election term.
  *
- * This is needed for a member that stores no users. Noctua can't log in there, and so can read
- * neither its config nor its election term. But the member's heartbeats carry the config's version
- * and term, and its election term. The receiver of a heartbeat adopts that election term if it is
- * newer than its own. So if a receiver has the newest config and knows of no newer term, the same
- * is true of `member`. MongoDB's primary also relies on heartbeats to decide that a config is
- * committed. */
+ * This is needed if `member` stores no users. Noctua can't log in there, and so can read neither
+ * its config nor its election term. But `member` exchanges heartbeats with the other members, and
+ * these carry its config's version and term, and its election term. A member that receives a newer
+ * election term adopts it. So if the other member knows of no term newer than the config's,
+ * `member` knew of none either. MongoDB's primary also relies on heartbeats to decide that a config
+ * is committed. */
 static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_member *member) {
     const struct mongo_config *newest = &scan->set.config;
     if (member == NULL || !member->answer.is_anonymous ||
@@ -57,15 +58,18 @@ static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_memb
 }
 
 struct holders {
-    /* `have` counts the voters that have the config. `safe` counts those of them that know of no
-     * election term newer than the config's. */
+    /* The field `have` is the number of voters that have a given config. The field `safe` counts
+     * only those among them that know of no election term newer than that config's term. */
     uint32_t have, safe;
-    uint32_t others; /* voters with a different config of the same version and term */
+    /* The number of voters whose config has the same version and term as the given config, but a
+     * different content. */
+    uint32_t others;
 };
 
-/* Counts the voters whose config is identical to `config`, among the voters that the newest config
- * lists. The contents are compared, because before MongoDB 4.4 two different configs can have the
- * same version. That happens if a primary accepted a config that never reached another member. */
+/* Counts the voters that have exactly the config `config`. Only members that are voters in the
+ * newest config are considered. The configs are compared by content, because before MongoDB 4.4 two
+ * different configs can have the same version. That happens if a primary accepted a config that
+ * never reached another member. */
 static struct holders count_voters(const struct mongo_scan *scan, const bson_t *config) {
     const struct mongo_config *newest = &scan->set.config;
     struct holders holders = {0};
@@ -83,10 +87,11 @@ static struct holders count_voters(const struct mongo_scan *scan, const bson_t *
             holders.others++;
         }
     }
-    /* `vouched` counts the voters whose config Noctua couldn't read, and knows only from other
-     * members' heartbeats (is_vouched_for). A heartbeat shows only a config's version and term. If
-     * two different configs have that version and term, it is unknown which of them such a voter
-     * has. So add these voters only if no second config was seen. */
+    /* Noctua couldn't read the config of some voters, and knows it only from their heartbeats to
+     * other members (is_vouched_for). The variable `vouched` is the number of those voters. A
+     * heartbeat shows only a config's version and term. If two different configs have that version
+     * and term, it is unknown which of them such a voter has. So count these voters only if the
+     * scan saw no second config. */
     if (holders.others == 0) {
         holders.have += vouched;
         holders.safe += vouched;
@@ -181,12 +186,13 @@ const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_commit
     return found;
 }
 
-/* Whether `host` has on disk all writes up to the primary's commit point (the newest write that a
- * majority has). It is enough if either the member's own status or the primary's status says so.
+/* Whether the member `host` has on disk all writes up to the primary's commit point, which is the
+ * newest write that a majority has. There are two sources for this: the member's own status, and
+ * what the primary's status says about the member. It is enough if one of them says yes.
  *
- * The member's own status wouldn't be enough by itself. It may have been read before the primary's
- * status, and while the application writes, it then always seems to be behind. What the primary
- * says about the member dates from the same moment as the commit point. */
+ * The member's own status alone would often give a wrong no. It may have been read before the
+ * primary's status, and the commit point keeps advancing while the application writes. What the
+ * primary says about the member dates from the same moment as the commit point. */
 static bool has_on_disk(const struct mongo_scan *scan, const struct scan_member *primary,
                         const char *host) {
     const struct mongo_optime *committed = &primary->answer.status.committed;

@@ -20,7 +20,8 @@ bool config_view_state(const struct driver_blob *state, bson_t *ret) {
            bson_validate(ret, BSON_VALIDATE_NONE, NULL);
 }
 
-/* Makes *ret a view of the document at the iterator. */
+/* Makes *ret refer to the nested BSON document at which `iter` stands, without copying that
+ * document. */
 bool config_view_inner(const bson_iter_t *iter, bson_t *ret) {
     const uint8_t *bytes = NULL;
     uint32_t size_bytes = 0;
@@ -44,7 +45,8 @@ bool config_view_members(const bson_t *config, bson_t *ret) {
     return bson_iter_init_find(&iter, config, "members") && view_array(&iter, ret);
 }
 
-/* A string that contains a NUL counts as missing, because C would see only its beginning. */
+/* If the string contains a NUL, this function returns NULL, as it does for a missing key. C code
+ * would see only the part before the NUL. */
 const char *config_text(const bson_t *document, const char *key) {
     bson_iter_t iter;
     uint32_t length = 0;
@@ -116,7 +118,8 @@ static bool write_tags(const bson_t *tags, const struct rewrite *how,
     return bson_append_document_end(to, &out) && ok;
 }
 
-/* Writes the priority in the BSON type that the server used. */
+/* Appends the field "priority" with the new value. The field keeps the BSON number type that it has
+ * in the old config, at `iter`. */
 static bool write_priority(const bson_iter_t *iter, double priority, bson_t *to) {
     if (BSON_ITER_HOLDS_INT32(iter)) {
         return BSON_APPEND_INT32(to, "priority", (int32_t)priority);
@@ -166,7 +169,8 @@ static bool write_member(const bson_t *member, const struct rewrite *how,
     return ok;
 }
 
-/* Appends a member to the array `to`, and counts it in *count, the array's length. */
+/* Appends a member's entry, with the given changes, to the BSON array `to`. *count is the length of
+ * that array, and rises by one. */
 static bool append_member(const bson_t *member, const struct rewrite *how,
                           const struct member_rewrite *change, uint32_t *count, bson_t *to) {
     bson_t written;
@@ -253,7 +257,9 @@ static enum error_code read_fence(const bson_t *members, struct driver_reading *
         bool carries = config_view_inner(&iter, &member) && !config_is_arbiter(&member);
         const char *fence = carries ? config_tag(&member, MONGO_FENCE_TAG) : NULL;
         if (fence == NULL) {
-            continue; /* an arbiter, or a member that was added after the fence was written */
+            /* This member carries no fence. That is normal for an arbiter, and for a member that
+             * was added after the fence was written. */
+            continue;
         }
         if (!driver_fence_is_valid(fence)) {
             return error_set(error, ERROR_CONFLICT,

@@ -84,8 +84,9 @@ enum error_code mongo_config_readmit(const struct driver_blob *state, const char
                                      const struct mongo_region *region, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error);
 
-/* Whether the readmitted member `host` has its vote back, but still waits for its priority. Such a
- * member still carries the tag MONGO_WAS_TAG. */
+/* Whether the readmission of the member `host` has restored its vote, but not yet its priority.
+ * Such a member has a vote, and still carries the tag MONGO_WAS_TAG with its former votes and
+ * priority. */
 bool mongo_config_owes_priority(const struct driver_blob *state, const char *host);
 
 #endif

@@ -20,11 +20,14 @@ struct draft {
     bson_t config;
     bson_t members[CONFIG_MEMBER_MAX];
     struct member_rewrite changes[CONFIG_MEMBER_MAX];
-    struct rewrite how; /* for config_rewrite; it refers to `changes` */
+    /* The argument for config_rewrite that describes all planned changes. It points to the array
+     * `changes` above. */
+    struct rewrite how;
     uint32_t count;
 };
 
-/* Returns false if the config is malformed or has too many members. */
+/* Parses the config in `state` into *ret, with no changes planned yet. Returns false if the config
+ * is malformed or has too many members. */
 static bool open_draft(const struct driver_blob *state, struct draft *ret) {
     bson_t members;
     bson_iter_t iter;
@@ -121,9 +124,10 @@ static bool is_one_of(const bson_t *member, const struct mongo_hosts *hosts) {
     return false;
 }
 
-/* Writes into `ret` the config with the draft's changes, in which the members of `region` also get
- * the highest priorities (mongo_config_prefer). The caller has already described the draft's
- * changes in `diff`. This function appends the changes of priority to that text. */
+/* Applies the changes that are planned in `draft`, then gives the members of `region` the highest
+ * priorities (mongo_config_prefer), and writes the resulting config into `ret`. The caller has
+ * already described the planned changes in `diff`. This function appends the changes of priority to
+ * that text. */
 static enum error_code apply_and_prefer(const struct draft *draft, const char *region_tag,
                                         const struct mongo_region *region, struct driver_blob *ret,
                                         char *diff, size_t diff_size, struct error *error) {
@@ -158,14 +162,15 @@ enum error_code mongo_config_force(const struct driver_blob *state, const struct
     return apply_and_prefer(&draft, region_tag, region, ret, diff, diff_size, error);
 }
 
-/* Fills in *ret so that it sets the votes and the priority of `member`, which isn't an arbiter, to
- * 0. The old values are saved in the member's tag MONGO_WAS_TAG, so that they can be restored
- * later. `was` is the caller's buffer for the tag's text. */
+/* Plans in *ret that `member` gets 0 votes and priority 0. The member must not be an arbiter. Its
+ * old votes and priority are saved in its tag MONGO_WAS_TAG, so that a readmission can restore
+ * them. `was` is the caller's buffer for the tag's text. */
 static void take_vote(const bson_t *member, char was[WAS_SIZE], struct member_rewrite *ret) {
     int32_t votes = config_votes(member);
     double priority = config_priority(member);
-    /* The member has the tag already if an earlier readmission added it, and it was left out again
-     * before it got its vote back. That tag has the original values, so it is kept. */
+    /* The member may already have the tag. That happens if an earlier readmission added the member
+     * without a vote, and the member was left out again before it got its vote back. The existing
+     * tag then has the original votes and priority, so it must not be overwritten. */
     bool has_tag = config_tag(member, MONGO_WAS_TAG) != NULL;
     (void)snprintf(was, WAS_SIZE, "%" PRId32 "/%g", votes, priority);
     ret->sets_votes = true;
@@ -260,10 +265,10 @@ bool mongo_config_owes_priority(const struct driver_blob *state, const char *hos
            config_tag(&draft.members[at], MONGO_WAS_TAG) != NULL;
 }
 
-/* Returns the name that the current config uses for a member's replication delay: slaveDelay or
- * secondaryDelaySecs. Returns NULL if the config doesn't show it. A readmitted member's entry must
- * use this name. Its saved entry may have the older name, if MongoDB was upgraded while the member
- * was left out. */
+/* Returns the name that the current config uses for a member's replication delay: slaveDelay before
+ * MongoDB 5.0, and secondaryDelaySecs from then on. Returns NULL if the config doesn't show the
+ * name. When a member is readmitted, its saved config entry must be changed to this name, because
+ * MongoDB may have been upgraded while the member was left out. */
 static const char *find_delay_name(const struct draft *draft) {
     bson_iter_t iter;
     bool ok = draft->count > 0 && bson_iter_init(&iter, &draft->members[0]);
@@ -275,8 +280,9 @@ static const char *find_delay_name(const struct draft *draft) {
     return NULL;
 }
 
-/* Fills in the change that restores the vote and priority of the member with the index `at` from
- * its tag MONGO_WAS_TAG. Returns false if the tag is missing or can't be parsed. */
+/* Plans that the member with the index `at` gets its former votes and priority back. These values
+ * were saved in the member's tag MONGO_WAS_TAG. Returns false if the tag is missing or can't be
+ * parsed. */
 static bool plan_restored_vote(struct draft *draft, uint32_t at) {
     const bson_t *member = &draft->members[at];
     struct member_rewrite *change = &draft->changes[at];
@@ -284,7 +290,9 @@ static bool plan_restored_vote(struct draft *draft, uint32_t at) {
     bool vote_first = config_votes(member) == 0 && change->priority > 0 && has_lone_writer(draft);
     change->sets_votes = true;
     change->sets_priority = !vote_first;
-    change->sets_was = !vote_first; /* if true, removes MONGO_WAS_TAG: change->was is NULL */
+    /* Remove the tag MONGO_WAS_TAG, unless a second config still needs it to restore the priority.
+     * Setting sets_was removes the tag, because change->was is NULL. */
+    change->sets_was = !vote_first;
     return known;
 }
 

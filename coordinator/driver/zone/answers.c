@@ -29,8 +29,11 @@ struct zone_answer_query {
     struct spec_record record;
     struct name_values answer;
     uint32_t active, tries;
-    uint32_t region;              /* the region whose alias target is being resolved */
-    uint32_t matches[REGION_MAX]; /* how many values of the answer belong to each region */
+    /* Only for an alias record: the spec gives each region a name to which the alias is to point.
+     * This is the index of the region whose name is being resolved now. */
+    uint32_t region;
+    /* For each region, how many values in the name server's answer belong to that region. */
+    uint32_t matches[REGION_MAX];
     char regions[REGION_MAX][NAME_SIZE];
 };
 
@@ -112,8 +115,9 @@ bool zone_can_query(struct driver *driver, const struct zone_target *zone,
     return !found->is_private && found->count > 0;
 }
 
-/* Ends the query. The formatted text continues a sentence that begins with the record's name and
- * type. */
+/* Ends the query, and passes `result` and a message for people to the callback. The message begins
+ * with the record's name and type, and `format` gives the rest, such as "has no value at the name
+ * server". */
 __attribute__((format(printf, 3, 4))) static void finish_asking(struct zone_answer_query *asking,
                                                                 enum answers_result result,
                                                                 const char *format, ...) {
@@ -185,18 +189,19 @@ static void resolve_next_alias(struct zone_answer_query *asking);
 static void on_alias_resolved(void *context, const struct error *error,
                               const struct name_values *values) {
     struct zone_answer_query *asking = context;
-    /* If the alias target of the active region can't be resolved, report the record as unverified.
-     * Going on could give a wrong result: an address that the active region shares with another
-     * region would match only that other region, and the record would seem to lead there. */
+    /* The spec gives each region a name to which the alias is to point. If the lookup of the active
+     * region's name has failed, report the record as unverified. Going on without that name's
+     * addresses could give a wrong result. If the active region shares an address with another
+     * region, only the other region would match, and the record would seem to lead there. */
     if (error != NULL && error->code != ERROR_NOT_FOUND && asking->region == asking->active) {
         finish_asking(asking, ANSWERS_UNVERIFIED,
                       "is an alias whose target can't be looked up: %.100s", error->message);
         return;
     }
     for (uint32_t i = 0; error == NULL && i < values->count; i++) {
-        /* Count at most one match for each region. A lookup of a load balancer returns only some of
-         * its addresses, so the number of addresses that it shares with the record's answer is a
-         * matter of chance. */
+        /* Record only whether this region matches, and not how many of its addresses do. A lookup
+         * of a load balancer returns only some of its addresses. So it is a matter of chance how
+         * many of them are also in the name server's answer for the record. */
         asking->matches[asking->region] |=
             is_in_answer(asking, values->items[i], strlen(values->items[i]));
     }

@@ -12,11 +12,13 @@
 #include "base/text.h"
 #include "record.h"
 
-/* One record set of a record in the spec. A simple record has one set, and a weighted or
- * failover record has a set for each region. */
+/* One of the Route 53 record sets that make up a record of the spec. A simple record consists of
+ * one record set. A weighted or failover record has one record set for each region. */
 struct record_set {
     const struct spec_record *record;
-    uint32_t region; /* NONE_INDEX for a simple record */
+    /* The index of the region to which this record set belongs, or NONE_INDEX if the record is a
+     * simple one. */
+    uint32_t region;
 };
 
 _Static_assert(ZONE_SET_MAX <= DRIVER_RECORD_MAX, "one batch holds a zone of a service");
@@ -105,8 +107,8 @@ static uint32_t values_of_zone(const struct zone_view *view, uint32_t region, ui
     return count;
 }
 
-/* Changes the wanted values so that they arm the latch, that is, let it move traffic: the SECONDARY
- * set of each failover pair gets the record's value for the latch's region. */
+/* Changes the wanted values so that the latch can move traffic. For that, the SECONDARY set of each
+ * failover pair must point to the standby region that has the latch. */
 static void arm_values(const struct zone_view *view, struct zone_value values[DRIVER_RECORD_MAX]) {
     struct record_set sets[DRIVER_RECORD_MAX];
     uint32_t count = sets_of_zone(view->state, view->service, view->zone, sets);
@@ -239,9 +241,9 @@ static uint32_t find_set_with_wrong_value(const struct zone_view *view) {
     uint32_t differing = 0, first = 0;
     (void)sets_of_zone(view->state, view->service, view->zone, sets);
     for (uint32_t i = 0; i < count; i++) {
-        /* For a weighted or failover set, compare the value, and not the weight or role. So treat
-         * the set as a simple record, whose wanted value is the spec's value for the set's
-         * region. */
+        /* A weighted or failover record set is normally compared by its weight or role, but here
+         * its value is to be compared. So describe the set as if it were a simple record. Its
+         * wanted value is the value that the spec gives for the set's own region. */
         if (sets[i].region != NONE_INDEX) {
             const struct spec_record_value *wanted = &sets[i].record->value[sets[i].region];
             values[i].action = action_of_kind[sets[i].record->kind];
@@ -250,9 +252,9 @@ static uint32_t find_set_with_wrong_value(const struct zone_view *view) {
         }
     }
     if (!find_differing(view, values, count, &differing)) {
-        /* The record sets can't be compared with the spec, so report no set. This happens, for
-         * example, if one set of a record is an alias and another has plain values, which no spec
-         * can express. */
+        /* The record sets can't be compared with the spec, so return `count`, which means that no
+         * wrong set was found. This happens, for example, if one set of a record is an alias and
+         * another has plain values, which no spec can express. */
         return count;
     }
     while (first < count && ((differing >> first & 1) == 0 || sets[first].region == NONE_INDEX)) {
@@ -288,9 +290,10 @@ uint32_t zone_points_only_to(const struct zone_view *view) {
     uint32_t active = active_of(view);
     uint32_t wrong = sets_unlike(view, active);
     uint32_t found = NONE_INDEX, found_count = 0;
-    /* Return no region if no record is wrong. Also return none if a weighted or failover record set
-     * has another value than the spec gives it. For example, the set for us-west-2 may then lead
-     * somewhere else, so choosing that set doesn't show where the traffic goes. */
+    /* Return no region if all records point to the active region. Also return no region if a
+     * weighted or failover record set has another value than the spec gives it. For example, the
+     * set for us-west-2 may have all the weight, but contain another region's address. The weights
+     * then don't show where the traffic goes. */
     if (wrong == 0 || find_set_with_wrong_value(view) < view->target->record_count) {
         return NONE_INDEX;
     }

@@ -23,19 +23,22 @@ struct plan {
     const struct zone_target *target;
     const struct zone_value *values;
     struct zone_records *before, *after;
-    /* position[i] is the index of target->records[i] in `before` and `after`. */
+    /* The lists `before` and `after` have the record sets in the same order. position[i] is the
+     * index at which target->records[i] is in both lists. */
     uint32_t position[DRIVER_RECORD_MAX];
-    /* The latch's setup may have turned the simple record target->records[i] into a failover pair.
-     * second[i] is then the index of the pair's SECONDARY set in `before` and `after`. Otherwise
-     * second[i] is NONE_INDEX. */
+    /* The setup of a latch replaces each simple record with a failover pair. If that has happened
+     * to target->records[i], second[i] is the index of the pair's SECONDARY set in the lists
+     * `before` and `after`. Otherwise second[i] is NONE_INDEX. */
     uint32_t second[DRIVER_RECORD_MAX];
     struct error *error;
 };
 
-/* Returns the index in plan->before (the records as read) of the record set that `key` names, or
- * NONE_INDEX if it is missing. `name` is key->name in canonical form. If `half` is "", the set must
- * have the key's set identifier. If `half` is "PRIMARY" or "SECONDARY", the set must have that role
- * in a failover pair, and its identifier doesn't matter. */
+/* Looks for the record set that `key` names among the record sets that were read (plan->before).
+ * Returns its index there, or NONE_INDEX if it is missing. `name` is key->name in canonical form.
+ *
+ * The argument `half` selects one set of a failover pair. If it is "PRIMARY" or "SECONDARY", the
+ * set must have that role, and may have any set identifier. If it is "", the set must have the
+ * key's set identifier. */
 static uint32_t find_record_position(const struct plan *plan, const struct driver_record_key *key,
                                      const char *name, const char *half) {
     for (uint32_t at = 0; at < plan->before->count; at++) {
@@ -50,10 +53,10 @@ static uint32_t find_record_position(const struct plan *plan, const struct drive
     return NONE_INDEX;
 }
 
-/* Finds each of the target's records among the record sets that were read, and stores where it is
- * in plan->position and plan->second. A simple record may match the two sets of a failover pair
- * instead, which the latch's setup has put in its place. Fails unless every record set that was
- * read is matched exactly once. */
+/* Finds each of the target's records among the record sets that were read, and stores its index in
+ * plan->position. The setup of a latch may have replaced a simple record with a failover pair. The
+ * record then matches both sets of the pair, and plan->second gets the index of the SECONDARY set.
+ * Fails unless every record set that was read matches exactly one record. */
 static enum error_code match_records(struct plan *plan) {
     bool taken[DRIVER_RECORD_MAX] = {false};
     uint32_t pair_count = 0;
@@ -168,9 +171,10 @@ static bool is_first_of_group(const struct plan *plan, uint32_t i) {
     return true;
 }
 
-/* Sets the weights of all record sets that have the same name and type as record `first`, so that
- * the set marked `chosen` gets all traffic. That set gets the highest weight that any of these sets
- * had when they were read, and the other sets get 0. */
+/* Sets the weights of one weighted record, so that all its traffic goes to one of its record sets.
+ * The record's sets are those with the same name and type as the target's record with the index
+ * `first`. The set for which zone_value.chosen is true gets the highest weight that any of these
+ * sets had before. The other sets get the weight 0. */
 static enum error_code set_weights(struct plan *plan, uint32_t first) {
     const struct zone_record *head = &plan->before->items[plan->position[first]];
     uint64_t highest = 0;
@@ -290,9 +294,10 @@ static enum error_code set_record_and_secondary(struct plan *plan, uint32_t i) {
     return code == ERROR_OK ? set_ttl(plan, &value, record) : code;
 }
 
-/* Returns the offset from which a diff shows the old text `was` and the new text `is`. If the two
- * have a long common prefix, the offset is shortly before their first difference, because a
- * truncated message could otherwise lose the difference. Otherwise the offset is 0. */
+/* Returns how many leading characters to omit when a message shows an old text (`was`) next to a
+ * new text (`is`). Usually the result is 0. But if the two texts begin with the same long prefix, a
+ * truncated message might not show where they differ. The result is then a position shortly before
+ * their first difference. */
 static size_t diff_start_offset(const char *was, const char *is) {
     size_t same = 0;
     while (was[same] != '\0' && was[same] == is[same]) {

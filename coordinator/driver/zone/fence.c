@@ -1,8 +1,8 @@
-/* Writes and reads the TXT record set that holds a zone's fence (record.h). The fence is always
- * written in one form, but is recognized in any form, because people and tools edit zones: they
- * set a new TTL on all records, add markers, or split texts. Such edits change the fence's
- * spelling but not its meaning. The change that replaces the fence deletes it exactly as it was
- * found. */
+/* Writes and reads the TXT record set that holds a zone's fence (record.h). Noctua always writes
+ * that record set in the same way, but still recognizes the fence after somebody has edited it.
+ * People and tools do edit zones: they set a new TTL on all records, add values of their own, or
+ * split texts into several strings. Such edits don't change what the fence means. When Noctua
+ * replaces the fence, it deletes the edited record set exactly as it found it. */
 #include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
@@ -33,8 +33,8 @@ enum error_code zone_fence_make(const char *fence_name, const char *fence,
     return ERROR_OK;
 }
 
-/* A CNAME blocks the fence's TXT record too, because DNS allows no other record with the same name
- * as a CNAME. */
+/* An existing TXT record set is in the way of the fence's TXT record. So is a CNAME, because DNS
+ * allows no other record with the same name as a CNAME. */
 bool zone_type_blocks_fence(const char *type) {
     return strcmp(type, "TXT") == 0 || strcmp(type, "CNAME") == 0;
 }
@@ -75,9 +75,9 @@ static bool is_fence(const char *text) {
     return fence_parse(text, group, &fence);
 }
 
-/* The values of all record sets that have the fence's DNS name. `fence_count` is the number of
- * values that are well-formed fences, and `fence` is the last of those. `all` is a text with every
- * value, each preceded by a colon. */
+/* What was found in the record sets that have the fence's DNS name. `fence_count` is the number of
+ * their values that are well-formed fences, and the field `fence` has the last such value. The
+ * field `all` has all values joined into one text, with a colon before each value. */
 struct reading {
     char fence[DRIVER_FENCE_MAX];
     uint32_t fence_count;

@@ -26,7 +26,8 @@ struct watched_socket {
 
 struct name_query {
     uv_timer_t timer;
-    /* Each query has its own channel, because a channel has only one list of servers. */
+    /* The c-ares resolver instance, which c-ares calls a channel. Each query has its own, because
+     * queries go to different name servers, and a channel has only one list of servers. */
     ares_channel channel;
     struct watched_socket *sockets;
     name_query_cb on_reply;
@@ -105,7 +106,9 @@ static void on_timer(uv_timer_t *timer) {
         ares_process_fd(query->channel, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
         return;
     }
-    name_query_cancel(query); /* `query` stays valid until a later iteration of the loop */
+    /* Release the query's resources. Its memory is freed only in a later iteration of the event
+     * loop, so the lines below may still use `query`. */
+    name_query_cancel(query);
     if (query->status == ARES_SUCCESS) {
         query->on_reply(query->context, NULL, &query->values);
         return;
@@ -116,8 +119,9 @@ static void on_timer(uv_timer_t *timer) {
     query->on_reply(query->context, &error, NULL);
 }
 
-/* Stores the result and lets the timer end the query, because a c-ares channel can't be
- * destroyed from inside its own callback. */
+/* Stores the query's result, and starts the timer, whose callback ends the query. The query can't
+ * end here, because ending it destroys the c-ares channel, which isn't allowed inside a callback of
+ * c-ares. */
 static void end_soon(struct name_query *query, int status) {
     query->is_over = true;
     query->status = status;
@@ -139,8 +143,9 @@ struct name_query *name_query_start(uv_loop_t *loop, const char *server, const c
                                     const char *type, name_query_cb on_reply, void *context) {
     struct name_query *query = allocate_zeroed(sizeof *query);
     struct ares_options options = {
-        /* If one server is named, set NOCHECKRESP. c-ares then reports that server's error (such as
-         * REFUSED) as the query's status, instead of discarding the reply. */
+        /* If the query goes to one given server, set ARES_FLAG_NOCHECKRESP. If that server replies
+         * with an error such as REFUSED, c-ares then reports this error. Without the flag, c-ares
+         * would discard the reply. */
         .flags = server[0] == '\0' ? 0 : ARES_FLAG_NOCHECKRESP,
         .timeout = TIMEOUT_MS,
         .tries = 1,
@@ -171,7 +176,9 @@ struct name_query *name_query_start(uv_loop_t *loop, const char *server, const c
 
 void name_query_cancel(struct name_query *query) {
     if (query->channel != NULL) {
-        ares_destroy(query->channel); /* closes the sockets through on_socket */
+        /* This also closes the query's sockets. c-ares calls on_socket for each of them, which
+         * closes the socket's poll handle. */
+        ares_destroy(query->channel);
     }
     uv_close((uv_handle_t *)&query->timer, free_data);
 }

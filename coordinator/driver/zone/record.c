@@ -285,7 +285,9 @@ static void write_values(const struct zone_record *record, struct buffer *buffer
 
 bool zone_record_write(const struct zone_record *record, struct buffer *buffer) {
     buffer_append_text(buffer, "<ResourceRecordSet>");
-    const char *group = NULL; /* the enclosing element that is open now, if any */
+    /* The name of the nested XML element, such as "AliasTarget", whose start tag has been written
+     * and whose end tag hasn't. NULL if there is no such element. */
+    const char *group = NULL;
     for (size_t i = 0; i < ARRAY_LENGTH(field_table); i++) {
         const struct field *field = &field_table[i];
         const char *text = (const char *)record + field->offset;

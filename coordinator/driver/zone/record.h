@@ -22,10 +22,10 @@
 #define ZONE_VALUE_COUNT_MAX 400
 #define ZONE_FENCE_TTL "60"
 
-/* One record set. An empty string means that the set lacks that element. */
+/* One Route 53 record set. If a text field is "", the record set's XML has no such element. */
 struct zone_record {
-    /* Spelled as Route 53 listed it. In a record set that Noctua creates, the name has the form
-     * that zone_name_canonicalize gives it. */
+    /* The record's DNS name, spelled as Route 53 listed it. If Noctua creates the record set, the
+     * name is in canonical form (zone_name_canonicalize). */
     char name[ZONE_NAME_SIZE];
     char type[8];
     char set_identifier[513]; /* 128 characters of UTF-8 */
@@ -35,7 +35,8 @@ struct zone_record {
     char failover[12];
     char multi_value[8];
     char ttl[12];
-    struct buffer values; /* sorted, each with its NUL */
+    /* The record's values, sorted, and stored one after the other. Each value ends with a NUL. */
+    struct buffer values;
     uint32_t value_count;
     char alias_zone[33];
     char alias_name[ZONE_NAME_SIZE];
@@ -112,16 +113,18 @@ enum error_code zone_fence_make(const char *fence_name, const char *fence,
 /* Returns true if Route 53 would refuse to create the fence's TXT record while a record set of this
  * type exists with the same DNS name. */
 bool zone_type_blocks_fence(const char *type);
-/* Reads the fence from `sets`, which are all TXT and CNAME record sets that have the fence's DNS
- * name. There must be at least one set; the list is sorted as a side effect. If the sets' values
- * contain exactly one fence, in any spelling, ret_fence receives that fence. Otherwise ret_fence
- * receives a text that isn't a well-formed fence, so that no Noctua group takes it for its own.
+/* Extracts the fence from `sets`, the TXT and CNAME record sets that have the fence's DNS name. The
+ * list must not be empty, and this function sorts it. If exactly one of their values is a fence, in
+ * any spelling, ret_fence receives that fence. Otherwise ret_fence receives a text that isn't a
+ * well-formed fence, so that no Noctua group mistakes it for its own fence.
  *
- * ret_form receives the record sets themselves as XML, so that the change that replaces the fence
- * can delete them exactly. Fails with ERROR_LIMIT if they don't fit into ret_form. */
+ * ret_form receives the record sets themselves as XML. A change that replaces the fence needs that
+ * XML to delete them exactly as they are. Fails with ERROR_LIMIT if the XML doesn't fit into
+ * ret_form. */
 enum error_code zone_fence_read(struct zone_records *sets, char ret_fence[DRIVER_FENCE_MAX],
                                 char ret_form[DRIVER_FENCE_FORM_MAX], struct error *error);
-/* Parses `form`, the XML that zone_fence_read wrote into ret_form, back into record sets. */
+/* Parses the XML text `form`, which zone_fence_read has produced, and returns the record sets that
+ * hold the fence. */
 enum error_code zone_fence_sets(const char *form, struct zone_records **ret_sets,
                                 struct error *error);
 

@@ -1,6 +1,6 @@
-/* Converts lists of record sets to and from their canonical XML. That XML is what
- * driver_reading.state, and the states in a driver_change, hold for a zone. record.h describes the
- * encoding, and record.c reads and writes each single record set. */
+/* Converts lists of record sets to and from their canonical XML. For a zone, that XML is the
+ * content of driver_reading.state, driver_change.state_before and driver_change.state_after.
+ * record.h describes the encoding, and record.c reads and writes each single record set. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

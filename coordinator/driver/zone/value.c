@@ -148,9 +148,10 @@ enum error_code zone_record_update_values(struct zone_record *record, const char
     }
     if (code == ERROR_OK) {
         code = normalize_values(record, &current, error);
-        /* ERROR_LIMIT means that the record's current values are too long to normalize. The wanted
-         * values did fit, so the two differ. Leave `current` empty, so that the values are replaced
-         * below. */
+        /* ERROR_LIMIT means that the record's current values are too long to be normalized. The
+         * wanted values weren't too long, so they must differ from the current values. That is no
+         * error. Empty the variable `current`, so that the comparison below finds a difference and
+         * replaces the values. */
         if (code == ERROR_LIMIT) {
             code = ERROR_OK;
             zone_record_finish(&current);

@@ -16,8 +16,8 @@ struct by_hand {
     const char *cluster;
     struct buffer *script;
     uint32_t service, to; /* indexes in the spec of the service and the destination */
-    /* For each of the service's capacities, the number of copies (pods, tasks or instances) that a
-     * move would ask for today. */
+    /* `service` is the index in the spec of the service to move, and `to` is the index of the
+     * destination region. */
     uint32_t copies[CAPACITY_MAX];
 };
 

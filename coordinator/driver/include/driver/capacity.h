@@ -16,12 +16,12 @@ enum capacity_aim {
     /* The target is configured to run at most capacity_target.number copies. If the target has an
      * autoscaler, it is enough that the autoscaler's minimum is at most that number. */
     CAPACITY_LOWERED,
-    /* Every copy is ready, and was restarted for the step that `eid` (the step's unique ID)
-     * names. */
+    /* Every copy of the service has been restarted by the calling step, and is ready again. The
+     * argument `eid` of the driver's calls identifies that step. */
     CAPACITY_RESTARTED,
 };
 
-/* What runs in a region. */
+/* The copies of a service that one capacity runs in one region, as a driver has read them. */
 struct driver_copies {
     uint32_t asked; /* the number of copies that the target is configured to run */
     uint32_t ready; /* the number of copies that can serve now */
@@ -30,31 +30,42 @@ struct driver_copies {
      * shortage of machines doesn't set this flag, because the platform keeps trying, possibly
      * elsewhere. */
     bool is_stuck;
-    char obstacle[256]; /* what keeps copies from starting; "" if nothing is known */
-    char manager[64];   /* who last set the number of copies; "" if the target doesn't say */
-    bool lacks_ready;   /* the target doesn't report its ready copies, so `ready` is 0 */
-    uint32_t ceiling;   /* the autoscaler's maximum; valid only if floor != NONE_INDEX */
+    /* For people: what keeps new copies from starting, such as a quota. It is "" if no obstacle is
+     * known. */
+    char obstacle[256];
+    /* The name of the tool that last set the number of copies, for messages to people. It is "" if
+     * the platform doesn't report that name. */
+    char manager[64];
+    /* True if the platform hasn't reported how many copies are ready. The field `ready` is then
+     * 0. */
+    bool lacks_ready;
+    /* The most copies that the autoscaler may run. This field is valid only if there is an
+     * autoscaler, that is, if `floor` isn't NONE_INDEX. */
+    uint32_t ceiling;
     struct restart_strategy restart;
 };
 
 struct capacity_seen {
     bool holds;
-    char words[256]; /* for people: what runs, or why the aim doesn't hold */
+    /* A text for people. It describes the running copies, or says why the requested condition (enum
+     * capacity_aim) isn't met. */
+    char words[256];
     struct driver_copies copies;
-    /* Only for CAPACITY_RAISED: the platform failed to start a copy, and is waiting before it tries
-     * again. Another call of `act` makes it try at once. */
+    /* Only for CAPACITY_RAISED: true if the platform has failed to start a copy, and is waiting
+     * before it tries again. If the executor repeats its request (capacity_act), the platform tries
+     * at once. */
     bool needs_waking;
-    /* Only for CAPACITY_RESTARTED: true if the restart that `act` began can never finish. `words`
-     * then says why. */
+    /* Only for CAPACITY_RESTARTED: true if the restart that capacity_act began can never finish.
+     * The field `words` then says why. */
     bool is_undone;
     /* Only after a dry run (capacity_target.rehearses): why raising the number of copies would
      * fail. It is "" if no reason is known. */
     char warning[256];
-    /* True if `warning` is about this node's permissions, and not about the scaled object
-     * itself. */
+    /* True if the dry run failed because this node lacks a permission. False if `warning` is about
+     * the capacity itself. */
     bool lacks_rights;
-    /* Only after a dry run: what a person should check, although raising the number of copies may
-     * work. */
+    /* Only after a dry run of raising the number of copies: a text about something that a person
+     * should check. Unlike `warning`, it doesn't mean that raising the number would fail. */
     char caution[256];
 };
 
@@ -96,7 +107,7 @@ struct capacity_options {
     const struct clock *clock;
     struct aws_session *aws;
     const char *secrets; /* the directory of the secrets that the spec names as `file:NAME` */
-    /* the directory where a driver stores the data that must survive a restart of noctuad */
+    /* The directory in which a driver stores data that must survive a restart of noctuad. */
     const char *data;
 };
 
@@ -112,15 +123,16 @@ struct capacity_options {
 uint32_t driver_count(int64_t number);
 /* Copies a message from a target, cleaned up as one printable line. */
 void driver_copy_words(char *to, size_t size, const char *words);
-/* Writes a description of seen->copies, such as "3 asked for, 2 ready", into seen->words, and
- * appends `more`, such as ", 3 started again". If `more` is "", it appends the autoscaler's minimum
- * instead, if there is an autoscaler. */
+/* Writes a text for people into seen->words. The text begins with the numbers of copies, such as "3
+ * asked for, 2 ready". It ends with the argument `more`, such as ", 3 started again". If `more` is
+ * "" and the capacity has an autoscaler, the text ends with the autoscaler's minimum. */
 void driver_describe_copies(struct capacity_seen *seen, const char *more);
-/* Adds a sentence to seen->caution. */
+/* Appends a sentence to seen->caution, the text that tells people what they should check before a
+ * move. */
 __attribute__((format(printf, 2, 3))) void driver_caution(struct capacity_seen *seen,
                                                           const char *format, ...);
-/* Adds a sentence to seen->caution if the target has an autoscaler whose maximum is below `number`,
- * the wanted number of copies. */
+/* Checks whether the capacity's autoscaler allows `number` copies. If the autoscaler's maximum is
+ * lower, appends a warning for people to seen->caution. */
 void driver_check_ceiling(struct capacity_seen *seen, uint32_t number);
 
 #endif

@@ -9,21 +9,26 @@
 
 enum database_aim {
     DATABASE_PROMOTED, /* the replica set has a writable primary in the destination region */
-    /* DATABASE_PROMOTED is reached, and the new primary has proved that it works: a majority of the
-     * members has acknowledged a write from its MongoDB election term. If the spec has a
-     * `write_check`, the driver makes a test write of the step's ID (eid) there. Otherwise any
-     * write that the replica set makes by itself is enough. */
+    /* The destination has a writable primary, and that primary has proved that it works. The proof
+     * is that a majority of the members has acknowledged a write from this primary's election term.
+     *
+     * If the spec has the key `write_check`, the driver makes a test write to the collection named
+     * there. Otherwise any write that the replica set makes by itself is enough. */
     DATABASE_WRITTEN,
-    /* The members outside the destination may be elected again. This undoes the freezes
-     * (replSetFreeze) with which the driver kept them from becoming primary during the promotion.
-     * Only `act` accepts this aim. `look` doesn't, because no read shows whether a member is
-     * frozen. */
+    /* The members outside the destination may be elected again. During the promotion, the driver
+     * froze such members (replSetFreeze), so that they couldn't become primary. This aim ends those
+     * freezes.
+     *
+     * The aim is valid only for database_act. database_look can't test it, because no read shows
+     * whether a member is frozen. */
     DATABASE_UNFROZEN,
 };
 
 struct database_seen {
     bool holds;
-    char words[256]; /* for people: which member is primary, or why the aim doesn't hold */
+    /* A text for people. It names the primary, or says why the requested condition (enum
+     * database_aim) isn't met. */
+    char words[256];
 };
 
 /* Receives the result of `look`. On success `error` is NULL, and on failure `seen` is NULL. Both

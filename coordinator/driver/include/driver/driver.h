@@ -37,39 +37,47 @@ enum driver_sync {
 };
 
 struct zone_reading {
-    /* Bit i is set if the zone has weighted record sets that have the same name and type as the
-     * target's records[i], but that the target doesn't list. Noctua then can't change that record's
-     * TTL, because all record sets of one name and type must have the same TTL. */
+    /* Bit i is about the record records[i] of struct zone_target. The bit is set if the zone has
+     * further weighted record sets with that record's name and type, which the spec doesn't list.
+     * Noctua then can't change the record's TTL, because all record sets of one name and type must
+     * have the same TTL. */
     uint32_t ttl_is_shared;
-    /* Like ttl_is_shared, but bit i is set only if one of the unlisted record sets has a weight
-     * above 0, and so gets traffic. */
+    /* Bit i is set if the zone has a weighted record set that the spec doesn't list, with the name
+     * and type of the target's records[i], and with a weight above 0. Such a record set gets a
+     * share of the traffic. */
     uint32_t traffic_is_shared;
 };
 
 struct database_reading {
-    uint32_t primary_region; /* index in the spec; NONE_INDEX if no region has the primary */
-    /* Whether the primary reports a cluster-wide default write concern. A missing default is a
-     * problem only in a replica set with an arbiter. The driver fills this field in for other sets
-     * too, so check has_arbiter as well. */
+    /* The index in the spec of the primary's region, or NONE_INDEX if the primary is in no region
+     * of the spec or there is no primary. */
+    uint32_t primary_region;
+    /* Says whether the replica set has a cluster-wide default write concern, according to its
+     * primary. A missing default is a problem only if the set has an arbiter. The driver fills this
+     * field in for sets without an arbiter too, so the caller must also check has_arbiter. */
     enum mongo_concern write_concern;
     bool has_arbiter, has_primary;
 };
 
 /* One consistent read of a target that has a fence. */
 struct driver_reading {
-    /* Whether the change whose change_id was passed to `read` is in sync, that is, has reached all
-     * of the provider's servers. This status is fetched *before* the records are listed. */
+    /* The caller of `read` may pass the ID of an earlier change. This field then says whether that
+     * change has reached all of the provider's servers. The driver asks for this status *before* it
+     * lists the records. */
     enum driver_sync sync;
     bool fence_present;
     char fence[DRIVER_FENCE_MAX];
-    /* Zones only: the fence's record sets exactly as they are in the zone, where somebody may
-     * have edited them (another TTL or quoting, a second value, a weight). The caller passes
-     * this opaque text on to the change that replaces the fence. */
+    /* Zones only: an exact copy of the DNS record sets that contain the fence. They may differ from
+     * what Noctua wrote, because somebody may have changed the TTL or the quoting, or added a value
+     * or a weight. To replace the fence, the driver must delete these record sets exactly as they
+     * are. So the caller copies this text into driver_change.fence_form. */
     char fence_form[DRIVER_FENCE_FORM_MAX];
     /* The target's content, such as a zone's records or a replica set's config. The encoding is
      * canonical: the same content always gives the same bytes. */
     struct driver_blob state;
-    char summary[256]; /* for people: "nocturnal.com A alias dualstack.web-1..." */
+    /* A short description of the target's content for people, such as "nocturnal.com A alias
+     * dualstack.web-1...". */
+    char summary[256];
     /* Why a change can't be sent now, or "" if nothing prevents it. In a zone, an obstacle is a
      * record that is missing, or that has a setting which Noctua couldn't write back. If a zone has
      * an obstacle, `state` is empty. */
@@ -83,18 +91,27 @@ struct driver_reading {
 
 enum driver_reply {
     DRIVER_REPLY_ACCEPTED,
-    DRIVER_REPLY_REFUSED,  /* the target refused; only a read shows whether the step took effect */
-    DRIVER_REPLY_UNKNOWN,  /* a timeout, a 5xx, or a broken connection or reply; read the target */
+    /* The target refused this request. An earlier request of the same step may still have taken
+     * effect, so the executor must read the target to find out. */
+    DRIVER_REPLY_REFUSED,
+    /* It is unknown whether the change took effect, because of a timeout, an HTTP status 5xx, or a
+     * broken connection or reply. The executor must read the target to find out. */
+    DRIVER_REPLY_UNKNOWN,
     DRIVER_REPLY_NOT_SENT, /* nothing was sent: no credentials, a refused connection, and so on */
 };
 
 struct driver_sent {
     enum driver_reply reply;
     char change_id[DRIVER_CHANGE_ID_MAX]; /* only with ACCEPTED */
-    bool retry_later; /* the request was throttled, or collided with another change */
-    bool for_good;    /* REFUSED because of the change's content, so a retry would be refused too */
-    /* True if the executor should try again without a pause. Only the promotion of a database
-     * member sets this, when the member wasn't elected but may win the next election. */
+    /* True if the request failed for a reason that may pass, for example because it was throttled
+     * or collided with another change. */
+    bool retry_later;
+    /* True if the target refused the change because of its content, so that it would refuse a retry
+     * too. */
+    bool for_good;
+    /* True if the executor should try again without a pause. The driver sets this field only while
+     * it promotes a member of a replica set, if that member wasn't elected but may win the next
+     * election. */
     bool retry_now;
     /* Only for the promotion of a database member: the driver asked the old primary to step down,
      * which may have stopped writes for a while. */
@@ -111,15 +128,18 @@ struct driver_sent {
 struct driver_change {
     const char *fence_before; /* the expected fence; NULL if none is expected, as in an adoption */
     const char *fence_after;  /* the new fence; NULL deletes the fence and changes nothing else */
-    /* Zones only: the fence's record sets exactly as they are in the zone, copied from the
-     * driver_reading that showed fence_before. If this is NULL or "", the driver expects the
-     * fence's record in the form in which Noctua writes it. */
+    /* Zones only: an exact copy of the DNS record sets that contain the old fence, so that the
+     * driver can delete them. The caller takes this text from the driver_reading in which it found
+     * fence_before. If this is NULL or "", the driver expects the fence's record to be exactly as
+     * Noctua writes it. */
     const char *fence_form;
     /* The target's expected and wanted content. If the change affects only the fence, both are
      * NULL. Otherwise state_before is the unmodified `state` of a driver_reading, state_after lists
      * the same records with their new values, and fence_before must not be NULL. */
     const struct driver_blob *state_before, *state_after;
-    const char *comment;           /* the step's ID (eid); at most 256 characters */
+    /* A comment that Route 53 stores with the change, of at most 256 characters. The executor puts
+     * the step's unique ID here. */
+    const char *comment;
     uint64_t deadline_boottime_ms; /* after this time nothing is sent, and the reply is NOT_SENT */
 };
 
@@ -167,14 +187,16 @@ struct driver_ops {
      * UNKNOWN, and any other operation gets ERROR_CANCELLED. Then on_closed fires, unless it is
      * NULL. After that, nothing of the driver is used any more. */
     void (*close)(struct driver *driver, driver_closed_cb on_closed, void *context);
-    /* The further operations of one family of targets. Only the pointer for the driver's own family
-     * is set, and the others are NULL. In the latch's driver all three are NULL. */
+    /* Zones, databases and capacities each have further operations of their own. A driver sets only
+     * the pointer for its own sort of target, and leaves the other two NULL. The latch's driver
+     * leaves all three NULL. */
     const struct zone_ops *zone;
     const struct database_ops *database;
     const struct capacity_ops *capacity;
 };
 
-/* The first member of every driver's own struct. */
+/* The part that all drivers have in common. Each driver's own struct begins with this struct, so
+ * that a pointer to one can be cast to the other. */
 struct driver {
     const struct driver_ops *ops;
 };

@@ -44,8 +44,9 @@ void latch_key(const char *cluster, const char *service, char key[LATCH_KEY_SIZE
 /* One of the two Route 53 health checks that read the latch's object. */
 struct latch_check {
     char id[LATCH_CHECK_ID_SIZE]; /* "" if the check doesn't exist */
-    /* The name of the check's first setting that differs from what the setup script
-     * (latch_write_script) creates, or "" if none differs. */
+    /* If this health check isn't configured as the latch's setup script (latch_write_script) would
+     * configure it, this is the name of the first setting that differs, such as "ResourcePath".
+     * Otherwise it is "". */
     char wrong[64];
     /* How many of Route 53's checkers reported a status for this check, and how many of them
      * reported "Success". */
@@ -53,8 +54,13 @@ struct latch_check {
 };
 
 struct latch_checks {
-    struct latch_check move; /* the check that moves traffic; its checkers search for the keyword */
-    struct latch_check proof; /* the check that proves that checkers can read the object */
+    /* The Route 53 health check that moves the traffic. It searches the latch's S3 object for a
+     * keyword such as "EVICT-us-east-1", and becomes unhealthy if the keyword is there. Route 53
+     * then answers DNS queries with the standby's record. */
+    struct latch_check move;
+    /* A second Route 53 health check, which only fetches the S3 object and moves no traffic. While
+     * it is healthy, Route 53 is known to be able to read the object. */
+    struct latch_check proof;
 };
 
 /* Receives the result of latch_read_checks. On success `error` is NULL, and on failure `checks` is
@@ -67,10 +73,13 @@ typedef void (*latch_checks_cb)(void *context, const struct error *error,
 void latch_read_checks(struct driver *driver, const struct latch_target *target,
                        latch_checks_cb on_read, void *context);
 
-/* Writes the beginning of the CallerReference of one of the latch's two health checks: of the check
- * `proof` if `proves` is true, and otherwise of the check `move` (struct latch_checks). A
- * CallerReference is a unique name that the creator of a health check chooses. Route 53 stores it,
- * so a second request to create the check returns the existing check. Pure. */
+/* Writes the name by which Noctua recognizes one of the latch's two Route 53 health checks. If
+ * `proves` is true, the name is that of latch_checks.proof, and otherwise that of
+ * latch_checks.move. Pure.
+ *
+ * The name is the beginning of the check's CallerReference, a unique text that the creator of a
+ * health check chooses. If a second request creates a check with the same CallerReference, Route 53
+ * returns the existing check. */
 #define LATCH_REFERENCE_SIZE 64
 void latch_reference(const char *cluster, const struct latch_target *target, bool proves,
                      char reference[LATCH_REFERENCE_SIZE]);
@@ -79,13 +88,17 @@ void latch_reference(const char *cluster, const struct latch_target *target, boo
  * pairs. */
 struct latch_zone {
     const char *id;
-    const struct driver_blob *state; /* the records as read; NULL if they are pairs already */
+    /* The service's records, as they were read from the zone. NULL if these records are failover
+     * pairs already, so that the script needn't change them. */
+    const struct driver_blob *state;
 };
 
-/* Writes the script that sets a latch up. An admin runs it, because it needs permissions that no
- * node should have. It creates the bucket, its policy, the health checks and the failover pairs,
- * leaves traffic where it is, and is safe to run again. Fails with ERROR_NO_MEMORY, or if a
- * zone's state can't be parsed. Pure. */
+/* Writes the shell script that sets a latch up. An admin runs the script, because it needs
+ * permissions that no node should have. The script creates the bucket, the bucket's policy, the
+ * health checks and the failover pairs. It moves no traffic, and is safe to run again.
+ *
+ * This function is pure. It fails if memory runs out (ERROR_NO_MEMORY), or if a zone's records
+ * can't be parsed. */
 enum error_code latch_write_script(const char *cluster, const struct latch_target *target,
                                    const struct latch_zone *zones, uint32_t zone_count,
                                    struct buffer *ret_script, struct error *error);

@@ -19,14 +19,15 @@
  *
  * A config change is a compare-and-swap. The driver reads a config that a majority of the voters
  * has, and sends the new config with the next version number. replSetReconfig refuses a version
- * that isn't greater than the member's. If an earlier forced config (a reconfiguration without a
- * majority) may have received a higher version, the driver sends a version above that one.
+ * that isn't greater than the member's. MongoDB raises the version of a forced config by an unknown
+ * amount. So after a forced config, the driver sends a version above the highest one that the
+ * forced config may have received.
  *
- * The reply `ok` doesn't prove a change: in MongoDB 4.4 it means that a majority has the config,
- * but in 3.6 only that one member has it. A change has taken effect when the driver reads it from a
- * majority, and no further wait is needed then. To cancel an attempt, Noctua burns the fence: it
- * commits a config that has a void fence and the attempt's version. The replica set then refuses
- * that attempt for good.
+ * The reply `ok` doesn't prove that a change will last. In MongoDB 4.4 it means that a majority has
+ * the config, but in 3.6 it means only that one member has it. A change has taken effect as soon as
+ * the driver has read it from a majority. To cancel a request that may still be under way, Noctua
+ * burns the fence: it commits another config with the same version number. The replica set then
+ * refuses the cancelled request whenever it arrives.
  *
  * MongoDB doesn't check the version of a forced config, so the driver has rules of its own. It
  * sends the config to a single member that was chosen beforehand (database_target.pinned). It sends
@@ -36,42 +37,45 @@
  * apply it again.
  *
  * A forced config lists only the survivors, because a member that hangs delays every config that
- * lists it. A real 4.4 took 92 s to add three such members, and its primary stepped down meanwhile.
+ * lists it. A real MongoDB 4.4 took 92 s to add three hanging members, and its primary stepped down
+ * meanwhile.
  *
- * Left-out members remain a danger (4.4 and later). A forced config carries no MongoDB election
- * term, but the next config does. If left-out members elect a primary in a newer term than that,
- * their config can replace it.
+ * From MongoDB 4.4 on, the members that a forced config left out remain a danger. A forced config
+ * carries no election term, but the config that follows it does. If the left-out members elect a
+ * primary in a still newer term, their old config can replace that following config.
  *
- * A change is sent to the primary once, on a connection of its own. MongoDB checks no condition for
- * the requests of a promotion (elect.c), or for the write of `write_check`. If they arrive twice or
- * late, no write that a majority has acknowledged is lost, because the set elects only a member
- * that has all such writes. The priorities then bring the primary back to the right region. But
- * with `steer: primary`, Noctua doesn't set the priorities, so a late step-down or step-up may move
- * the primary for good.
+ * A config change is sent to the primary once, on a connection of its own. The requests of a
+ * promotion (elect.c) and the test write of `write_check` have no condition that MongoDB could
+ * check. So these requests may take effect twice or late. Even then no write that a majority has
+ * acknowledged is lost, because the set elects only a member that has all such writes. The members'
+ * priorities then bring the primary back to the right region. But if the spec says `steer:
+ * primary`, Noctua doesn't set the priorities, so a late step-down or step-up may move the primary
+ * permanently.
  *
  * In a replica set with an arbiter, readmitting a second voter with data takes two configs. The
  * first gives the member its vote, and carries the step's fence. The second gives the member its
- * priority, and writes the same fence again (a "touch").
+ * priority, and writes the same fence again. Rewriting a fence like that is called a "touch".
  *
  * Members that hang slow a move down. A secondary that copies the oplog from a hanging member
- * acknowledges nothing until it notices the hang. 4.4 notices after 4 s, and 3.6 after 58 to 125 s,
- * even if replSetSyncFrom names another source. A write whose majority needs that secondary waits
- * just as long. 4.4 accepts no reconfiguration while members hang. Each member that begins to hang
- * after a move was decided delays the step `prefer`, which sets the priorities, by 31 s. The later
- * step `promote` is delayed with it. */
+ * acknowledges no write until it notices the hang. MongoDB 4.4 notices after 4 s, and 3.6 after 58
+ * to 125 s, even if replSetSyncFrom names another source. A write whose majority needs that
+ * secondary waits just as long. MongoDB 4.4 accepts no reconfiguration while members hang. Each
+ * member that begins to hang after a move was decided adds 31 s to the step `prefer`, which sets
+ * the priorities. That also delays the later step `promote`. */
 struct mongo_driver_options {
     uv_loop_t *loop;
     const struct clock *clock;
     struct mongo_client *client; /* must outlive the driver */
     const char *cluster;         /* the group's name, which goes into fences and test writes */
     const char *secrets;         /* the directory of secret files */
-    /* Returns the addresses at which this node reaches the members of a service's replica set. May
-     * be NULL, or return NULL. */
+    /* A callback that returns the addresses at which this node reaches the members of a service's
+     * replica set. The callback is optional, and it may return NULL if it knows no addresses. */
     const struct address_book *(*find_addresses)(void *context, const char *service);
     void *context;
 };
 
-/* Creates the driver. This never fails; the signature is that of the other drivers. */
+/* Creates the driver. This function never fails. It has the argument `error` only so that its
+ * signature matches those of the other drivers. */
 enum error_code mongo_driver_create(const struct mongo_driver_options *options,
                                     struct driver **ret_driver, struct error *error);
 
@@ -81,10 +85,10 @@ enum error_code mongo_driver_desired(const struct database_target *target,
                                      const struct driver_blob *as_read, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error);
 
-/* Returns the config version that a new forced reconfiguration (DRIVER_SET_FORCE) will request. The
- * MongoDB server will add up to MONGO_FORCE_JUMP to it. The result depends on the previous forced
- * config, so target->forced_version must still be that config's version, or 0 if there was none.
- * Pure. */
+/* Returns the version number that Noctua will put into a new forced config. The MongoDB server will
+ * add up to MONGO_FORCE_JUMP to that number. The new version must be above the version of the
+ * previous forced config. So at the time of this call, target->forced_version must still describe
+ * the previous forced config, or be 0 if there was none. Pure. */
 uint64_t mongo_driver_forced_version(const struct database_target *target,
                                      const struct driver_blob *as_read);
 

@@ -32,11 +32,13 @@ struct rbac_need {
 };
 
 struct host_need {
-    /* NULL if the spec doesn't name the host; `words` then says where to find it. */
+    /* The name of a host that the nodes must reach. It is NULL if the spec doesn't name the host.
+     * In that case the text in `words` tells people where to find the name. */
     const char *host;
-    uint16_t port;     /* the TCP port; 0 if the spec doesn't determine it */
-    const char *key;   /* the spec key that causes the need, such as "checks" */
-    const char *words; /* for people */
+    uint16_t port;   /* the TCP port; 0 if the spec doesn't determine it */
+    const char *key; /* the spec key that causes the need, such as "checks" */
+    /* A description of this host for people. */
+    const char *words;
 };
 
 /* The callbacks that collect the needs. The same need may be passed more than once. Strings are
@@ -46,13 +48,15 @@ struct needs {
     void (*on_aws)(void *context, const struct aws_need *need);
     void (*on_rbac)(void *context, const struct rbac_need *need);
     void (*on_host)(void *context, const struct host_need *need);
-    /* `secret` is "env:NAME", "file:NAME" for a file in the secrets directory, or "file:/PATH". */
+    /* Is called for each secret that a node needs. `secret` has the form "env:NAME", "file:/PATH",
+     * or "file:NAME" for a file in the secrets directory. */
     void (*on_secret)(void *context, const char *secret, const char *key);
     void *context;
 };
 
-/* Calls the callbacks in `needs` for every need of needs->spec, which must be valid, and for every
- * need of the receivers of messages in `notify`. */
+/* Lists everything that a node needs, by calling the callbacks in `needs`. That covers what the
+ * spec requires, and what the receivers of messages in `notify` require. The spec (needs->spec)
+ * must be valid. */
 void needs_list(const struct needs *needs, const struct notify *notify);
 
 /* --- for the kinds of target --- */
@@ -71,20 +75,21 @@ void needs_each_capacity(const struct needs *needs, uint32_t service, enum targe
 /* Passes the IAM statement to needs->on_aws. If the statement belongs to a role, also lists what a
  * node needs to assume that role: the permission sts:AssumeRole, and the STS hosts. */
 void needs_aws(const struct needs *needs, const struct aws_need *need);
-/* Lists the host API.REGION.amazonaws.com, or its equivalent in the region's partition. Does
- * nothing if the region isn't an AWS region. */
+/* Reports that a node must reach an AWS API in one region. The host is API.REGION.amazonaws.com, or
+ * its equivalent in the region's AWS partition. Does nothing if `region` isn't an AWS region. */
 void needs_aws_host(const struct needs *needs, const char *api, const char *region, const char *key,
                     const char *words);
-/* Lists the host of Route 53's API, which is the same for all regions of a partition. */
+/* Reports that a node must reach the host of Route 53's API. All regions of an AWS partition use
+ * the same host. */
 void needs_route53_host(const struct needs *needs, const char *key);
 /* Returns the AWS partition of the spec's regions as ARNs spell it: "aws", "aws-cn" and so on. */
 const char *needs_partition(const struct needs *needs);
 
-/* Lists the secret file `name`, which a check or a URI in the spec refers to. `key` is the spec key
- * that causes the need. Does nothing if `name` is "". */
+/* Reports that a node needs the secret file `name`, because a check or a URI in the spec refers to
+ * that file. `key` is the spec key with that reference. Does nothing if `name` is "". */
 void needs_file(const struct needs *needs, const char *name, const char *key);
-/* Lists the secret that `text` refers to, if `text` is a reference such as "env:NAME" or
- * "file:NAME". Does nothing for any other text. */
+/* If `text` is a reference to a secret, such as "env:NAME" or "file:NAME", reports that a node
+ * needs this secret. Does nothing for any other text. */
 void needs_secret(const struct needs *needs, const char *text, const char *key);
 
 #endif

@@ -17,10 +17,12 @@ struct driver_record_key {
 /* The records of one service in one zone. */
 struct zone_target {
     char service[NAME_SIZE];
-    /* The zone's settings. They come from the spec, or from a debt (a step that was given up, but
-     * whose request may still take effect). */
+    /* The zone's settings. They normally come from the spec. When Noctua settles a debt in this
+     * zone, they are the settings that were recorded with the debt. */
     struct spec_zone spec;
-    uint32_t record_count; /* 0 if only the fence is read or changed */
+    /* The number of entries in `records`. It is 0 if the driver is to read or change only the
+     * zone's fence, and none of the service's records. */
+    uint32_t record_count;
     struct driver_record_key records[DRIVER_RECORD_MAX];
 };
 
@@ -45,44 +47,57 @@ struct database_target {
     char regions[REGION_MAX][NAME_SIZE]; /* the names of the spec's regions */
     uint32_t region_count;
     uint32_t to; /* index in `regions` of the region that is to have the primary */
-    /* The version that Noctua requested for the latest forced config (a reconfiguration without a
-     * majority), or 0 if there was none. While a forced config is being sent, this is already the
-     * version of that config. */
+    /* The version number that Noctua put into the latest forced config, or 0 if it has never forced
+     * one. During the step that sends a forced config, this is already the version of the new
+     * config. */
     uint64_t forced_version;
-    /* The epoch of the last forced config that took effect. If a read shows a fence of an older
-     * epoch, the answer came from members that this forced config left out (the "old side"). */
+    /* The epoch of the last move whose forced config took effect. If the driver reads a fence with
+     * an older epoch, it has reached the old side: the members that this forced config left out. */
     uint64_t forced_epoch;
     enum driver_set_change change;
     /* For DRIVER_SET_FORCE, `hosts` lists the members to leave out. For DRIVER_SET_READMIT, it
      * lists the members that come back. */
     uint32_t host_count;
     char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
-    char pinned[MONGO_HOST_SIZE]; /* DRIVER_SET_FORCE: the member that gets the forced config */
-    /* Only for DRIVER_SET_READMIT: the entry that the returning member had in the config before it
-     * was left out. Its size is 0 if the member is already back in the config. */
+    /* Only for DRIVER_SET_FORCE: the host of the one member to which the driver sends the forced
+     * config. */
+    char pinned[MONGO_HOST_SIZE];
+    /* Only for DRIVER_SET_READMIT: the returning member's entry in the replica set's config, as it
+     * was saved when the member was left out. left_out.size_bytes is 0 if the member has been added
+     * again already, and only its vote and priority remain to be restored. */
     struct left_out left_out;
-    /* Only for DATABASE_WRITTEN: the test write needs only the primary's acknowledgement (w:1), and
-     * not a majority's. See mongo_writes_alone. */
+    /* If true, the test write on the new primary (DATABASE_WRITTEN) needs only the primary's
+     * acknowledgement (w:1), and not a majority's. That is allowed only if no majority write can
+     * succeed, and a person has skipped the gate mongo_data (mongo_writes_alone). */
     bool writes_alone;
-    /* If true, the driver calls an election even if the old primary doesn't step down. That rolls
-     * back the last writes that only the old primary has acknowledged (w:1). */
+    /* True in a failover. The driver then starts an election even if the old primary doesn't step
+     * down. Such an election rolls back the latest writes that only the old primary has
+     * acknowledged (w:1). */
     bool may_depose;
-    /* True if a step-down has just failed. The driver then doesn't ask the primary to step down in
-     * this attempt, so that the primary can take writes for a while. */
+    /* True for a while after the old primary was asked to step down and the promotion failed. The
+     * driver then doesn't ask the primary to step down again. Each such request may block the
+     * application's writes, so this pause lets the primary accept writes between the attempts. */
     bool pauses_step_down;
 };
 
 /* One of a service's capacities, in one region. */
 struct capacity_target {
     char service[NAME_SIZE];
-    /* If true, `look` with the aim CAPACITY_RAISED also does a dry run of raising the number of
-     * copies, if the platform's API offers dry runs. */
+    /* If true, capacity_look with the aim CAPACITY_RAISED also tests whether the platform would
+     * accept a higher number of copies. It does that with a dry run, if the platform's API offers
+     * dry runs. */
     bool rehearses;
-    char settings[CAPACITY_SETTINGS_SIZE]; /* from the spec; the driver expands $region */
+    /* The capacity's settings from the spec. The driver replaces "$region" in them with the
+     * region's name. */
+    char settings[CAPACITY_SETTINGS_SIZE];
     char region[NAME_SIZE];
     uint32_t number;
-    enum run_outage outage; /* RESTARTED: whether the restart may cause an outage */
-    uint64_t asked_ms_ago;  /* RESTARTED: time since a person or a schedule asked for the restart */
+    /* Only for a restart (CAPACITY_RESTARTED): says whether the driver may restart the copies even
+     * if that causes an outage. */
+    enum run_outage outage;
+    /* Only for a restart (CAPACITY_RESTARTED): how long ago a person or a schedule asked for the
+     * restart. */
+    uint64_t asked_ms_ago;
 };
 
 /* The object in S3 that is a service's latch. */
@@ -91,11 +106,16 @@ struct latch_target {
     /* The S3 bucket. This reuses the struct of a DNS zone, with other meanings: bucket.id is the
      * bucket's name, and bucket.fence_name is the bucket's host name. */
     struct spec_zone bucket;
-    char home[NAME_SIZE]; /* the region that the object's keyword names, as in "EVICT-us-east-1" */
-    bool evicts;          /* the wanted state: true if traffic is to leave the home region */
+    /* The name of the service's home region. It is part of the keyword in the S3 object, as in
+     * "EVICT-us-east-1". */
+    char home[NAME_SIZE];
+    /* True if the S3 object is to send the traffic away from the home region, and false if the
+     * traffic is to stay there. */
+    bool evicts;
 };
 
-/* Any target, for the operations that several families share. */
+/* A target of any sort: a zone, a replica set, a capacity or a latch. The operations that several
+ * sorts of driver share (struct driver_ops) take this struct. */
 struct driver_target {
     enum target_family family; /* selects the member of the union */
     union {

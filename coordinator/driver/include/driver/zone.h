@@ -16,7 +16,9 @@
 struct zone_servers {
     struct zone_servers *next;
     uint32_t count; /* 0 if the servers aren't known yet */
-    uint32_t turn;  /* the next query tries the server names[turn % count] first */
+    /* Rises with each query, so that the queries are spread over the servers. The next query goes
+     * first to names[turn % count]. */
+    uint32_t turn;
     bool is_being_read, is_private;
     char zone[64];
     char names[ZONE_SERVER_MAX][DNS_NAME_SIZE];
@@ -27,13 +29,16 @@ struct zone_servers {
 struct zone_lookup {
     struct uv_loop_s *loop;
     struct zone_servers *zones;
-    uint16_t port; /* the port of the zones' own servers */
-    /* If true, queries go to each zone's own name servers. If false, they go to `address`, and if
-     * that is "" too, no record is queried. */
+    /* The port to which queries are sent, if they go to a zone's own name servers. */
+    uint16_t port;
+    /* If true, the node verifies a service's DNS records by querying each zone's own name servers.
+     * If false, it queries the server in the field `address`. If that field is "" too, the node
+     * doesn't verify records. */
     bool of_zones;
-    /* The name server from the node's configuration, as "IP:port", or "". Names other than the
-     * service's records, such as the targets of alias records, are always resolved there, whatever
-     * of_zones says. If this is "", the machine's resolvers resolve those names. */
+    /* The name server from the node's configuration, as "IP:port", or "" if none is configured. The
+     * node must also resolve names that aren't the service's records, such as the names to which
+     * alias records point. It always resolves those names at this server, even if of_zones is true.
+     * If this field is "", it uses the machine's resolvers for them. */
     char address[ZONE_ADDRESS_SIZE];
 };
 
@@ -55,7 +60,8 @@ struct zone_ops {
                        zone_check_cb on_read, void *context);
 };
 
-/* The first member of every zone driver's own struct. */
+/* The part that the drivers of all DNS providers have in common. Each such driver's own struct
+ * begins with this struct. */
 struct zone_driver {
     struct driver driver;
     struct zone_lookup lookup;
@@ -84,7 +90,7 @@ bool zone_queries_name_servers(struct driver *driver);
 bool zone_can_query(struct driver *driver, const struct zone_target *zone,
                     struct dns_answers *ret_why);
 
-/* `answers` is valid only during the call. */
+/* Receives the result of zone_query_record. `answers` is valid only during the call. */
 typedef void (*zone_answered_cb)(void *context, const struct dns_answers *answers);
 
 struct zone_answer_query;

@@ -15,25 +15,38 @@
 
 /* What a move does to one record. */
 enum zone_action {
-    ZONE_ALIAS, /* a simple alias record; `text` is the DNS name that it is to point to */
-    ZONE_CNAME, /* `text` is the CNAME's new value */
-    /* `text` holds the new values, one on each line, in Route 53's format. A TXT value that
-     * doesn't begin with a quote is quoted, escaped and split into strings. */
+    /* The record is a simple alias record. The move points it to the DNS name in
+     * zone_value.text. */
+    ZONE_ALIAS,
+    /* The record is a CNAME. The move gives it the value in zone_value.text. */
+    ZONE_CNAME,
+    /* The move gives the record the values in zone_value.text, which has one value on each line, in
+     * Route 53's format. If a TXT value doesn't begin with a quote, Noctua quotes it, escapes it
+     * and splits it into strings. */
     ZONE_VALUES,
-    ZONE_WEIGHTED, /* one of several weighted record sets; the `chosen` set gets all traffic */
-    ZONE_FAILOVER, /* one of a pair of failover sets: `chosen` becomes PRIMARY */
+    /* The record is one of several weighted record sets. The move sends all traffic to the set for
+     * which zone_value.chosen is true. */
+    ZONE_WEIGHTED,
+    /* The record is one of the two record sets of a failover pair. The move gives the role PRIMARY
+     * to the set for which zone_value.chosen is true. */
+    ZONE_FAILOVER,
 };
 
 struct zone_value {
     enum zone_action action;
     char text[ZONE_VALUE_MAX];
-    /* The hosted zone that an alias points into; if "", it is derived from the DNS name. */
+    /* For an alias record: the ID of the hosted zone that contains the name to which the alias
+     * points. If this is "", Noctua derives the ID from that name. */
     char zone_id[64];
-    uint32_t ttl_s; /* 0 keeps the TTL as read; ignored for an alias */
-    bool chosen;    /* weighted and failover sets: this set gets the traffic */
-    /* The value for the SECONDARY set, if the record is a failover pair in the zone although the
-     * spec lists a simple record. The latch's setup creates such pairs. If this is NULL, both sets
-     * of the pair get the value `text`. */
+    /* The TTL that the record is to have. If this is 0, the record keeps its current TTL. An alias
+     * record has no TTL, so this field is ignored for it. */
+    uint32_t ttl_s;
+    /* Only for weighted and failover record sets: true if this is the set that is to get the
+     * traffic. */
+    bool chosen;
+    /* The setup of a latch replaces each simple record with a failover pair: a PRIMARY and a
+     * SECONDARY record set. For such a pair, this field is the value that the SECONDARY set is to
+     * get. If this field is NULL, both sets get the value in the field `text`. */
     const struct spec_record_value *second;
 };
 
@@ -59,23 +72,24 @@ enum error_code zone_desired_state(const struct zone_target *target,
 
 /* Returns true if `as_read` has at least one record set, and each belongs to a failover pair. */
 bool zone_are_pairs(const struct driver_blob *as_read);
-/* Returns true if zone_are_pairs does, and if nothing but the health check `health_check_id`
- * decides which record set of each pair Route 53 serves. */
+/* Returns true if all record sets in `as_read` belong to failover pairs (zone_are_pairs), and the
+ * health check `health_check_id` alone decides which set of each pair Route 53 serves. */
 bool zone_pairs_follow(const struct driver_blob *as_read, const char *health_check_id);
 /* Writes into `ret_id` the ID of the health check that alone decides which record set of each
  * failover pair is served (see zone_pairs_follow). Writes "" if there is no such check. */
 #define ZONE_CHECK_ID_SIZE 65
 void zone_find_check(const struct driver_blob *as_read, char ret_id[ZONE_CHECK_ID_SIZE]);
 
-/* Finds the records that zone_desired_state would change. Bit i of *ret_records stands for
- * target->records[i]. */
+/* Finds the records that differ from the wanted `values`, so that zone_desired_state would change
+ * them. Sets bit i of *ret_records if target->records[i] is such a record. */
 enum error_code zone_differing(const struct zone_target *target, const struct driver_blob *as_read,
                                const struct zone_value *values, uint32_t value_count,
                                uint32_t *ret_records, struct error *error);
 
-/* Finds the record with the longest wrong TTL. A TTL in `as_read` is wrong if it differs from the
- * wanted TTL, values[i].ttl_s. *ret_record receives the record's index in target->records, and
- * *ret_ttl_s its TTL as read. If no TTL is wrong, *ret_record is target->record_count. */
+/* Looks for records whose TTL in the zone (`as_read`) differs from the wanted TTL, values[i].ttl_s.
+ * Of those records, it picks the one with the longest TTL in the zone. *ret_record receives that
+ * record's index in target->records, and *ret_ttl_s receives its TTL in the zone. If all TTLs are
+ * as wanted, *ret_record receives target->record_count. */
 enum error_code zone_other_ttl(const struct zone_target *target, const struct driver_blob *as_read,
                                const struct zone_value *values, uint32_t value_count,
                                uint32_t *ret_record, uint32_t *ret_ttl_s, struct error *error);
@@ -90,8 +104,10 @@ void zone_name_records(const struct state *state, uint32_t service, uint32_t zon
 /* A reading of a zone, together with the spec that it is compared with. */
 struct zone_view {
     const struct state *state;
-    uint32_t service, zone;           /* indexes in the spec */
-    const struct zone_target *target; /* its `records` were filled in by zone_name_records */
+    uint32_t service, zone; /* indexes in the spec */
+    /* The records that were read. The caller must have filled in target->records with
+     * zone_name_records. */
+    const struct zone_target *target;
     const struct driver_reading *reading;
 };
 
@@ -100,22 +116,25 @@ struct zone_view {
 enum error_code zone_desired(const struct zone_view *view, uint32_t region, struct driver_blob *ret,
                              char *diff, size_t diff_size, struct error *error);
 
-/* Builds the state of the records in which the latch is armed, that is, able to move traffic: in
- * each failover pair, the PRIMARY set points to the home region, and the SECONDARY set to the
- * latch's region. Fails with ERROR_INVALID if the records aren't pairs yet. */
+/* Computes the records with which the latch can move traffic; the latch is then called "armed". In
+ * each failover pair, the PRIMARY record set points to the home region, and the SECONDARY set
+ * points to the standby region that has the latch. Fails with ERROR_INVALID if the records aren't
+ * failover pairs yet. */
 enum error_code zone_armed(const struct zone_view *view, struct driver_blob *ret, char *diff,
                            size_t diff_size, struct error *error);
 bool zone_is_armed(const struct zone_view *view);
 
 /* Describes in `diff` how the zone's records differ from what they should be while `region` is
- * active. `diff` is "" if they don't differ. A different TTL is ignored. If `region` is the home
- * region, the latch's failover pairs may also have their SECONDARY sets point to the latch's region
- * (see zone_armed); that is no difference. */
+ * active. `diff` is "" if they don't differ.
+ *
+ * Two things aren't reported as differences. One is a different TTL. The other applies if `region`
+ * is the home region and the service has a latch: the SECONDARY set of each failover pair may then
+ * point to the standby region (see zone_armed). */
 enum error_code zone_compare(const struct zone_view *view, uint32_t region, char *diff,
                              size_t diff_size, struct error *error);
 
-/* Returns true if the zone's records could be moved to every region that may serve. Otherwise
- * `error` says why not. */
+/* Checks that Noctua could point the zone's records to each region in which the service may run. If
+ * it couldn't for some region, returns false and puts the reason in `error`. */
 bool zone_can_move(const struct zone_view *view, struct error *error);
 
 /* Writes into `text` a message about a record whose TTL in the zone differs from the spec, such as
@@ -138,14 +157,15 @@ void zone_describe_sets(const struct zone_view *view, char *text, size_t size);
  * view->target->records[i] points to that region. */
 uint32_t zone_points_to(const struct zone_view *view, uint32_t *ret_records);
 
-/* Looks at the zone's wrong records, which are those that don't point to the active region, and
- * returns the one region to which they all point. Returns NONE_INDEX if no record is wrong, if the
- * wrong records point to different regions or to no region, or if their values fit more than one
- * region. */
+/* If some of the zone's records don't point to the active region, returns the one region to which
+ * all of those records point. Returns NONE_INDEX in these cases: all records point to the active
+ * region; the other records point to different regions, or to none; or their values match more than
+ * one region. */
 uint32_t zone_points_only_to(const struct zone_view *view);
 
 struct zone_checked_set {
-    uint32_t record, region; /* indexes in the spec */
+    /* The indexes in the spec of the record and of the region to which this record set belongs. */
+    uint32_t record, region;
     char check_id[ZONE_CHECK_ID_SIZE];
 };
 
