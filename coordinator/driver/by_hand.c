@@ -1,7 +1,10 @@
 /* Writes the shell script with which a person moves a service without Noctua (driver/by_hand.h).
  * This file writes the script's beginning and end, and each kind of target writes the commands of
- * its own step. The script's comments contain only names from the spec, and a name can't contain a
- * line break that would end the comment. Every other text from the spec is quoted for the shell. */
+ * its own step.
+ *
+ * Text from the spec must never run as a shell command. So the only such text in the script's
+ * comments is names, which can't contain a line break that would end the comment. Every other text
+ * from the spec is quoted for the shell. */
 #include "driver/by_hand.h"
 
 #include <inttypes.h>

@@ -18,10 +18,10 @@
 
 /* --- AWS --- */
 
-/* Returns the AWS partition (such as "aws" or "aws-cn") for the ARNs and hosts that are listed. It
- * is the partition of the spec's first AWS region, or the standard partition if the spec has no AWS
- * region. The nodes use the same partition, because each uses that of its own region, which is one
- * of the spec's regions. */
+/* Returns the AWS partition (such as "aws" or "aws-cn") to use in the ARNs and hosts that `spec
+ * needs` prints. This is the partition of the spec's first AWS region, or "aws" if the spec has no
+ * AWS region. A running node uses the partition of its own region. That gives the same result,
+ * because the node's region is one of the spec's regions. */
 static const struct aws_partition *partition_of(const struct spec *spec) {
     const struct aws_partition *partition = NULL;
     for (uint32_t r = 0; r < spec->region_count && partition == NULL; r++) {
@@ -45,8 +45,8 @@ void needs_aws_host(const struct needs *needs, const char *api, const char *regi
 }
 
 /* Lists the hosts of AWS STS that nodes call to assume a role. A node calls STS in its own region
- * first, and in one of the partition's spare regions if that call fails, so both kinds of region
- * are listed. */
+ * first. If that fails, it tries a fallback region from partition->spare_regions. So the list has a
+ * host for each AWS region of the spec, and for each fallback region. */
 static void list_sts_hosts(const struct needs *needs) {
     const struct spec *spec = needs->spec;
     const struct aws_partition *partition = partition_of(spec);

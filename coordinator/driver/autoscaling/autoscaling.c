@@ -1,6 +1,6 @@
-/* The requests and replies for EC2 Auto Scaling groups, as a kind of the shared driver in
- * aws/scaler.h. Noctua raises a group's minimum, and the group then launches the missing instances.
- * Source: EC2 Auto Scaling API reference. */
+/* Writes the requests and parses the replies for EC2 Auto Scaling groups, on behalf of the shared
+ * driver in aws/scaler.h. Noctua raises a group's minimum, and the group then launches the missing
+ * instances. Source: EC2 Auto Scaling API reference. */
 #include <assert.h>
 #include <stdio.h>
 
@@ -18,8 +18,9 @@ enum { GROUP, ACTIVITY, REFRESH, POLICY, QUESTION_COUNT };
  * be listed before a failed launch. */
 #define ACTIVITIES_READ "20"
 
-/* Writes the request's form. The first two entries of `parameters` must be free: this function
- * fills them with the action and the API version. */
+/* Writes `parameters` into the request's body as a URL-encoded form. The caller must leave the
+ * first two entries of `parameters` empty, because this function fills them with the action and the
+ * API version. */
 static void write_form(struct scaler_request *request, const char *action,
                        struct aws_parameter *parameters, uint32_t count) {
     request->service = &auto_scaling;
@@ -106,8 +107,9 @@ static enum error_code read_group(const struct xml_document *xml, const struct x
     return ERROR_OK;
 }
 
-/* Finds out whether a launch is under way, and why the last failed launch failed, for example for
- * lack of quota or of machines of that type. The newest activity comes first. */
+/* Goes through the group's scaling activities, starting at `item`, the newest. Sets
+ * reading->is_starting if an instance is being launched. If a launch has failed, stores the reason
+ * for the latest failure in reading->obstacle, such as a lack of quota or of machines. */
 static void read_activities(const struct xml_document *xml, const struct xml_node *item,
                             struct scaler_reading *reading) {
     for (; item != NULL; item = xml_next(xml, item)) {

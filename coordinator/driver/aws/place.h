@@ -11,10 +11,12 @@
 #include "core/limits.h"
 
 struct aws_location {
-    char region[NAME_SIZE]; /* Noctua's region, which is also the AWS region */
-    char cluster[256];      /* the ECS service's cluster; "" for an Auto Scaling group */
-    char name[256];         /* the name of the ECS service or of the Auto Scaling group */
-    char role[256];         /* the role's ARN; "" for the node's own identity */
+    /* The region's name in the spec. It is also used as the name of the AWS region. */
+    char region[NAME_SIZE];
+    char cluster[256]; /* the ECS service's cluster; "" for an Auto Scaling group */
+    char name[256];    /* the name of the ECS service or of the Auto Scaling group */
+    /* The ARN of the IAM role to assume, or "" if the node uses its own AWS credentials. */
+    char role[256];
     char external_id[128];
 };
 
@@ -25,9 +27,10 @@ enum error_code aws_settings_read(const char *settings, const char *region,
 
 struct by_hand;
 
-/* Writes lines for `plan --shell` that set $copies, $region, $name and, for an ECS service,
- * $cluster, and that assume the capacity's IAM role, if it has one. Then appends `lines`, the
- * commands that use these variables. */
+/* Writes the lines of `plan --shell` that scale up one ECS service or Auto Scaling group. The first
+ * lines set the shell variables $copies, $region, $name and, for ECS, $cluster. If the capacity has
+ * an IAM role, they also assume that role. The text in `lines` follows, with the commands that use
+ * the variables. */
 enum error_code aws_by_hand(const struct by_hand *move, uint32_t target_number, const char *lines,
                             struct error *error);
 

@@ -1,7 +1,7 @@
-/* The driver that ECS services and Auto Scaling groups share (scaler.h). An operation first sends,
- * one after the other, the read requests ("questions") that ECS or Auto Scaling needs. If the
- * operation is a `look` (driver/capacity.h), it then returns what it has read. If it is an `act`,
- * it then sends at most one change. */
+/* The driver that ECS services and Auto Scaling groups share (scaler.h). Every operation first
+ * sends its read requests to AWS, one after the other. The code calls these requests "questions".
+ * An operation that capacity_look started then returns what it has read. An operation that
+ * capacity_act started then sends at most one change. */
 #include "scaler.h"
 
 #include <assert.h>
@@ -18,9 +18,9 @@ enum { BODY_MAX = 4096, REQUEST_TIMEOUT_MS = 5000, CONNECT_TIMEOUT_MS = 2000 };
 /* The Date header of AWS's replies, and some of the timestamps in them, are in whole seconds. So a
  * comparison of such times must allow for this much rounding. */
 #define CLOCK_STEP_MS 1000
-/* These limit how long a failed launch of an instance matters, because an Auto Scaling group
- * retries a launch within minutes. Only a failure younger than STUCK_MS can make Noctua report the
- * group as stuck. Only a failure younger than OBSTACLE_MAX_AGE_MS is shown to people. */
+/* An Auto Scaling group retries a failed launch of an instance within minutes, so an old failure
+ * says little about the present. A failure can make Noctua report the group as stuck only for
+ * STUCK_MS. It is shown to people only for OBSTACLE_MAX_AGE_MS. */
 #define STUCK_MS 300000
 #define OBSTACLE_MAX_AGE_MS 1800000
 
@@ -32,7 +32,9 @@ struct scaler {
 };
 
 struct operation {
-    struct scaler scaler; /* a copy, because the driver is freed as soon as it begins to close */
+    /* A copy of the driver's struct. The original is freed as soon as the driver begins to close,
+     * and the operation may still be under way then. */
+    struct scaler scaler;
     struct aws_location location;
     /* Set if the capacity's settings can't be read. The operation's first call to AWS then sends
      * nothing, and ends with this error. */
@@ -50,7 +52,8 @@ struct operation {
     /* Only for a restart of all copies: how long before begun_ms a person or a schedule asked for
      * that restart. */
     uint64_t asked_ms_ago;
-    /* By AWS's clock: the time of the last answer, and the time when the restart was requested. */
+    /* `now_ms` is the time of AWS's latest reply. `asked_ms` is the time when a person or a
+     * schedule requested a restart of all copies. Both are measured by AWS's clock. */
     uint64_t now_ms, asked_ms;
     /* Only one of these two callbacks is set: on_look if the operation only reads, and on_sent if
      * it may change the capacity. */
@@ -78,8 +81,9 @@ bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim 
         }
     } else if (has_floor && (reading->floor < number || reading->desired < number)) {
         ret->floor = greater(reading->floor, number);
-        /* On any write of the limits, AWS removes the copies above the ceiling (the maximum). So
-         * raise the ceiling too, if it is below the desired count or the new floor. */
+        /* Whenever the minimum (`floor`) or the maximum (`ceiling`) is written, AWS removes the
+         * copies above the maximum. So raise the maximum too, if it is below the desired count or
+         * the new minimum. */
         uint32_t most = greater(reading->desired, ret->floor);
         ret->ceiling = reading->ceiling < most ? most : NONE_INDEX;
     } else if (!has_floor && reading->desired < number) {
@@ -101,9 +105,9 @@ static bool aim_holds(const struct operation *op) {
     if (op->aim == CAPACITY_RESTARTED) {
         return has_restart(op) && reading->is_restarted;
     }
-    /* A raise or a lowering is complete if no number is left to change. For a raise, this tests the
-     * desired count as well as the autoscaler's minimum, because a deployment may set ECS's desired
-     * count below that minimum. */
+    /* Scaling up or down is complete if scaler_find_change finds nothing left to write. For scaling
+     * up, both the autoscaler's minimum and the desired count must be high enough. The minimum
+     * alone doesn't suffice, because a deployment may set ECS's desired count below it. */
     return !scaler_find_change(reading, op->aim, op->number, &numbers);
 }
 
@@ -135,8 +139,9 @@ static void find_obstacle(const struct operation *op, struct driver_copies *copi
     }
 }
 
-/* Adds the warnings of a rehearsal, which checks whether a raise would work without making it. AWS
- * has no dry run for these changes, so the warnings come only from what was read. */
+/* Adds to `seen` the warnings of a rehearsal, which is an operation that only checks whether
+ * scaling up would work. AWS has no dry run for scaling, so the warnings come only from what the
+ * operation has read. */
 static void add_rehearsal_warnings(const struct operation *op, struct capacity_seen *seen) {
     (void)TEXT_COPY(seen->warning, op->reading.blocked);
     if (op->reading.caution != NULL) {
@@ -288,9 +293,9 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     request->timeout_ms = REQUEST_TIMEOUT_MS;
     request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
     request->effect = is_changing(op);
-    /* If AWS refuses the request's credentials, the AWS client may send the request again with new
-     * ones. That is safe, because AWS has not applied the refused request. Also, a change of
-     * capacity has no fence, so the rule that a fenced change is sent only once doesn't apply. */
+    /* This flag lets the AWS client resend the request with new credentials if AWS refuses the old
+     * ones. Resending is safe, because AWS has not applied the refused request. Noctua's rule to
+     * send a change only once is for targets with a fence, and a capacity has none. */
     request->is_safe_to_repeat = true;
     request->deadline_boottime_ms = op->deadline_ms;
     return ERROR_OK;
@@ -298,9 +303,9 @@ static enum error_code write_request(void *context, struct aws_call_request *req
 
 /* --- from one request to the next --- */
 
-/* Runs after the last read request. Writes the request that makes the change, and returns true. If
- * the operation only reads (a `look`), or if there is nothing to change, it ends the operation
- * instead and returns false. */
+/* Runs after the operation's last read request. If a change is needed, writes its request into
+ * op->request and returns true. If the operation only reads, or if there is nothing to change, ends
+ * the operation and returns false. */
 static bool prepare_change(struct operation *op) {
     struct scaler_numbers numbers;
     if (op->on_look != NULL) {

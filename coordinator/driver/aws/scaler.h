@@ -1,7 +1,8 @@
 /* The capacity driver that ECS services and Auto Scaling groups share. An operation reads the
- * current numbers of copies, and sends at most one change. These APIs have no conditional writes.
- * So a change is computed from what the same operation has just read, and is sent before its
- * deadline, a few seconds later, or not at all.
+ * current numbers of copies, and sends at most one change. These AWS APIs can't make a write depend
+ * on the old value. So the driver avoids acting on old numbers: it computes a change from what the
+ * same operation has just read. If the change can't be sent by the operation's deadline, a few
+ * seconds later, it is not sent at all.
  *
  * Each of the two kinds of capacity supplies pure functions that write the requests and parse the
  * replies (`struct scaler_kind`); see ecs/ecs.c and autoscaling/autoscaling.c. */
@@ -30,16 +31,18 @@ struct scaler_reading {
     /* True if an autoscaler adjusts the number of copies to the load. It then removes unneeded
      * copies by itself, down to `floor`. */
     bool is_scaled;
-    bool is_starting;  /* some copies are starting */
-    char blocked[256]; /* why no copy can start, however many are requested; or "" */
+    bool is_starting; /* some copies are starting */
+    /* A problem that keeps all new copies from starting, such as a failed ECS deployment, in words
+     * for people. It is "" if there is no such problem. */
+    char blocked[256];
     /* AWS's message about why the last copy didn't start, or about why a restart is waiting. "" if
      * there is none. */
     char obstacle[256];
-    /* When `obstacle` arose, by AWS's clock. 0 means that no time is recorded, and the obstacle is
-     * treated as current. */
+    /* When the problem in `obstacle` arose, by AWS's clock. If this is 0, the time is unknown, and
+     * Noctua assumes that the problem exists now. */
     uint64_t obstacle_since_ms;
-    /* A problem that a person should check, although a raise may work, such as new instances
-     * getting no traffic. NULL if there is none. */
+    /* A warning about a problem that needn't prevent scaling up, but that a person should check. An
+     * example is that new instances would get no traffic. NULL if there is no such problem. */
     const char *caution;
     uint64_t restart_ms; /* when the last restart of all copies began, by AWS's clock */
     bool is_restarted;   /* that restart has finished */
@@ -71,9 +74,9 @@ struct scaler_kind {
 
 extern const struct scaler_kind autoscaling_kind, ecs_kind;
 
-/* Computes the minimum, maximum and desired count to write in order to raise or lower the capacity
- * to `number` copies. Returns false if nothing has to change. A raise never lowers any of these
- * values, and a lowering never raises any. Pure. */
+/* Computes which minimum, maximum and desired count must be written to scale the capacity up or
+ * down (`aim`) to `number` copies. Returns false if nothing has to change. Scaling up never lowers
+ * any of the three values, and scaling down never raises any. Pure. */
 bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim aim,
                         uint32_t number, struct scaler_numbers *ret);
 

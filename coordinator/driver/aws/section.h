@@ -14,9 +14,9 @@
         "external_id", VALUE_OTHER, .doc = "the external ID for that role"                         \
     }
 
-/* The rows for the keys `role` and `external_id` in a `struct settings_table`, which checks the
- * values and says where they are stored. `type` is the struct that the values are read into, and
- * must have the members `role` and `external_id`. */
+/* These two macros are the rows for the spec's keys `role` and `external_id` in a `struct
+ * settings_table`. Each row says how the key's value is checked, and in which struct member it is
+ * stored. `type` is that struct, and must have the members `role` and `external_id`. */
 #define AWS_ROLE_SETTING(type)                                                                     \
     {                                                                                              \
         "role", SETTING_AT(type, role), aws_is_role,                                               \

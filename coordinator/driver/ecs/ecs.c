@@ -1,7 +1,7 @@
-/* The requests and replies for ECS services, as a kind of the shared driver in aws/scaler.h. If
- * Application Auto Scaling scales the service, Noctua changes its minimum capacity, and Application
- * Auto Scaling adjusts the tasks. Otherwise Noctua changes the desired count. Source: ECS and
- * Application Auto Scaling API references. */
+/* Writes the requests and parses the replies for ECS services, on behalf of the shared driver in
+ * aws/scaler.h. If Application Auto Scaling scales the service, Noctua changes the minimum capacity
+ * there, and Application Auto Scaling adjusts the number of tasks. Otherwise Noctua changes the
+ * service's desired count. Source: ECS and Application Auto Scaling API references. */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -60,10 +60,12 @@ static enum error_code read_number(const json_t *json, const char *key, uint32_t
     return ERROR_OK;
 }
 
-/* Stores in reading->obstacle why ECS can't start tasks: the newest of the service's events that
- * says "unable to" or "failed to". The event's age doesn't matter, because ECS doesn't repeat such
- * an event for hours, even if the problem lasts. The events are listed newest first. The search
- * stops at an event that reports a steady state, because all older problems were solved by then. */
+/* Stores in reading->obstacle why ECS can't start tasks. The reason is taken from the service's
+ * newest event that says "unable to" or "failed to". Even an old event is used, because ECS doesn't
+ * repeat such an event for hours while the problem lasts.
+ *
+ * ECS lists the newest event first. The search stops at an event that reports a steady state,
+ * because all older problems were solved by then. */
 static void find_obstacle(const json_t *service, struct scaler_reading *reading) {
     size_t i;
     const json_t *event;

@@ -1,8 +1,11 @@
-/* Logs in to a cluster (access.h). For EKS, eks.c does the work. Otherwise this file reads a
- * kubeconfig in the secrets directory and the files that it names, or the service account that each
- * pod has for its own cluster. kubeconfig.c parses the kubeconfig, and exec_plugin.c runs its
- * credential plugin. All files are read again for each call, because tokens are rotated, and an
- * operator's change should take effect at once. */
+/* Finds a cluster's address and credentials (access.h). They come from one of three sources:
+ * - EKS, which eks.c handles.
+ * - A kubeconfig in the secrets directory, and the files that it names. kubeconfig.c parses the
+ *   kubeconfig, and exec_plugin.c runs its credential plugin.
+ * - The service account of the pod in which this node runs.
+ *
+ * The files are read again for each call, because tokens are rotated, and an operator's change
+ * should take effect at once. */
 #include "access.h"
 
 #include <assert.h>
@@ -33,7 +36,8 @@ struct kubernetes_access {
 struct login {
     struct kubeconfig config;
     const char *directory; /* the directory that contains the kubeconfig */
-    /* The first three are PEM, and `authorization` is a whole header line. Each may be empty. */
+    /* `ca`, `certificate` and `key` are in PEM format. `authorization` is a whole HTTP header line.
+     * Each of the four may be empty. */
     struct buffer ca, certificate, key, authorization;
     kubernetes_connection_cb on_connection;
     void *context;

@@ -13,13 +13,15 @@
  * callback; the secrets may be wiped afterwards. */
 struct kubernetes_connection {
     char server[512]; /* https://HOST[:PORT][/PATH], without a slash at its end */
-    /* "Authorization: Bearer ..."; NULL if there is no such header, as with a client certificate */
+    /* The HTTP header line "Authorization: Bearer ...". It is NULL if the login needs no such
+     * header, for example because it uses a client certificate. */
     const char *authorization;
     const char *namespace; /* the namespace of the kubeconfig's context; NULL if there is none */
     struct http_tls tls;   /* see http/client.h */
 };
 
-/* On success `error` is NULL; on failure `connection` is NULL. Neither outlives the call. */
+/* Receives a cluster's address and credentials. On success `error` is NULL, and on failure
+ * `connection` is NULL. Both are valid only during the callback. */
 typedef void (*kubernetes_connection_cb)(void *context, const struct error *error,
                                          const struct kubernetes_connection *connection);
 

@@ -41,7 +41,8 @@ static void write_eks(const struct by_hand *move, const struct kubernetes_locati
                                      "    set -- --kubeconfig \"$work/kubeconfig\"\n");
 }
 
-/* Writes the lines that put kubectl's options into "$@". */
+/* Writes the script's lines that store kubectl's options for the cluster and namespace in the
+ * shell's arguments. Later lines use them by running `kubectl "$@" ...`. */
 static void write_access(const struct by_hand *move, const struct kubernetes_location *location) {
     if (location->kubeconfig[0] != '\0') {
         by_hand_set(move, "file", location->kubeconfig + strlen("file:"));

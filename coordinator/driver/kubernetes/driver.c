@@ -1,11 +1,13 @@
-/* The capacity driver for Kubernetes (driver/capacity.h): it reads and sets the number of replicas
+/* The capacity driver for Kubernetes (driver/capacity.h). It reads and sets the number of replicas
  * of a Deployment or StatefulSet in a region. want.c interprets the replies and writes the patches.
  *
- * An operation reads the object, then the namespace's autoscalers, and then sends the patches. A
- * rehearsal checks whether a raise would work. It sends the same patches with dryRun=All, so that
- * they pass authorization, validation and admission webhooks but are not stored. Then it reads the
- * namespace's quotas. An operation waits for one thing at a time: for credentials (access.h), or
- * for the HTTP client. */
+ * An operation reads the Deployment or StatefulSet, then reads the namespace's autoscalers, and
+ * then sends the patches. It waits for one thing at a time: for credentials (access.h), or for the
+ * HTTP client.
+ *
+ * A "rehearsal" is an operation that only checks whether scaling up would work. It sends the
+ * patches with dryRun=All, so that they go through authorization, validation and admission webhooks
+ * but are not stored. Then it reads the namespace's quotas. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -28,12 +30,15 @@ struct kubernetes_driver {
     struct http_client *http;
     struct kubernetes_access *access;
     bool closing;
-    unsigned open_parts; /* while closing: how many of `http` and `access` are still open */
+    /* While the driver closes, this counts how many of its two clients (`http` and `access`) have
+     * not finished closing. */
+    unsigned open_parts;
     driver_closed_cb on_closed;
     void *closed_context;
 };
 
-/* The order matters: the steps from CHANGE_AUTOSCALER on send patches. */
+/* The requests that an operation can send. Keep the reads before CHANGE_AUTOSCALER: the code tests
+ * `step >= CHANGE_AUTOSCALER` to find out whether a request is a patch. */
 enum step { READ_OBJECT, READ_AUTOSCALERS, READ_QUOTAS, CHANGE_AUTOSCALER, CHANGE_OBJECT };
 
 struct operation {
@@ -45,16 +50,24 @@ struct operation {
      * that other namespace, for a warning. Otherwise it is "". */
     char other_namespace[KUBERNETES_NAMESPACE_SIZE];
     enum step step;
-    /* How many patches (0 to 2) have been started or found unnecessary. There is one for the object
-     * and one for its autoscaler, in the order that kubernetes_part_in_turn gives. */
+    /* An operation has up to two patches: one for the Deployment or StatefulSet, and one for its
+     * autoscaler. `turn` counts how many of the two have been started or skipped as unnecessary.
+     * kubernetes_part_in_turn gives their order. */
     unsigned turn;
-    bool rehearses;            /* the patches are sent only as a dry run */
-    bool lacks_v2;             /* the server is older than 1.23, and has autoscaling/v1 */
-    bool asked_again;          /* a request was repeated with fresh credentials after a 401 */
-    bool has_reread;           /* the objects were read again after a conflict */
-    bool has_changed;          /* one of the changes was accepted */
-    json_t *object, *scalers;  /* the Deployment or StatefulSet, and the list of autoscalers */
-    struct capacity_seen seen; /* what `object` and `scalers` show */
+    bool rehearses; /* the patches are sent only as a dry run */
+    /* True if the server lacks the API autoscaling/v2, as Kubernetes did before 1.23. The operation
+     * then uses autoscaling/v1. */
+    bool lacks_v2;
+    bool asked_again; /* a request was repeated with fresh credentials after a 401 */
+    /* True if the operation has started over because a patch collided with somebody else's
+     * change. */
+    bool has_reread;
+    /* True if the API has accepted at least one of this operation's patches. */
+    bool has_changed;
+    json_t *object, *scalers; /* the Deployment or StatefulSet, and the list of autoscalers */
+    /* The result for the caller, such as the numbers of copies, derived from the two replies
+     * above. */
+    struct capacity_seen seen;
     struct buffer patch;
     uint64_t deadline_ms;
     /* Only one of these two callbacks is set: on_look if the operation changes nothing, and on_sent
@@ -98,10 +111,10 @@ static void end_act(struct operation *op, const struct driver_sent *sent) {
     free_operation(op);
 }
 
-/* Ends an operation that only tests whether a raise would work (a "rehearsal"), after the API has
- * failed the dry run of a patch. The operation still succeeds, because what it has read is valid,
- * and it reports the failure as a warning. There is no warning if the patch merely collided with
- * somebody else's change, because a real patch might well succeed. */
+/* Ends a rehearsal (an operation that only tests whether scaling up would work) after the dry run
+ * of a patch has failed. The operation still succeeds, because the numbers that it has read are
+ * valid. The failure is reported as a warning. There is no warning if the patch merely collided
+ * with somebody else's change, because a real patch might well succeed. */
 static void end_rehearsal(struct operation *op, const struct kubernetes_refusal *refusal) {
     char *warning = op->seen.warning;
     if (refusal->error.code != ERROR_CONFLICT) {
@@ -113,8 +126,9 @@ static void end_rehearsal(struct operation *op, const struct kubernetes_refusal 
     end_look(op, NULL);
 }
 
-/* Ends a rehearsal (a dry run of a raise) that couldn't read the namespace's quotas. The rehearsal
- * still succeeds, because a real raise doesn't need to read the quotas. */
+/* Ends a rehearsal (a dry run of scaling up) that couldn't read the namespace's quotas. The
+ * rehearsal still succeeds, because Noctua doesn't need to read the quotas when it really scales
+ * up. */
 static void end_without_quotas(struct operation *op, const struct error *error) {
     if (error->code == ERROR_DENIED) {
         driver_caution(&op->seen,
@@ -230,10 +244,11 @@ static void send_request(struct operation *op, const struct kubernetes_connectio
 
 static const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
 
-/* Sends the current step's request, now that the cluster's address and credentials are known. This
- * function may run inside the call that began the operation, where the operation's callback must
- * not be called yet. So a failure to get the credentials is passed to http_client_fail, which
- * reports it in the next iteration of the event loop. */
+/* Sends the operation's next request, now that the cluster's address and credentials are known.
+ *
+ * This function may run before the call that started the operation has returned. The operation's
+ * callback must not be called that early. So if getting the credentials has failed, the error goes
+ * to http_client_fail, which reports it in the next iteration of the event loop. */
 static void on_connection(void *context, const struct error *error,
                           const struct kubernetes_connection *connection) {
     struct operation *op = context;
@@ -263,9 +278,9 @@ static void start_step(struct operation *op, enum step step, bool refused) {
 
 /* --- from one request to the next --- */
 
-/* Sends the next patch that is needed, to the object or to its autoscaler. If no patch is left, the
- * operation ends. But a rehearsal (a dry run of a raise) first reads the quotas, if fewer replicas
- * are ready than wanted. */
+/* Sends the next patch that is needed, to the Deployment or StatefulSet or to its autoscaler. If no
+ * patch is left, the operation normally ends. The exception is a dry run (op->rehearses) in which
+ * fewer replicas are ready than wanted: it goes on to read the namespace's quotas. */
 static void change_next(struct operation *op) {
     const struct kubernetes_reading reading = {op->object, autoscaler_of(op)};
     struct driver_sent sent = {.reply = DRIVER_REPLY_ACCEPTED};
@@ -341,10 +356,10 @@ static void handle_read_reply(struct operation *op, const struct http_response *
     }
 }
 
-/* If the patch of a raise was refused because somebody else changed the object at the same time,
- * starts the operation again and returns true. This happens at most once per operation. Repeating a
- * raise is safe, because it can't undo the other change. A lowering could undo that change, so it
- * is not repeated. */
+/* Starts the operation again and returns true if it scales up, and its patch has collided with
+ * somebody else's change. An operation starts again at most once. Scaling up again is safe, because
+ * it can't undo the other change. Scaling down again could undo that change, so it is never retried
+ * here. */
 static bool retry_after_conflict(struct operation *op, const struct kubernetes_refusal *refusal) {
     if (refusal->error.code != ERROR_CONFLICT || op->want.aim != CAPACITY_RAISED ||
         op->has_reread) {
@@ -381,8 +396,9 @@ static void on_response(void *context, const struct http_response *response) {
 
 /* --- starting an operation --- */
 
-/* Starts an operation that is a copy of `initial`. The operation's callback must be called even if
- * the capacity's settings are invalid, but never from inside this call. */
+/* Starts a new operation, whose fields are first copied from `initial`. If the capacity's settings
+ * are invalid, the operation's callback gets that error. The callback is never called before this
+ * function has returned. */
 static void begin_operation(struct driver *base, const struct capacity_target *target,
                             const struct operation *initial, const char *eid) {
     struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
@@ -455,9 +471,9 @@ static void on_part_closed(void *context) {
     free(driver);
 }
 
-/* Closes the driver. This function needn't end the open operations itself. Closing driver->access
- * and driver->http cancels the calls for which they wait, and `closing` keeps them from starting
- * new requests. */
+/* Closes the driver. The operations that are under way end by themselves: closing driver->access
+ * and driver->http cancels whatever they wait for, and driver->closing keeps them from sending new
+ * requests. */
 static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
     struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
     driver->closing = true;

@@ -25,15 +25,16 @@
      sizeof((struct eks_name *)0)->cluster + 32)
 
 enum {
-    CLUSTER_MAX = 1024, /* clusters that are cached at the same time */
+    /* The most EKS clusters whose addresses and tokens are cached at the same time. */
+    CLUSTER_MAX = 1024,
     ACCOUNT_DIGITS = 12,
     FILE_MAX_BYTES = 64 * 1024,
     REQUEST_TIMEOUT_MS = 10000,
     CONNECT_TIMEOUT_MS = 3000,
     /* How often a cluster's address is fetched again with DescribeCluster. */
     REFRESH_MS = 10 * 60 * 1000,
-    /* The wait before the next try if that request has failed. The old address stays in use
-     * meanwhile. */
+    /* If DescribeCluster has failed, it is tried again after this time. The cluster's old address
+     * stays in use meanwhile. */
     RETRY_MS = 60 * 1000,
     /* When a cluster answers 401, the AWS keys and the cluster's address are fetched again, but at
      * most once in this time. Without the limit, a cluster that refuses every key would cause these
@@ -51,12 +52,19 @@ struct entry {
     struct entry *next;
     struct eks *owner;
     struct eks_name name;
-    char role[ARN_SIZE], external_id[128]; /* "" for the node's own identity */
+    /* The IAM role to assume, and its external ID. Both are "" if the node uses its own AWS
+     * credentials. */
+    char role[ARN_SIZE], external_id[128];
     struct eks_cluster cluster;
-    bool has_cluster;                         /* `cluster` is valid */
-    bool is_describing;                       /* DescribeCluster is under way */
-    bool is_old;                              /* the last refresh failed, and that was logged */
-    uint64_t refresh_at_ms, invalidate_at_ms; /* CLOCK_BOOTTIME, like all times here */
+    bool has_cluster;   /* `cluster` is valid */
+    bool is_describing; /* DescribeCluster is under way */
+    /* True if the last attempt to refresh the cluster's address failed, and that has been logged.
+     * Further failures aren't logged while this is true. */
+    bool is_old;
+    /* `refresh_at_ms` is when the cluster's address is due to be fetched again. Before
+     * `invalidate_at_ms`, a 401 from the cluster doesn't cause new AWS keys and a new address to be
+     * fetched. All times in this struct are CLOCK_BOOTTIME. */
+    uint64_t refresh_at_ms, invalidate_at_ms;
     struct call *waiters;
     /* The header line "Authorization: Bearer TOKEN", and the ID of the AWS access key that signed
      * the token. */
@@ -165,10 +173,12 @@ static void call_end(struct call *call, const struct error *error) {
 
 static void on_keys(void *context, const struct error *error, const struct aws_keys *keys);
 
-/* Resumes the calls that waited for DescribeCluster, or ends them if `error` is set. A resumed call
- * fetches the AWS keys again, and only then signs its token. Signing this late has two reasons. The
- * keys must be current. And the token must carry the time by AWS's clock, which this node may know
- * better after DescribeCluster's reply. */
+/* Resumes the calls of eks_get that waited for DescribeCluster, or ends them if `error` is set. A
+ * resumed call fetches the AWS keys again, and then signs its token. The token isn't signed before
+ * the wait, for two reasons:
+ * - The keys must be current.
+ * - The token must carry the time by AWS's clock, which this node may know better after
+ *   DescribeCluster's reply. */
 static void resume_waiters(struct entry *entry, const struct error *error) {
     struct call *call = entry->waiters;
     entry->waiters = NULL;
@@ -244,7 +254,8 @@ static void on_keys(void *context, const struct error *error, const struct aws_k
         call->next = entry->waiters;
         entry->waiters = call;
     }
-    if (is_due && !eks->closing) { /* the callback may have closed `eks` */
+    /* Check eks->closing, because the callback that call_end has just run may have closed `eks`. */
+    if (is_due && !eks->closing) {
         entry->is_describing = true;
         aws_call(eks->aws, entry->role, entry->external_id, write_describe_cluster,
                  on_describe_cluster_reply, entry);

@@ -18,8 +18,9 @@ struct eks_name {
     char arn[256]; /* the cluster's ARN as the spec gives it; "" if the spec has eks/NAME */
 };
 
-/* Parses "eks/NAME", a cluster in `region`, or a cluster's ARN, which names its own region. Returns
- * ERROR_INVALID for anything else. */
+/* Parses the name of an EKS cluster. `text` is either "eks/NAME" or the cluster's ARN. With
+ * "eks/NAME" the cluster is in `region`, whereas an ARN names the region itself. Returns
+ * ERROR_INVALID for any other text. */
 enum error_code eks_name_read(const char *text, const char *region, struct eks_name *ret_name,
                               struct error *error);
 
@@ -32,8 +33,9 @@ struct eks_cluster {
 };
 
 /* Parses a reply to DescribeCluster, or the output of eks_cluster_write. Returns ERROR_UNAVAILABLE
- * if the cluster has no address yet, and ERROR_DENIED if its ARN differs from the ARN in `name`, as
- * for a cluster of another account. */
+ * if the cluster has no address yet. Returns ERROR_DENIED if `name` has an ARN and the reply has a
+ * different one. That happens if the reply describes a cluster of the same name in another AWS
+ * account. */
 enum error_code eks_cluster_read(const char *json, size_t size_bytes, const struct eks_name *name,
                                  struct eks_cluster *ret_cluster, struct error *error);
 bool eks_cluster_write(const struct eks_cluster *cluster, struct buffer *json);

@@ -302,7 +302,8 @@ void exec_plugins_get(struct exec_plugins *plugins, const struct kubeconfig *con
         (!is_usable || (!ran_recently && plugin->until_ms - now < EARLY_MS))) {
         start_plugin(plugin, config->exec.argument_count + 1);
     }
-    if (is_usable) { /* this comes last, because the callback may close `plugins` */
+    /* Call the callback last, because it may close `plugins`, which must not be used after that. */
+    if (is_usable) {
         on_credential(context, NULL, &plugin->credential);
     }
 }

@@ -19,7 +19,8 @@ struct exec_credential {
     char *token, *certificate, *key;
 };
 
-/* On success `error` is NULL; on failure `credential` is NULL. Neither outlives the call. */
+/* Receives the credential that a plugin has printed. On success `error` is NULL, and on failure
+ * `credential` is NULL. Both are valid only during the callback. */
 typedef void (*exec_credential_cb)(void *context, const struct error *error,
                                    const struct exec_credential *credential);
 
@@ -27,10 +28,10 @@ struct exec_plugins;
 
 struct exec_plugins *exec_plugins_create(uv_loop_t *loop, const struct clock *clock);
 
-/* Gets a credential from the `exec` of `config`, and calls on_credential exactly once, perhaps from
- * inside this call. `ca` is the cluster's CA in PEM, or NULL. `directory` is the kubeconfig's
- * directory. Set `refused` if the API didn't accept the previous credential. All arguments are
- * copied. */
+/* Gets a credential from the program that the kubeconfig names under `exec`, or from the cache.
+ * Calls on_credential exactly once, perhaps from inside this call. `ca` is the cluster's CA in PEM,
+ * or NULL. `directory` is the kubeconfig's directory. Set `refused` if the API didn't accept the
+ * previous credential. All arguments are copied. */
 void exec_plugins_get(struct exec_plugins *plugins, const struct kubeconfig *config, const char *ca,
                       const char *directory, bool refused, exec_credential_cb on_credential,
                       void *context);

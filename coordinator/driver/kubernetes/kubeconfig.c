@@ -27,11 +27,12 @@ struct reader {
 
 /* --- messages ------------------------------------------------------------------------------- */
 
-/* Returns what the YAML parser has reported about `line`, or NULL. record_error shows this report
- * in place of its own message for that line. The reason is that the parser warns of look-alike
- * characters, such as a Cyrillic letter in place of a Latin one. Such a character is no error in
- * itself, because a name may really contain it. But if its line has an error, the character is the
- * likely cause. */
+/* Returns the YAML parser's warning or error about `line`, or NULL if there is none.
+ *
+ * The parser warns of look-alike characters, such as a Cyrillic letter in place of a Latin one.
+ * Such a character is no error in itself, because a name may really contain it. But if the same
+ * line has an error, the character is the likely cause. So record_error then shows the parser's
+ * warning in place of its own message. */
 static const struct finding *find_warning(const struct reader *reader, uint32_t line) {
     for (uint32_t i = 0; i < reader->findings.count; i++) {
         if (reader->findings.items[i].line == line) {
@@ -65,8 +66,9 @@ __attribute__((format(printf, 4, 5))) static void record_error(struct reader *re
 
 /* --- values --------------------------------------------------------------------------------- */
 
-/* Returns the value of `key`, or NULL if it is missing. A value of another kind is an error, unless
- * the value is null. `mapping` may be NULL. */
+/* Returns the value of `key` in `mapping`, or NULL if it is missing. `mapping` may be NULL. Records
+ * an error if the value is neither of the expected `kind` (a scalar, list or mapping) nor YAML's
+ * null. */
 static const struct yaml_node *find_value(struct reader *reader, const struct yaml_node *mapping,
                                           const char *key, enum yaml_kind kind) {
     static const char *const kinds[] = {"one value", "a list", "keys with values"};

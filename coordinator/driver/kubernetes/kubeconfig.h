@@ -8,11 +8,13 @@
 #include "yaml/tree.h"
 
 #define KUBECONFIG_SIZE_MAX ((size_t)1024 * 1024)
-/* The most arguments that a user's `exec` may have, and also the most environment variables. */
+/* The most arguments that a kubeconfig may give to a credential plugin (the key `exec`). The same
+ * limit applies to the plugin's environment variables. */
 #define KUBECONFIG_EXEC_MAX 64
 
 struct kubeconfig_exec {
-    const char *command; /* NULL if the user has no `exec` */
+    /* The program that prints the credentials. NULL if the kubeconfig's user has no key `exec`. */
+    const char *command;
     const char *api_version;
     const char *arguments[KUBECONFIG_EXEC_MAX];
     struct kubeconfig_variable {
@@ -26,7 +28,8 @@ struct kubeconfig_exec {
  * NULL if not given. File names are as the kubeconfig writes them. */
 struct kubeconfig {
     struct yaml_tree tree;
-    /* https://HOST[:PORT][/PATH], or http:// to this machine, without a final slash */
+    /* The API server's URL, https://HOST[:PORT][/PATH], without a final slash. It may begin with
+     * http:// only if the server is on this machine. */
     char server[512];
     const char *ca_file, *ca_data; /* each *_data member is PEM in base64 */
     const char *server_name, *proxy;

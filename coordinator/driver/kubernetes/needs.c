@@ -23,7 +23,8 @@ static void list_eks_needs(const struct needs *needs, const struct kubernetes_lo
     needs_aws_host(needs, "eks", region, "cluster", "EKS");
 }
 
-/* Lists what the login needs, and writes a name of the cluster for people into `label`. */
+/* Lists the secrets, permissions and hosts that a node needs to log in to the cluster. Also writes
+ * into `label` the name by which the output refers to the cluster. */
 static void list_login_needs(const struct needs *needs, const struct kubernetes_location *location,
                              char label[LABEL_SIZE]) {
     char arn[LABEL_SIZE];

@@ -1,6 +1,6 @@
-/* Estimates whether a namespace's ResourceQuotas have room for the pods that a raise would add.
- * driver.c calls this at the end of a rehearsal, which is a dry run of a raise (want.h). Pure.
- * Source: Kubernetes documentation, "Resource Quotas"; API reference, Quantity. */
+/* Estimates whether a namespace's ResourceQuotas have room for the pods that scaling up would add
+ * (want.h). driver.c calls this at the end of a dry run. Pure. Source: Kubernetes documentation,
+ * "Resource Quotas"; API reference, Quantity. */
 #include "want.h"
 
 #include <inttypes.h>
@@ -58,7 +58,8 @@ static double use_of_pod(const json_t *object, const char *resource) {
     return sum;
 }
 
-/* Returns how many more pods one resource of a quota allows, or COPIES_MAX if no limit is known. */
+/* Returns how many more pods fit within the quota's limit for one resource, such as "cpu". Returns
+ * COPIES_MAX if no limit is known. */
 static uint32_t count_room(const json_t *quota, const json_t *object, const char *resource) {
     const json_t *status = json_object_get(quota, "status");
     double hard = read_quantity(part_of(status, "hard", resource));

@@ -86,8 +86,9 @@ bool kubernetes_is_refused(const struct http_response *response,
     *ret = (struct kubernetes_refusal){.error = response->error};
     if (response->error.code != ERROR_OK) {
         ret->reply = response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT;
-        /* Make the error retryable and name the cluster in it, unless the error is about invalid
-         * settings. That case is recognized by the empty region. */
+        /* The request got no HTTP reply. Normally, make the error retryable and add the cluster's
+         * name. But if location->region is empty, the request failed because the capacity's
+         * settings are invalid, and the error is left as it is. */
         if (location->region[0] != '\0') {
             ret->error = driver_error_as_retryable(&response->error);
             (void)error_prefix(&ret->error, "%s", cluster);

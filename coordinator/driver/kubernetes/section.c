@@ -25,8 +25,9 @@ static const struct value_row rows[] = {
 const struct value_table kubernetes_keys = {rows, ARRAY_LENGTH(rows), "a Kubernetes object"};
 extern const struct settings_table kubernetes_settings; /* settings.c */
 
-/* Reports an error unless the section has exactly one of the keys `one` and `other`. The text
- * `missing` goes into the error if it has neither key, and `both` if it has both. */
+/* Reports an error unless the section has exactly one of two keys, whose names are in the arguments
+ * `one` and `other`. If it has neither key, the error includes the text in the argument `missing`.
+ * If it has both keys, the error includes the text in the argument `both`. */
 static void check_choice(const struct service_reader *service_reader, const struct yaml_node *node,
                          const char *one, const char *other, const char *missing,
                          const char *both) {
@@ -39,10 +40,11 @@ static void check_choice(const struct service_reader *service_reader, const stru
     }
 }
 
-/* Checks that the section names a different Deployment or StatefulSet in each region. With
- * `cluster: eks/NAME` it does, because each region has its own EKS cluster of that name. This only
- * requires that Noctua's regions are AWS regions. In all other cases, this function warns unless
- * some value contains $region, because all regions would scale the same object. */
+/* Checks that each region has its own Deployment or StatefulSet.
+ * - With `cluster: eks/NAME`, each region has its own EKS cluster of that name. The function then
+ *   only checks that the spec's regions are AWS regions.
+ * - Otherwise, some value in the section should contain $region. If none does, all regions would
+ *   scale the same object, and the function warns of that. */
 static void check_regions(const struct service_reader *service_reader, const struct yaml_node *node,
                           const char *settings) {
     const struct yaml_node *cluster = yaml_find(node, "cluster");

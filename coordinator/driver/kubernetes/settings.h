@@ -10,17 +10,25 @@
 #define KUBERNETES_NAMESPACE_SIZE 64
 #define KUBERNETES_NAME_SIZE 254
 
-/* The cluster and the object that are scaled in one region, with $region expanded. */
+/* Identifies the Deployment or StatefulSet that is scaled in one region, and its cluster. The
+ * variable $region is already expanded in all values. */
 struct kubernetes_location {
-    /* "eks/NAME", an EKS cluster's ARN or "in-cluster"; "" if `kubeconfig` is used */
+    /* The cluster, as "eks/NAME", as an EKS cluster's ARN, or as "in-cluster". It is "" if the spec
+     * names a kubeconfig instead. */
     char cluster[URL_SIZE];
-    char kubeconfig[URL_SIZE]; /* "file:NAME", in the secrets directory; or "" */
-    char context[URL_SIZE];    /* in that kubeconfig; "" for its current context */
-    char region[NAME_SIZE];    /* Noctua's region, also the AWS region of eks/NAME */
+    /* The kubeconfig, as "file:NAME", where NAME is a file in the secrets directory. It is "" if
+     * the spec names the cluster directly. */
+    char kubeconfig[URL_SIZE];
+    /* The name of the kubeconfig's context to use, or "" to use its current context. */
+    char context[URL_SIZE];
+    /* The region's name in the spec. If `cluster` is "eks/NAME", the EKS cluster is looked up in
+     * the AWS region with this name. */
+    char region[NAME_SIZE];
     char namespace[KUBERNETES_NAMESPACE_SIZE];
     char resource[16]; /* "deployments", "statefulsets" */
     char name[KUBERNETES_NAME_SIZE];
-    char role[ARN_SIZE]; /* the IAM role for EKS; "" for the node's own identity */
+    /* The IAM role to assume for an EKS cluster, or "" if the node uses its own AWS credentials. */
+    char role[ARN_SIZE];
     char external_id[128];
 };
 

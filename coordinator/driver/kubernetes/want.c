@@ -1,7 +1,8 @@
-/* Interprets a Deployment or StatefulSet and its autoscaler, and writes the JSON Patches that
- * raise, lower or restart it. want.h documents the functions, which driver.c calls. A "mark" is an
- * annotation that holds the eid (the ID of a move's or run's step) of Noctua's last change to an
- * object. */
+/* Interprets a Deployment or StatefulSet and its autoscaler, and writes the JSON Patches that scale
+ * it up, scale it down or restart it. want.h documents the functions, which driver.c calls.
+ *
+ * Each step of a move or run has a unique ID, the "eid". When a step patches a Kubernetes object,
+ * it writes its ID into an annotation of that object. The code calls this annotation the "mark". */
 #include "want.h"
 
 #include <assert.h>
@@ -99,14 +100,14 @@ static const json_t *find_condition(const json_t *object, const char *type, cons
     return NULL;
 }
 
-/* Returns the condition that says that the cluster refuses the Deployment's pods, for example
- * because of a quota; or NULL. */
+/* Returns the status condition with which a Deployment reports that the cluster refuses to create
+ * its pods, for example because of a quota. Returns NULL if there is no such condition. */
 static const json_t *find_refusal(const json_t *object) {
     return find_condition(object, "ReplicaFailure", "True");
 }
 
-/* Returns the condition that says that no pod became ready for the Deployment's
- * progressDeadlineSeconds; or NULL. */
+/* Returns the status condition with which a Deployment reports that no pod has become ready within
+ * its progressDeadlineSeconds. Returns NULL if there is no such condition. */
 static const json_t *find_standstill(const json_t *object) {
     return find_condition(object, "Progressing", "False");
 }
@@ -114,9 +115,9 @@ static const json_t *find_standstill(const json_t *object) {
 /* Stores in `copies` why a Deployment lacks pods, and whether it is stuck. The Deployment's status
  * conditions can show two reasons:
  * - The cluster refuses to create the pods.
- * - The rollout has passed its progress deadline (`standstill`). This condition may be left over
- *   from an older rollout, so it is ignored if it is older than `written`, the time when the number
- *   of replicas was last set.
+ * - The rollout has passed its progress deadline. This condition may be left over from an older
+ *   rollout. So it is ignored if it dates from before the number of replicas was last set. The
+ *   argument `written` is the time when that number was set.
  *
  * A StatefulSet has no conditions, so no reason is found for it. */
 static void find_obstacle(const json_t *object, const char *written, struct driver_copies *copies) {
@@ -125,19 +126,21 @@ static void find_obstacle(const json_t *object, const char *written, struct driv
     if (obstacle == NULL && strcmp(json_member_text(standstill, "lastUpdateTime"), written) >= 0) {
         obstacle = standstill;
     }
-    /* If the cluster refuses pods, the object is stuck only if no pod is starting. A pod is taken
-     * to be starting if it exists but isn't ready. If the progress deadline has passed, the object
-     * is stuck in any case, because such pods have already had minutes to start. */
+    /* A pod that exists but isn't ready is assumed to be starting. If the cluster refuses to create
+     * more pods, the Deployment is reported as stuck only if no pod is starting. If the rollout has
+     * passed its progress deadline, the Deployment is always reported as stuck, because its pods
+     * have already had minutes to start. */
     bool is_starting = number_in(object, "status", "replicas") > copies->ready;
     copies->is_stuck = obstacle != NULL && (obstacle == standstill || !is_starting);
     driver_copy_words(copies->obstacle, sizeof copies->obstacle,
                       json_member_text(obstacle, "message"));
 }
 
-/* Warns of two cases in which added pods wouldn't all become ready. First, a Deployment with a
- * stuck rollout divides new pods between the old version and the new version, which doesn't come
- * up. Second, a StatefulSet starts no further pod while an earlier pod isn't ready, unless its
- * podManagementPolicy is Parallel. */
+/* Warns of two cases in which added pods wouldn't all become ready:
+ * - A Deployment's rollout is stuck. The Deployment then divides added pods between the old and the
+ *   new version, and the pods of the new version don't become ready.
+ * - A StatefulSet has a pod that isn't ready. It then starts no further pod, unless its
+ *   podManagementPolicy is Parallel. With Parallel, there is a warning only during a rollout. */
 void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
                                   size_t size) {
     const json_t *object = reading->object;
@@ -168,14 +171,15 @@ static void count_copies(const struct kubernetes_reading *reading, struct driver
     const char *written = find_manager(object, "f:replicas", ret->manager);
     if (reading->autoscaler != NULL) {
         ret->floor = floor_of(reading->autoscaler);
-        /* If the object has replicas, but fewer than the autoscaler's minimum (`floor`), the
-         * autoscaler will add the rest within seconds. So report that minimum as the requested
-         * number of copies (`asked`). */
+        /* Normally the requested number of copies (ret->asked) is the object's spec.replicas. But
+         * if that is above 0 and below the autoscaler's minimum, the autoscaler will raise it
+         * within seconds. In that case, report the minimum as the requested number. */
         ret->asked = replicas > 0 && ret->floor > replicas ? ret->floor : replicas;
         ret->ceiling = number_in(reading->autoscaler, "spec", "maxReplicas");
-        /* ret->manager tells people who chose the number of copies. If the object has replicas,
-         * that is whoever wrote the autoscaler's minimum. At 0 replicas it remains whoever wrote
-         * the object's replicas, because an autoscaler never sets 0. */
+        /* ret->manager tells people who chose the number of copies. While there are replicas, the
+         * autoscaler controls their number, so name whoever set the autoscaler's minimum. An
+         * autoscaler never scales to 0. So at 0 replicas, keep the name of whoever set
+         * spec.replicas. */
         if (replicas > 0) {
             (void)find_manager(reading->autoscaler, "f:minReplicas", ret->manager);
         }
@@ -183,24 +187,27 @@ static void count_copies(const struct kubernetes_reading *reading, struct driver
     if (is_observed(object)) {
         ret->ready = number_in(object, "status",
                                is_stateful(object) ? "readyReplicas" : "availableReplicas");
-        /* If fewer copies are ready than requested, find out why. But skip that while the
-         * autoscaler has yet to raise spec.replicas to the requested number, because the object's
-         * status conditions then still refer to the smaller number. */
+        /* If fewer copies are ready than requested, look for the reason in the status conditions.
+         * Do so only once spec.replicas equals the requested number (ret->asked). Until the
+         * autoscaler has raised spec.replicas that far, the conditions refer to the old, smaller
+         * number. */
         if (ret->ready < ret->asked && replicas == ret->asked) {
             find_obstacle(object, written, ret);
         }
     }
 }
 
-/* Returns the eid (the step's ID) of Noctua's last change to the object or autoscaler, from its
- * annotation. Returns "" if there was no such change. */
+/* Returns the ID of the step with which Noctua last changed `json`, which is a Deployment,
+ * StatefulSet or autoscaler. The ID is read from the annotation MARK. Returns "" if that annotation
+ * is missing. */
 static const char *mark_of(const json_t *json) {
     return json_member_text(part_of(json, "metadata", "annotations"), MARK);
 }
 
-/* Whether a later move of the same service has changed this object or autoscaler. "Later" is
- * relative to the step with the ID `eid`. Noctua's annotation holds the ID of the last step that
- * made a change, and the two IDs are compared by incarnation and epoch. */
+/* Whether `json` (a Deployment, StatefulSet or autoscaler) was last changed by a newer move than
+ * the one to which the step with the ID `eid` belongs. Noctua's annotation on `json` has the ID of
+ * the step that changed it last. The result is true if that ID is of the same service, and has a
+ * later incarnation or epoch than `eid`. */
 static bool is_marked_later(const json_t *json, const char *eid) {
     struct fence own;
     struct fence last;
@@ -247,10 +254,10 @@ static const char *find_pods_left(const json_t *strategy) {
                : NULL;
 }
 
-/* Returns a number N such that a rollout stops all pods at the same time if the object has N
- * replicas or fewer. For example, N is 2 for `maxUnavailable: 2`. If maxUnavailable is a
- * percentage, a Deployment rounds the resulting number of pods down, and a StatefulSet rounds it
- * up. */
+/* Returns the largest number of replicas at which a rollout would stop all pods at the same time.
+ * For example, with `maxUnavailable: 2` the result is 2: a rollout stops all pods if there are 1 or
+ * 2. If maxUnavailable is a percentage, a Deployment rounds the resulting number of pods down, and
+ * a StatefulSet rounds it up. */
 static uint32_t count_ended_at_once(const json_t *object) {
     const json_t *strategy = strategy_of(object);
     const json_t *most = part_of(strategy, "rollingUpdate", "maxUnavailable");
@@ -273,9 +280,10 @@ static struct restart_strategy read_strategy(const json_t *object) {
 static const char *find_restart_obstacle(const struct kubernetes_reading *reading,
                                          const struct kubernetes_want *want) {
     struct restart_strategy strategy = read_strategy(reading->object);
-    /* A restart that stops all of several pods at once is refused, unless want->outage accepts that
-     * outage. But if this restart has already begun, for example under an earlier leader, it is too
-     * late to refuse it, so the outage is treated as accepted. */
+    /* A restart causes an outage if there are several pods and it stops them all at once. Such a
+     * restart is refused, unless want->outage accepts the outage. But it is too late to refuse a
+     * restart that has already begun, for example under an earlier leader. The outage is then
+     * treated as accepted. */
     bool has_begun = is_marked_restarted(reading, want->eid);
     return restart_refusal(&strategy, replicas_of(reading),
                            has_begun ? RUN_OUTAGE_ACCEPT : want->outage);
@@ -309,14 +317,14 @@ static uint32_t floor_for(const struct kubernetes_want *want) {
     return want->number > 0 ? want->number : 1;
 }
 
-/* Whether a lowering must also lower the autoscaler's minimum (minReplicas, the "floor"). That can
- * only be so if the minimum is above the wanted number. There are then two cases:
- * - The object has replicas, and is to keep some. The minimum must be lowered, or the autoscaler
- *   would keep too many pods running.
- * - The object has 0 replicas, or is lowered to 0. The autoscaler is then inactive, and its minimum
- *   keeps no pod running. The minimum is lowered only if the autoscaler's annotation shows that
- *   Noctua has changed it. For example, if a move had raised the minimum to 10 and it stayed there,
- *   a person who later starts one pod would get 10. */
+/* Whether scaling down must also lower the autoscaler's minimum (minReplicas, the "floor"). The
+ * answer is no if the minimum is already low enough. Otherwise there are two cases:
+ * - The Deployment or StatefulSet has replicas, and will keep some. The minimum must be lowered, or
+ *   the autoscaler would keep too many pods running.
+ * - It has 0 replicas, or is being scaled to 0. The autoscaler is then inactive, so its minimum
+ *   keeps no pod running. The minimum is lowered only if Noctua's annotation shows that Noctua has
+ *   changed the autoscaler. Suppose that a move raised the minimum to 10: if it stayed at 10, a
+ *   person who later starts one pod would get 10. */
 static bool is_floor_too_high(const struct kubernetes_reading *reading,
                               const struct kubernetes_want *want) {
     bool stays_awake = want->number > 0 && replicas_of(reading) > 0;
@@ -324,10 +332,12 @@ static bool is_floor_too_high(const struct kubernetes_reading *reading,
            (stays_awake || mark_of(reading->autoscaler)[0] != '\0');
 }
 
-/* Whether the wanted number of replicas must be written to `part`, which is the autoscaler (its
- * minimum) or the object. If the object has an autoscaler, Noctua normally writes only the minimum,
- * and the autoscaler adjusts the object. Noctua writes such an object itself only to raise it from
- * 0 replicas or to lower it to 0, because an autoscaler does neither. */
+/* Whether the wanted number of replicas must be written to `part`. That is either the autoscaler's
+ * minimum, or spec.replicas of the object (the Deployment or StatefulSet).
+ *
+ * If there is an autoscaler, Noctua normally writes only its minimum, and the autoscaler adjusts
+ * spec.replicas. But an autoscaler never scales up from 0 replicas or down to 0. In those two cases
+ * Noctua writes spec.replicas itself. */
 static bool is_to_change(const struct kubernetes_reading *reading,
                          const struct kubernetes_want *want, enum kubernetes_part part) {
     uint32_t replicas = replicas_of(reading);
@@ -366,8 +376,9 @@ static void describe_reading(const struct kubernetes_reading *reading,
     driver_describe_copies(seen, restarted);
 }
 
-/* Whether the object has the fields from which a patch is built, and its resourceVersion can go
- * into JSON without escaping. */
+/* Whether `json` has everything that is needed to build a patch for it: a name, an integer in the
+ * spec's field that the argument `number` names, and a resourceVersion. The resourceVersion must
+ * have no characters that need escaping, because it is copied into the patch as it is. */
 static bool is_scalable(const json_t *json, const char *number) {
     return json_is_integer(part_of(json, "spec", number)) &&
            json_is_string(part_of(json, "metadata", "name")) &&
@@ -409,9 +420,9 @@ static void add_text(struct buffer *patch, const char *name, const char *path, c
     add_operation(patch, name, path, value);
 }
 
-/* Appends two operations to the patch: a test that the field `key` of the `spec` still has its old
- * value, and the write of `number`. A field with a default (minReplicas) may be missing. It then
- * can't be tested, and is only written. */
+/* Appends two operations to the patch. The first tests that the field `key` in the object's `spec`
+ * still has the value that was read. The second sets that field to `number`. If the object lacks
+ * the field, as it may for minReplicas, the test is left out. */
 static void add_number(struct buffer *patch, const json_t *json, const char *key, uint32_t number) {
     const json_t *old_value = part_of(json, "spec", key);
     char path[64];
@@ -425,15 +436,16 @@ static void add_number(struct buffer *patch, const json_t *json, const char *key
     add_operation(patch, "add", path, value);
 }
 
-/* Appends to the patch the write of this step's ID (want->eid) to the annotation `key`. Before the
- * write comes a test, which makes the patch fail if somebody else has made a change since the read:
+/* Appends to the patch an operation that writes this step's ID (want->eid) to the annotation `key`.
+ * A test precedes the write, so that the patch fails if somebody has made a change since the read:
  * - If the annotation exists, the patch tests that it still has its old value.
- * - Otherwise the patch tests the object's resourceVersion, because no way to test for a missing
- *   annotation works on every version of Kubernetes.
+ * - Otherwise the patch tests that the object's resourceVersion is unchanged. A test that the
+ *   annotation is still missing wouldn't work on every version of Kubernetes.
  *
- * A raise omits the test of resourceVersion, because any update of the object's status would make
- * it fail. The exception is an object without any annotations. The patch then creates the whole map
- * of annotations, and without the test it could erase one that somebody has just added. */
+ * When scaling up, the test of resourceVersion is normally left out, because any update of the
+ * object's status would make it fail. It is kept if the object has no annotations at all. The patch
+ * then writes the whole map of annotations, and without the test it could erase an annotation that
+ * somebody has just added. */
 static void add_mark(struct buffer *patch, const json_t *json, const json_t *annotations,
                      const char *path, const char *key, const struct kubernetes_want *want) {
     char value[2 * DRIVER_FENCE_MAX];
@@ -463,17 +475,18 @@ static void write_restart(const struct kubernetes_reading *reading,
     }
 }
 
-/* Whether a raise still has to write its step's ID (want->eid) to the annotation MARK. A raise
- * writes the ID even if the object has enough replicas already, to guard against the delayed patch
- * of an earlier lowering. That patch requires the annotation's old value, so the API refuses it
- * once the raise has written the new ID. */
+/* Whether a step that scales up still has to write its ID (want->eid) to the annotation MARK. The
+ * step writes its ID even if there are enough replicas already. The reason is that an earlier patch
+ * that scales down may be delayed, and arrive later. That patch requires the annotation's old
+ * value, so the API refuses it once the new ID is there. */
 static bool is_to_mark(const json_t *json, const struct kubernetes_want *want) {
     return want->aim == CAPACITY_RAISED && json != NULL && !text_equal(mark_of(json), want->eid);
 }
 
-/* Whether a raise must make a Deployment retry the pods that the cluster has refused. After each
- * refused pod, the ReplicaSet's controller doubles its pause before the next try, up to 17 minutes.
- * Raising the quota doesn't end that pause, but any new annotation on the Deployment does. */
+/* Whether the patch must make a Deployment retry creating its pods at once. That is needed when
+ * scaling up, if the cluster has refused pods, for example because of a quota. After each refused
+ * pod, Kubernetes doubles its pause before the next try, up to 17 minutes. Raising the quota
+ * doesn't end that pause, but any new annotation on the Deployment does. */
 static bool is_to_wake(const json_t *json, const struct kubernetes_want *want) {
     return want->aim == CAPACITY_RAISED && find_refusal(json) != NULL;
 }

@@ -1,11 +1,13 @@
-/* The pure part of the Kubernetes driver: what the API's replies show, and which patch raises,
- * lowers or restarts a Deployment or StatefulSet (the "object"). driver.c sends the requests.
+/* The pure part of the Kubernetes driver. It interprets the API's replies, and writes the patches
+ * that scale a Deployment or StatefulSet up (a "raise"), scale it down (a "lowering"), or restart
+ * it. The code calls the Deployment or StatefulSet the "object". driver.c sends the requests.
  *
- * Two "parts" can hold the number of replicas: the object, and its autoscaler (HPA). While the
- * object has replicas, the autoscaler is "awake": it keeps the object at or above its minReplicas
- * (the "floor"), so Noctua changes that floor. At 0 replicas the autoscaler "sleeps" and does
- * nothing, so Noctua changes the object itself. Source: Kubernetes API reference, apps/v1 and
- * autoscaling/v2; RFC 6902 (JSON Patch). */
+ * If the object has a HorizontalPodAutoscaler, there are two "parts" that Noctua may patch:
+ * - While the object has replicas, the autoscaler keeps their number at or above its minReplicas
+ *   (the "floor"). So Noctua changes minReplicas.
+ * - At 0 replicas the autoscaler does nothing, so Noctua changes the object itself.
+ *
+ * Source: Kubernetes API reference, apps/v1 and autoscaling/v2; RFC 6902 (JSON Patch). */
 #ifndef DRIVER_KUBERNETES_WANT_H
 #define DRIVER_KUBERNETES_WANT_H
 
@@ -37,14 +39,14 @@ struct kubernetes_want {
 
 enum kubernetes_part { KUBERNETES_AUTOSCALER, KUBERNETES_OBJECT, KUBERNETES_PART_COUNT };
 
-/* Returns which of the two is patched at position `turn` (0 for first, 1 for second): the
- * autoscaler, or the object (the Deployment or StatefulSet).
+/* Returns whether the autoscaler or the object (the Deployment or StatefulSet) gets the first patch
+ * (`turn` is 0) or the second patch (`turn` is 1).
  *
- * A raise patches the autoscaler first. An autoscaler becomes active when the object gets more than
- * 0 replicas, and its new minimum must be in place by then.
+ * When scaling up, the autoscaler is patched first. It becomes active as soon as the object has
+ * more than 0 replicas, and its new minimum must be in place by then.
  *
- * A lowering patches the object first. If the autoscaler's minimum were lowered first, the
- * autoscaler could change the object's replicas. The object's patch would then fail, because it
+ * When scaling down, the object is patched first. If the autoscaler's minimum were lowered first,
+ * the autoscaler could change the object's replicas. The object's patch would then fail, because it
  * requires the old number of replicas. */
 enum kubernetes_part kubernetes_part_in_turn(enum capacity_aim aim, unsigned turn);
 
@@ -57,10 +59,12 @@ enum error_code kubernetes_interpret_reading(const struct kubernetes_reading *re
                                              const struct kubernetes_want *want,
                                              struct capacity_seen *ret, struct error *error);
 
-/* Why the Deployment or StatefulSet can't, or must not, be lowered or restarted as wanted. */
+/* A reason to refuse a request to scale down or restart a Deployment or StatefulSet. */
 struct kubernetes_objection {
-    const char *words; /* NULL if there is no known objection */
-    bool for_good;     /* the objection won't go away by waiting */
+    /* The reason in words for people, or NULL if there is no reason to refuse. */
+    const char *words;
+    /* True if the reason is permanent, so that trying again later won't help. */
+    bool for_good;
 };
 struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading *reading,
                                                  const struct kubernetes_want *want);
@@ -70,19 +74,20 @@ struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading
 void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
                                   size_t size);
 
-/* Appends the JSON Patch that raises, lowers or restarts `part` (the object or its autoscaler).
- * Appends nothing if that part needs no change. kubernetes_interpret_reading must have accepted the
- * reading. A raise never lowers a number of replicas, and a lowering never raises one.
+/* Appends the JSON Patch for `part`, which is either the object (the Deployment or StatefulSet) or
+ * its autoscaler. The patch scales up, scales down or restarts, as `want` says. Appends nothing if
+ * that part needs no change. kubernetes_interpret_reading must have accepted the reading. Scaling
+ * up never lowers a number of replicas, and scaling down never raises one.
  *
- * The patch takes effect at most once, because the API applies it only if these values are still as
- * they were read:
+ * The patch takes effect at most once, because the API applies it only if the following are
+ * unchanged since they were read:
  * - Each number that the patch replaces.
- * - The "mark", which is the annotation that names Noctua's last change.
- * - If there is no mark yet: the whole object. A raise doesn't need this condition, because
- *   repeating a raise is harmless.
+ * - The annotation in which Noctua records the ID of the step that made its last change.
+ * - The whole object, if that annotation doesn't exist yet. Scaling up doesn't need this condition,
+ *   because repeating it is harmless.
  *
- * A raise writes its mark even if no number changes. If the cluster has refused a Deployment's
- * pods, a raise also makes the Deployment try again at once. */
+ * Scaling up writes the annotation even if no number changes. If the cluster has refused to create
+ * a Deployment's pods, scaling up also makes the Deployment try again at once. */
 void kubernetes_write_patch(const struct kubernetes_reading *reading,
                             const struct kubernetes_want *want, enum kubernetes_part part,
                             struct buffer *patch);
@@ -98,7 +103,9 @@ void kubernetes_check_quotas(const json_t *list, const json_t *object, uint32_t 
 
 struct kubernetes_refusal {
     struct error error;
-    enum driver_reply reply; /* meaningful only if the request was a change */
+    /* Says whether a failed patch was not sent, was refused, or may have been applied. It has no
+     * meaning if the failed request was a read. */
+    enum driver_reply reply;
     bool retry_later, for_good;
 };
 

@@ -50,7 +50,8 @@ static const char *find_wrong_setting(const struct xml_document *document,
                                       const struct latch_wanted *wanted, bool proves) {
     const struct {
         const char *element, *wanted;
-        const char *otherwise; /* the default value, if the XML lacks the element */
+        /* The value that Route 53 uses if the XML lacks the element. */
+        const char *otherwise;
         bool is_move_only;
     } rows[] = {
         {"Disabled", "false", "false", false},
@@ -72,10 +73,10 @@ static const char *find_wrong_setting(const struct xml_document *document,
 
 /* --- parsing replies --- */
 
-/* Examines one health check (`node`) of Route 53's list, and stores it in `checks` if it is one of
- * the latch's two checks. Those are recognized by the prefix of their CallerReference, the name
- * that the setup script gave them. If several checks have the same prefix, the first one with the
- * right settings is kept. */
+/* Examines one health check (`node`) from the AWS account's list, and stores it in `checks` if it
+ * is one of the latch's two checks. The latch's checks are recognized by how their CallerReference
+ * begins; that is the name which the setup script gave them. If several checks match, the first one
+ * with the right settings is kept. */
 static void store_listed_check(const struct xml_document *document, const struct xml_node *node,
                                const struct latch_wanted *wanted, struct latch_checks *checks) {
     const char *reference = xml_child_text(document, node, "CallerReference");
@@ -83,8 +84,9 @@ static void store_listed_check(const struct xml_document *document, const struct
     if (reference == NULL || id == NULL) {
         return;
     }
-    /* Compare only the prefix. The latch's setup script may append a number to the reference,
-     * because the reference of a deleted check can't be used again for days. */
+    /* Compare only the beginning of the CallerReference, because the latch's setup script may have
+     * appended a number. The script needs that number to recreate a deleted check: Route 53 refuses
+     * the old CallerReference for days. */
     bool proves = text_starts_with(reference, wanted->proof);
     if (!proves && !text_starts_with(reference, wanted->move)) {
         return;

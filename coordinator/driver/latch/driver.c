@@ -19,10 +19,10 @@ struct operation {
     char key[LATCH_KEY_SIZE];
     char region[AWS_REGION_SIZE]; /* the bucket's region */
     bool puts;                    /* true if the current request is a PUT, false if it is a GET */
-    /* The fence that a change expects, if `expects_fence` is true, and the fence that it writes.
-     * They are used only if the change replaces nothing but the fence. Such a change first reads
-     * the object, to check the expected fence, and to learn the keyword (EVICT or KEEP) that it
-     * must write back. */
+    /* The next three members are used only by a change that replaces the fence and keeps the
+     * keyword (EVICT or KEEP). Such a change first reads the object, and then writes it back with
+     * the same keyword and with `fence_after`. It writes only if the object had the fence
+     * `fence_before`, or, if `expects_fence` is false, had no fence. */
     bool expects_fence;
     char fence_before[DRIVER_FENCE_MAX], fence_after[DRIVER_FENCE_MAX];
     /* The ETag that the object must have for the PUT to succeed. If it is "", the PUT succeeds only
@@ -31,8 +31,10 @@ struct operation {
     char condition_header[HTTP_CLIENT_ETAG_SIZE + 16];
     char text[LATCH_TEXT_MAX];
     uint64_t deadline_ms;
-    driver_read_cb on_read;     /* exactly one of these three callbacks is set */
-    driver_tested_cb on_tested; /* set by test_write */
+    /* Exactly one of these three callbacks is set: on_read for a read, on_tested for a test of the
+     * permission to write, and on_sent for a change. */
+    driver_read_cb on_read;
+    driver_tested_cb on_tested;
     driver_send_cb on_sent;
     void *context;
 };
@@ -55,7 +57,8 @@ static void end_send(struct operation *op, const struct driver_sent *sent) {
     free(op);
 }
 
-/* Ends an operation of any kind that failed before a PUT was sent. */
+/* Ends a read, a change or a test of permissions with `error`. Call this only if the operation has
+ * sent no PUT, because a change is reported as not sent. */
 static void end_failed(struct operation *op, const struct error *error) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_NOT_SENT};
     if (op->on_read != NULL) {
@@ -171,9 +174,9 @@ static void handle_get_reply(struct operation *op, const struct http_response *r
     put_object(op, &object);
 }
 
-/* Handles the reply to test_write, which tests whether this node may write the object. The test is
- * a PUT that expects an ETag that no object has, so it changes nothing. The reply 412 (Precondition
- * Failed) or NoSuchKey proves that this node has the permission. */
+/* Handles the reply to the PUT with which test_write tests whether this node may write the object.
+ * That PUT requires an ETag that no object has, so it never changes anything. If S3 answers 412
+ * (Precondition Failed) or NoSuchKey, the node has the permission. */
 static void handle_test_reply(struct operation *op, const struct http_response *response,
                               bool is_missing, const struct error *error) {
     if (response->error.code != ERROR_OK || response->status >= 500) {

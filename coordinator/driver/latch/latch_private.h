@@ -22,10 +22,15 @@ bool latch_find_region(const struct latch_target *target, char region[AWS_REGION
 
 #define LATCH_MARKER_SIZE 256
 
-/* The settings that the latch's two Route 53 health checks should have. The check "move" moves
- * traffic when it finds the keyword `word` in the latch's object. The check "proof" only proves
- * that Route 53 can read the object. The members `move` and `proof` identify the two checks: each
- * is the prefix of the check's CallerReference, the name that its creator chose. */
+/* The settings that the latch's two Route 53 health checks should have. Both checks fetch the
+ * latch's S3 object from `host` and `path`.
+ * - The first check fails if the object contains the keyword in `word`, such as "EVICT-us-east-1".
+ *   Route 53 then moves the traffic away from that region.
+ * - The second check passes if Route 53 can read the object. It moves no traffic.
+ *
+ * Route 53 lists each check with a CallerReference, a name that the check's creator chose. That
+ * name begins with the text in `move` for the first check, and with the text in `proof` for the
+ * second. */
 struct latch_wanted {
     char move[LATCH_REFERENCE_SIZE], proof[LATCH_REFERENCE_SIZE];
     char host[DNS_NAME_SIZE], path[LATCH_KEY_SIZE + 1], word[NAME_SIZE + 8];
@@ -57,8 +62,9 @@ struct latch_object {
     char fence[DRIVER_FENCE_MAX]; /* "" if the object has no fence */
 };
 
-/* Parses an object's text. `home` is the region that the keyword names. Any text is valid: a
- * text without the keyword EVICT-<home> keeps the traffic at home. */
+/* Parses the text of a latch's S3 object. `home` is the service's home region. If that is
+ * us-east-1, for example, ret->evicts says whether the text contains "EVICT-us-east-1". Parsing
+ * can't fail, because any text without that keyword means that the traffic stays at home. */
 void latch_object_read(const char *text, size_t size_bytes, const char *home,
                        struct latch_object *ret);
 /* Writes an object's text. The same arguments always give the same bytes. */
@@ -70,8 +76,9 @@ void latch_object_write(const struct latch_object *object, const char *home, con
  * is included because the next change needs it: its PUT succeeds only if the object still has that
  * ETag. */
 void latch_state_write(bool evicts, const char *home, const char *etag, struct driver_blob *ret);
-/* Extracts the object's ETag from a state that latch_state_write has built. The result is "" for a
- * state from latch_desired, which describes a wanted object and not one that was read from S3. */
+/* Extracts the object's ETag from `state`, a text that latch_state_write has built. The result is
+ * "" if `state` has no ETag. That is so if it comes from latch_desired, which describes an object
+ * that has yet to be written. */
 void latch_state_etag(const struct driver_blob *state, char *etag, size_t size);
 
 #endif

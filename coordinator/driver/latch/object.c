@@ -1,11 +1,11 @@
-/* Parses and writes the text of a latch's S3 object. Also converts between that object and the
- * `state` of a driver_reading, which consists of the object's keyword and its ETag. All functions
- * are pure.
+/* Parses and writes the text of a latch's S3 object. Also converts between that object and
+ * driver_reading.state, which consists of the object's keyword and its ETag. All functions are
+ * pure.
  *
- * The keyword is a word such as "EVICT-us-east-1", which makes traffic leave that region. Route
- * 53's health checkers search the text for the keyword, wherever it stands, so the parser here does
- * the same. Noctua never writes a person's free text into the object, because such text could
- * contain the keyword by accident. */
+ * The keyword "EVICT-us-east-1", for example, makes traffic leave us-east-1. Route 53's checkers
+ * find the keyword at any position in the text, so the parser here does the same. Noctua never
+ * writes a person's free text into the object, because such text could contain the keyword by
+ * accident. */
 #include "latch_private.h"
 
 #include <assert.h>

@@ -1,9 +1,12 @@
-/* Limits the rate of requests to each AWS account; driver.c consults it before every request.
- * Route 53 counts all requests of an account together, whoever sends them, with a token bucket
- * that holds 50 requests and gains 10 a second, and refuses the excess. The bucket here is a
- * little smaller, to leave room for the account's other programs, and all services and zones
- * share it. Pure. Source: Route 53 developer guide, "Throttling for Amazon Route 53 API
- * requests". */
+/* Limits the rate of requests to each AWS account. driver.c consults this file before every
+ * request.
+ *
+ * Route 53 has its own limit, which all programs that use an account share. It is a token bucket
+ * that has room for 50 requests and gains 10 a second; Route 53 refuses requests while that bucket
+ * is empty. This file keeps a slightly smaller bucket for each account, to leave room for other
+ * programs. All of Noctua's services and zones in the account share that bucket.
+ *
+ * Pure. Source: Route 53 developer guide, "Throttling for Amazon Route 53 API requests". */
 #include "call.h"
 
 #include <string.h>
@@ -11,12 +14,14 @@
 #include "base/text.h"
 
 enum {
-    /* The rate isn't lowered below this many requests a second, because a move must progress even
-     * while other programs use the account. */
+    /* Noctua halves its rate of requests if Route 53 keeps throttling them, but never goes below
+     * this many requests a second. A move must progress even while other programs use the
+     * account. */
     LEAST_PER_S = 2,
-    SLOW_MS = 10000, /* how long the rate stays lowered after the last throttled request */
-    /* If Route 53 throttles several requests within this time, the rate is lowered at most once for
-     * them. */
+    /* Noctua returns to its full rate of requests this long after Route 53 last throttled one. */
+    SLOW_MS = 10000,
+    /* Requests that Route 53 throttles within this time of the first one are treated as a single
+     * event, so together they lower Noctua's rate of requests at most once. */
     REFUSED_MS = 1000,
     QUESTIONS_LEAVE_S = 2,
     ONE_REQUEST = 1000,
@@ -35,9 +40,10 @@ static void find_account_id(const char *role_arn, char id[16]) {
     memcpy(id, from == NULL ? "" : from, length < 16 ? length : 15);
 }
 
-/* Returns the budget's entry for the AWS account that role_arn belongs to. If the account has no
- * entry, it takes over the least recently used entry, and starts with a full bucket. Forgetting the
- * old entry normally does no harm, because its bucket would have been full again by now. */
+/* Returns the token bucket of the AWS account that role_arn belongs to. If the account has no
+ * bucket yet, it gets the least recently used slot of budget->accounts, with a full bucket. The
+ * slot's previous account is forgotten. That normally does no harm, because that account's bucket
+ * would have been full again by now. */
 static struct route53_account *find_account(struct route53_budget *budget, const char *role_arn,
                                             uint64_t now_ms) {
     char id[16];
@@ -72,10 +78,11 @@ static struct route53_account *refill_account(struct route53_budget *budget, con
     return account;
 }
 
-/* Returns how full the account's bucket must be, in thousandths of a request, before a request with
- * the priority `need` may be sent. Normally one request's worth is enough. The lowest priority
- * (ROUTE53_QUESTION) must also leave a reserve for more urgent requests: QUESTIONS_LEAVE_S seconds'
- * worth, which is 16 requests at 8 a second. */
+/* Returns how full the account's token bucket must be before a request with the priority `need` may
+ * be sent. The unit is a thousandth of a request. Normally the bucket must have enough for one
+ * request. For the lowest priority (ROUTE53_QUESTION), it must also have a reserve for more urgent
+ * requests. The reserve is what the bucket gains in QUESTIONS_LEAVE_S seconds, normally 16
+ * requests. */
 static uint64_t required_millirequests(const struct route53_account *account,
                                        enum route53_need need) {
     uint32_t left = need == ROUTE53_QUESTION ? account->requests_per_s * QUESTIONS_LEAVE_S : 0;

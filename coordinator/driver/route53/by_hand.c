@@ -1,8 +1,9 @@
 /* Writes the commands that change a zone's records with the AWS CLI, for the script that moves a
- * service without Noctua (driver/by_hand.h). A JMESPath query turns the zone's listing into a batch
- * that deletes each record set as it is, and creates it again with the move's change. This
- * preserves health checks and a latch's failover pairs. The batch fails if somebody changes a
- * record in the meantime. */
+ * service without Noctua (driver/by_hand.h). The commands list the zone's records, and turn that
+ * list into a change batch with a JMESPath query. The batch deletes each affected record set, and
+ * creates it again with only the fields changed that the move needs. So the records keep their
+ * health checks, and a latch's failover pairs stay intact. The batch fails if somebody has changed
+ * one of the records since they were listed. */
 #include "driver/by_hand.h"
 
 #include <assert.h>
@@ -102,10 +103,11 @@ static enum error_code write_change(const struct by_hand *move, const struct spe
     return ERROR_OK;
 }
 
-/* Appends the part of the JMESPath query that produces a record's entries in the change batch:
- * CREATE entries if `creates` is true, and otherwise DELETE entries. If the zone lacks the record,
- * the query puts an error sentence into the batch instead. The AWS CLI then rejects the batch,
- * shows that sentence, and sends nothing. */
+/* Appends the part of the JMESPath query that produces one record's entries in the change batch.
+ * These are CREATE entries if `creates` is true, and otherwise DELETE entries.
+ *
+ * If the zone lacks the record, the query produces an error message in place of the entries. That
+ * makes the batch invalid, so the AWS CLI shows the message and sends nothing. */
 static enum error_code write_record(const struct by_hand *move, const struct spec_record *record,
                                     bool creates, struct error *error) {
     char name[ZONE_NAME_SIZE];

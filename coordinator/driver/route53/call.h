@@ -15,25 +15,32 @@
 /* --- budget.c --- */
 
 #define ROUTE53_REQUESTS_PER_S 8
-#define ROUTE53_BURST_S 5 /* a full budget holds this many seconds' worth of requests: 40 */
+/* The token bucket that limits an AWS account's requests is full after this many seconds of
+ * refilling. At 8 requests a second, it then allows a burst of 40 requests. */
+#define ROUTE53_BURST_S 5
 #define ROUTE53_ACCOUNT_MAX 32
 
 /* The purpose of a request, which sets its priority. The most urgent purpose comes first. */
 enum route53_need {
     ROUTE53_CHANGE,
     ROUTE53_READING,
-    /* The lowest priority: a read that polls a change's status, or a GET from route53_get. Such a
-     * request is sent only if it leaves a reserve in the account's budget of requests, so that it
-     * doesn't hold up changes and other reads. */
+    /* The lowest priority. It is for a read that polls whether a change has reached the name
+     * servers, and for a GET from route53_get. Such a request waits while the AWS account is close
+     * to its rate limit, so that changes and other reads can still be sent at once. */
     ROUTE53_QUESTION,
     ROUTE53_NEED_COUNT
 };
 
 struct route53_account {
-    char id[16];             /* "" for the node's own account */
-    uint64_t filled_ms;      /* when the budget was last refilled; 0 if this entry is unused */
-    uint64_t refused_ms;     /* when Route 53 last throttled a request; 0 if it never has */
-    uint32_t requests_per_s; /* the current refill rate, which falls after throttling */
+    /* The AWS account's ID, or "" for the account of the node's own credentials. */
+    char id[16];
+    /* When the account's token bucket (`millirequests`) was last refilled. It is 0 if this struct
+     * isn't in use for any account. */
+    uint64_t filled_ms;
+    uint64_t refused_ms; /* when Route 53 last throttled a request; 0 if it never has */
+    /* How many requests a second are added to the bucket. This rate is lowered for a while if
+     * Route 53 keeps throttling requests. */
+    uint32_t requests_per_s;
     uint64_t millirequests;
 };
 
@@ -68,7 +75,8 @@ enum route53_call_state { CALL_WAITING, CALL_BUSY, CALL_OVER };
 
 struct route53_call {
     struct route53 *owner;
-    struct route53_call *next; /* the queue, in order of arrival */
+    /* The next call in the driver's queue, which is in order of arrival. */
+    struct route53_call *next;
     enum route53_call_kind kind;
     enum route53_call_state state;
     struct zone_target target;
@@ -86,12 +94,14 @@ struct route53_call {
      * reached Route 53's name servers. */
     bool asks_for_sync;
     struct route53_reader *reader;
-    /* Several reads of a zone can share one request that lists the zone's records. `listing` points
-     * to the call that sent the request whose reply this read is waiting for. If this read sent the
-     * request, it points to this call itself. */
+    /* While this call waits for the reply to a request that lists the zone's records, `listing`
+     * points to the call that sent the request. That may be this call itself. It may also be
+     * another call, because several reads of a zone can share one request. */
     const struct route53_call *listing;
-    struct route53_query query; /* the query of the listing request that this call sends */
-    bool saw_beginning; /* the call has already received the first part of the zone's listing */
+    /* When this call requests the zone's records, `query` says at which record the list starts. */
+    struct route53_query query;
+    /* True if this call has received a reply that lists the records from the start of the zone. */
+    bool saw_beginning;
     uint32_t backoffs;
 
     route53_get_cb on_got;
@@ -115,17 +125,18 @@ struct route53 {
     void *close_context;
 };
 
-/* Queues one GET request to Route 53, which uses the zone's IAM role. `path` is the part of the URL
- * after "2013-04-01/". The GET waits behind changes and readings, and isn't retried if it is
- * throttled. Defined in driver.c. */
+/* Queues one GET request to Route 53, which is made with the zone's IAM role. `path` is the part of
+ * the URL after "2013-04-01/". Changes and reads of records have priority over the GET. If Route 53
+ * throttles the GET, it isn't retried. Defined in driver.c. */
 void route53_get(struct route53 *route53, const struct zone_target *zone, const char *path,
                  route53_get_cb on_got, void *context);
 
 /* Lets a call that needs another HTTP request wait in the queue again. Its next request is sent
  * after delay_ms at the earliest. Defined in driver.c. */
 void route53_call_again(struct route53_call *call, uint64_t delay_ms);
-/* Ends a call. If `error` is ERROR_OK, the callback gets the reading, the GET's body or the
- * change's result (`sent`). Otherwise it gets the error. Defined in driver.c. */
+/* Ends a call. If error->code is ERROR_OK, the call's callback gets the result: the records that
+ * were read, the body of the GET's reply, or the outcome of the change (call->sent). Otherwise the
+ * callback gets the error. Defined in driver.c. */
 void route53_call_end(struct route53_call *call, const struct error *error);
 
 /* Sends the call's next request. Defined in request.c. */

@@ -1,9 +1,11 @@
-/* The queue of the Route 53 driver (driver/route53.h). It holds calls: the reads, changes and GETs
- * that callers have requested. A call waits until the rate limit of its AWS account (budget.c)
- * allows a request, and then sends one HTTP request (request.c). The reply either ends the call or
- * makes it wait to send another request. Each zone has at most one change in flight, because Route
- * 53 refuses a second change. Each zone also has at most one request for its listing of records in
- * flight. The reads that were waiting when that request was sent share its reply. */
+/* The queue of the Route 53 driver (driver/route53.h). Each item in the queue is a "call": one
+ * read, change or GET that a caller has requested. A call waits until the rate limit of its AWS
+ * account (budget.c) allows a request, and then sends one HTTP request (request.c). The reply
+ * either ends the call or makes it wait to send another request.
+ *
+ * Each zone has at most one change in flight, because Route 53 refuses a second change. Each zone
+ * also has at most one request in flight that lists its records. The reads that were waiting when
+ * that request was sent share its reply. */
 #include "driver/route53.h"
 
 #include <assert.h>
@@ -18,7 +20,8 @@
 #include "xml_bodies.h"
 
 enum {
-    CALL_MAX = 256, /* counts both waiting and running calls */
+    /* The most calls that the queue accepts, including those whose request is under way. */
+    CALL_MAX = 256,
     REQUEST_TIMEOUT_MS = 15000,
     READ_TIMEOUT_MS = 60000,
     ZONE_ID_MAX = 32,
@@ -83,8 +86,10 @@ static enum route53_need need_of(const struct route53_call *call) {
                                                            : ROUTE53_READING;
 }
 
-/* Returns true if the call must wait for another request to the same zone. A zone has at most
- * one change and one listing in flight. GetChange and plain GETs never wait for the zone. */
+/* Returns true if the call `other` must wait because a request of the same kind is under way for
+ * its zone. A change waits for another change, and a request that lists the records waits for
+ * another such request. GetChange and the GETs from route53_get never have to wait for this
+ * reason. */
 static bool zone_is_busy(const struct route53_call *other) {
     if (other->kind == CALL_GET || (other->kind == CALL_READ && other->change_id[0] != '\0')) {
         return false;
@@ -139,9 +144,10 @@ static bool can_start(const struct route53_call *call, uint64_t now) {
     return call->state == CALL_WAITING && now >= call->not_before_ms && !zone_is_busy(call);
 }
 
-/* Returns the most urgent call that can start and that the request budget of its AWS account
- * allows, and takes one request from that budget. Among equally urgent calls the oldest wins.
- * Returns NULL if no call can start. */
+/* Chooses the call that sends the next request, and charges that request to the rate limit of the
+ * call's AWS account. Only calls that are ready to start, and whose account has a request to spare,
+ * are considered. The most urgent of them is returned, or the oldest among equals. Returns NULL if
+ * there is no such call. */
 static struct route53_call *find_startable(struct route53 *route53) {
     uint64_t now = route53_now_ms(route53);
     for (enum route53_need need = 0; need < ROUTE53_NEED_COUNT; need++) {

@@ -1,8 +1,9 @@
-/* Builds a consistent reading of a fence and its records from the parts in which Route 53 lists a
- * zone (reader.h). A "pass" collects all record sets that have the DNS name of the fence or of one
- * of the target's records, and ends with a snapshot of them. A problem with the records, such as a
- * missing or unsupported record set, doesn't fail the read. It is reported in
- * driver_reading.obstacle. */
+/* Reads a fence and its records consistently, although Route 53 may list a zone in several replies
+ * (reader.h). The reader works in "passes". One pass fetches all record sets that have the DNS name
+ * of the fence or of one of the target's records, and ends with a snapshot of them.
+ *
+ * A problem with the records, such as a missing or unsupported record set, doesn't fail the read.
+ * It is reported in driver_reading.obstacle. */
 #include "reader.h"
 
 #include <assert.h>
@@ -18,25 +19,33 @@ enum { NAME_COUNT_MAX = DRIVER_RECORD_MAX + 1 };
 
 struct wanted_name {
     char text[ZONE_NAME_SIZE];
-    bool done; /* this pass has seen all sets with this name */
+    /* True once the reader has received all record sets with this DNS name. It is reset whenever
+     * the reader starts to fetch all names again. */
+    bool done;
 };
 
 struct wanted_record {
-    const struct driver_record_key *key; /* in the target's `records` */
-    uint32_t name;                       /* index in the reader's `names` */
-    bool found;                          /* this pass has found the record */
+    /* Points to this record's element of reader->target->records. */
+    const struct driver_record_key *key;
+    /* The index of this record's DNS name in reader->names. */
+    uint32_t name;
+    /* True once the record has been found in the zone and stored in `record`. It is reset whenever
+     * the reader fetches the record's DNS name again. */
+    bool found;
     struct zone_record record;
     /* `is_half` is true if the spec describes a simple record, but the zone has a failover pair (a
      * PRIMARY and a SECONDARY record set) in its place. The set that is read first goes into
      * `record`. The other set goes into `second`, and `has_second` then becomes true. */
     bool is_half, has_second;
     struct zone_record second;
-    /* True if the zone has other record sets with this record's name and type, which the target
-     * doesn't list. Such sets share their TTL with this record. */
+    /* True if the zone has further record sets with this record's name and type, which aren't among
+     * the target's records. Those sets share their TTL with this record. */
     bool ttl_is_shared;
-    bool traffic_is_shared; /* one of those other sets has a weight above 0 */
-    /* For the message about a missing record: another record set that this pass found with the
-     * record's name, such as "a weighted record, set blue". "" if it found none. */
+    /* True if one of those further record sets has a weight above 0, and so gets some traffic. */
+    bool traffic_is_shared;
+    /* Describes a different record set that the zone has under this record's DNS name, such as "a
+     * weighted record, set blue". It is "" if none was found. If this record is missing, the error
+     * message includes the description. */
     char instead[96];
 };
 
@@ -47,33 +56,36 @@ struct route53_reader {
     struct wanted_record records[DRIVER_RECORD_MAX];
     uint32_t record_count;
     uint32_t fence_name; /* index in `names` */
-    /* The TXT and CNAME sets that this pass found at the fence's name. */
+    /* The TXT and CNAME record sets that have been found under the fence's DNS name. */
     struct zone_records *fences;
     /* Why the zone's records must not be changed, for example because a record set has a form that
      * Noctua couldn't write back. ERROR_OK if no such problem was found. The message is reported in
      * driver_reading.obstacle. */
     struct error refused;
-    /* True if a part of the listing ended in the middle of one name's record sets. `continuation`
-     * is then the query that fetches the rest. */
+    /* `continued` is true if a reply from Route 53 had only some of the record sets with one DNS
+     * name. `continuation` is then the query that fetches the remaining sets. */
     bool continued;
     struct route53_query continuation;
-    /* A "pass" is one round of fetching all wanted DNS names. `pages` counts the replies that the
-     * current pass has used, and `passes` counts the finished passes. */
+    /* A "pass" is one round of fetching the fence and all of the target's records. The member
+     * `pages` is the number of replies that the current pass has used. The member `passes` is the
+     * number of finished passes. */
     uint32_t pages, passes;
-    struct driver_reading now, before; /* the snapshots of this pass and of the previous pass */
+    /* `now` is the result of the latest pass, and `before` is the result of the pass before it. The
+     * reader compares them to see whether the zone has changed in between. */
+    struct driver_reading now, before;
 };
 
 /* Compares two DNS names in roughly the order in which Route 53 lists them, which is by their
- * labels from right to left. The order needn't be exact. It only chooses the name at which a query
- * starts, so that one reply is likely to hold all wanted names. */
+ * labels from right to left. The order needn't be exact. The reader only uses it to start a request
+ * at the first of the names that it needs, so that one reply is likely to contain them all. */
 static int compare_names(const char *a, const char *b) {
     size_t left = strlen(a), right = strlen(b);
     while (left > 0 && right > 0) {
         unsigned char x = (unsigned char)a[--left], y = (unsigned char)b[--right];
         if (x != y) {
-            /* This isn't exactly Route 53's order, which compares the characters within a label
-             * from the left, and not from the right. The difference can cost more requests, but
-             * never changes which records are read. */
+            /* This loop compares the characters of a label from right to left, whereas Route 53
+             * compares them from left to right. So the two orders can differ. That can cost extra
+             * requests, but never changes which records are read. */
             return x == '.' ? -1 : y == '.' ? 1 : x < y ? -1 : 1;
         }
     }
@@ -191,10 +203,11 @@ void route53_reader_next(const struct route53_reader *reader, struct route53_que
     memcpy(ret_query->name, reader->names[first].text, sizeof ret_query->name);
 }
 
-/* Parses a record set, and says in *ret_read whether that succeeded. If Noctua couldn't write the
- * set back, because it has an unknown element or is too large, the reason is stored in
- * reader->refused, and prevents every change. The function still returns ERROR_OK then, so that the
- * other sets are read. */
+/* Parses a record set, and sets *ret_read to whether that succeeded.
+ *
+ * A set may have an unknown element or be too large, so that Noctua couldn't write it back. The
+ * reason is then stored in reader->refused, which prevents any change to the target's records. The
+ * function still returns ERROR_OK in that case, so that the other sets are read. */
 static enum error_code read_set(struct route53_reader *reader,
                                 const struct route53_listing_part *page, const struct xml_node *set,
                                 struct zone_record *ret_record, bool *ret_read,
@@ -225,8 +238,8 @@ static enum error_code store_fence_set(struct route53_reader *reader,
     return code;
 }
 
-/* Route 53's routing policies, which choose among the sets of one name. Each policy is
- * recognized by an XML element of the set. */
+/* Route 53's routing policies. A policy decides which of several record sets with the same DNS name
+ * answers a query. A set has a policy if its XML contains the policy's `element`. */
 static const struct routing {
     const char *element, *kind;
     bool supported;
@@ -252,9 +265,9 @@ static const struct routing *find_routing(const struct route53_listing_part *pag
     return &simple;
 }
 
-/* Describes in wanted->instead a record set that has the wanted record's name, but isn't that
- * record. If the wanted record turns out to be missing, the error message says what is there
- * instead. */
+/* Called for a record set that has the same DNS name as the record `wanted`, but is a different
+ * record. Stores a description of that set in wanted->instead. If `wanted` turns out to be missing
+ * from the zone, the error message uses the description to say what the zone has in its place. */
 static void note_other_set(struct wanted_record *wanted, const char *type,
                            const struct routing *routing, const char *identifier) {
     bool is_cname = strcmp(type, "CNAME") == 0;
@@ -280,12 +293,13 @@ static enum error_code store_pair_set(struct route53_reader *reader,
                : read_set(reader, page, set, &wanted->second, &wanted->has_second, error);
 }
 
-/* Handles one record set of the zone's listing. `name` is the index of the set's DNS name in
- * reader->names. The set is stored if it holds the fence or is one of the target's records.
+/* Handles one record set that Route 53 has listed. `name` is the index of the set's DNS name in
+ * reader->names. The set is stored if it contains the fence or is one of the target's records.
  *
- * Any other set can still matter to a record of the target that has the same DNS name. It may be
- * what the zone has instead of that record, or it may share the record's TTL or traffic. This is
- * noted in the record's `instead`, `ttl_is_shared` and `traffic_is_shared`. */
+ * Any other set is not stored, but may affect a record of the target with the same DNS name. This
+ * is noted in that record's `struct wanted_record`:
+ * - The member `instead` describes a set that the zone may have in place of the record.
+ * - `ttl_is_shared` and `traffic_is_shared` say that the set shares the record's TTL or traffic. */
 static enum error_code store_set(struct route53_reader *reader,
                                  const struct route53_listing_part *page,
                                  const struct xml_node *set, uint32_t name, struct error *error) {
@@ -340,15 +354,19 @@ static enum error_code store_set(struct route53_reader *reader,
     return ERROR_OK;
 }
 
-/* Says whether one reply of a zone's listing contains all, some or none of the record sets that
- * have a given DNS name. A reply may end in the middle of a name's sets. The query that then
- * fetches the rest is called a "continuation". */
+/* Route 53 may list a zone in several replies, and a reply may end in the middle of the record sets
+ * with one DNS name. This enum says how many of the sets with a given name one reply contains. */
 enum coverage {
-    COVERS_NOTHING, /* no sets, or only a fragment that the reader can't use */
-    COVERS_PART,    /* the first sets, or the next sets of a continuation; more follow */
-    /* The reply to a continuation, with all of the name's sets that were still missing. */
+    /* The reply has no record sets with the DNS name, or only some that the reader can't use. */
+    COVERS_NOTHING,
+    /* The reply has some of the record sets with the DNS name, and more follow in a later reply. If
+     * any sets come before these, the reader has them already. */
+    COVERS_PART,
+    /* The reply has the last record sets with the DNS name, and the reader has the earlier ones
+     * already. */
     COVERS_REST,
-    COVERS_ALL, /* all sets, or proof that the name has none */
+    /* The reply has all record sets with the DNS name, or shows that the zone has none. */
+    COVERS_ALL,
 };
 
 static bool is_same_query(const struct route53_query *a, const struct route53_query *b) {
@@ -357,11 +375,12 @@ static bool is_same_query(const struct route53_query *a, const struct route53_qu
 }
 
 /* Returns whether `page`, the reply to `query`, contains all, some or none of the record sets with
- * the DNS name reader->names[name]. `listed` says whether the reply has any set with that name.
+ * the DNS name reader->names[name]. The argument `listed` is true if the reply has at least one set
+ * with that name.
  *
- * If the query has this name and also a record type, the reply starts in the middle of the name's
- * sets. That is of use only if this reader already has the earlier sets, which is so if the query
- * equals reader->continuation. */
+ * A query with this DNS name and also a record type starts in the middle of the name's sets. Its
+ * reply is useful only if this reader already has the earlier sets. The reader has them if the
+ * query equals reader->continuation, the query that it saved when an earlier reply broke off. */
 static enum coverage find_coverage(const struct route53_reader *reader, uint32_t name,
                                    const struct route53_query *query,
                                    const struct route53_listing_part *page, bool listed) {
@@ -427,10 +446,12 @@ static enum error_code store_sets(struct route53_reader *reader,
     return code;
 }
 
-/* Prepares to store the record sets of one reply of the zone's listing. It looks at each DNS name
- * that isn't completely read yet, and about which the reply has information. The sets stored
- * earlier for such a name are discarded, unless this reply is the continuation of those sets.
- * Returns false if there is no such name, in which case the reply is of no use. */
+/* Prepares the reader to store the record sets of a new reply. Returns false if the reply is
+ * useless, because it says nothing about any DNS name that the reader still needs.
+ *
+ * An earlier reply may have supplied some of the sets of such a name. Those sets are kept if the
+ * new reply starts exactly where that reply broke off. Otherwise they are discarded, because the
+ * new reply lists the name's sets from the start. */
 static bool prepare_names(struct route53_reader *reader, const struct route53_query *query,
                           const enum coverage coverages[NAME_COUNT_MAX]) {
     bool of_use = false;
@@ -441,16 +462,18 @@ static bool prepare_names(struct route53_reader *reader, const struct route53_qu
         bool goes_on = reader->continued && is_same_query(query, &reader->continuation) &&
                        strcmp(query->name, reader->names[i].text) == 0;
         if (!goes_on) {
-            drop_records(reader, i); /* discard the fragment that an earlier part supplied */
+            /* The new reply lists this DNS name's record sets from the start, so discard the sets
+             * that an earlier reply supplied. */
+            drop_records(reader, i);
         }
         of_use = true;
     }
     return of_use;
 }
 
-/* Marks as done each DNS name whose record sets are all known after this part of the listing. If
- * the part ends in the middle of a name's sets, stores the query for the rest in
- * reader->continuation. */
+/* Runs after a reply (`page`) has been stored. Sets `done` for each DNS name whose record sets are
+ * now all known. If the reply broke off in the middle of one name's sets, saves the query for the
+ * remaining sets in reader->continuation. */
 static void mark_done(struct route53_reader *reader, const struct route53_listing_part *page,
                       const enum coverage coverages[NAME_COUNT_MAX]) {
     for (uint32_t i = 0; i < reader->name_count; i++) {
@@ -561,9 +584,10 @@ static void begin_pass(struct route53_reader *reader) {
     reader->refused = (struct error){ERROR_OK, ""};
 }
 
-/* Ends a pass, that is, one round of fetching all wanted DNS names. The reading is complete if the
- * pass used a single part of the listing, or found the same as the previous pass. Otherwise another
- * pass begins. */
+/* Ends a "pass", which is one round of fetching the fence and all of the target's records. Sets
+ * *ret_done to true if the result is consistent: either it all came from a single reply, or it
+ * equals the result of the previous pass. Otherwise begins another pass, or fails if there have
+ * been too many. */
 static enum error_code end_pass(struct route53_reader *reader, bool *ret_done,
                                 struct error *error) {
     enum error_code code = take_snapshot(reader, error);

@@ -1,10 +1,12 @@
-/* Assembles one consistent reading of a target's fence and records from a zone's listing
- * (ListResourceRecordSets), which Route 53 returns in parts (struct route53_listing_part). The
- * reader chooses the queries and interprets the parts, and request.c does the I/O.
+/* Reads a target's fence and records from Route 53's list of all records in a zone
+ * (ListResourceRecordSets). Route 53 may split that list over several replies (struct
+ * route53_listing_part). The reader chooses where each request starts, and interprets the replies.
+ * request.c does the I/O.
  *
- * The fence and the records must come from the same moment, which is certain if one part holds them
- * all. Otherwise the reader fetches all wanted DNS names again and again, until two such "passes"
- * in a row give the same result. */
+ * The fence and the records must be read as they were at one moment. That is certain if a single
+ * reply contains them all. Otherwise the zone may have changed between two replies. The reader then
+ * fetches the fence and all the records repeatedly, until it gets the same result twice in a row.
+ * Each such round is called a "pass". */
 #ifndef DRIVER_ROUTE53_READER_H
 #define DRIVER_ROUTE53_READER_H
 
@@ -15,15 +17,19 @@
 #include "record.h"
 #include "xml_bodies.h"
 
-/* The most replies that the reader may use to fetch all wanted DNS names once. */
+/* A read fails if it needs more than this many replies from Route 53 to fetch the fence and all of
+ * the target's records once. */
 #define ROUTE53_PAGE_MAX 100
 #define ROUTE53_PASS_MAX 5
 #define ROUTE53_PAGE_ITEMS "300"
 
 struct route53_query {
-    char name[ZONE_NAME_SIZE]; /* "" starts at the beginning of the zone */
-    char type[8];              /* "" starts at the name's first record */
-    char identifier[513];      /* "" if the query names no set identifier */
+    /* The DNS name at which Route 53 starts to list records, or "" for the start of the zone. */
+    char name[ZONE_NAME_SIZE];
+    /* The record type at which the list starts, or "" for the first record with that DNS name. */
+    char type[8];
+    /* The set identifier at which the list starts, or "" if the query doesn't specify one. */
+    char identifier[513];
 };
 
 struct route53_reader;
@@ -34,23 +40,24 @@ enum error_code route53_reader_create(const struct zone_target *target,
                                       struct route53_reader **ret_reader, struct error *error);
 void route53_reader_destroy(struct route53_reader *reader); /* accepts NULL */
 
-/* Writes into *ret_query where the next request for the zone's listing should start. The reply to
- * that query is certain to give this reader something that it still lacks. */
+/* Writes into *ret_query the record at which the next request should start to list the zone. It is
+ * chosen so that the reply always brings the reader closer to a complete reading. */
 void route53_reader_next(const struct route53_reader *reader, struct route53_query *ret_query);
 
-/* Gives the reader one part of a zone's listing (`page`), and sets *ret_done when the reading is
- * complete. Fails with ERROR_UNAVAILABLE if the zone keeps changing.
+/* Gives the reader one reply (`page`) to a request that lists the zone's records. Sets *ret_done to
+ * true when the reader has all it needs. Fails with ERROR_UNAVAILABLE if the zone keeps changing.
  *
- * `query` is the query that fetched the part. Readers of the same zone may share a part, so the
- * query may be another reader's. But the part must be fresh: its request must have been sent after
- * this reader was created, and after this reader was given its previous part. */
+ * `query` says where that request started. It may be another reader's query, because readers of the
+ * same zone can share a reply. But the reply must be fresh. Its request must have been sent after
+ * this reader was created, and after the previous call of this function for this reader. */
 enum error_code route53_reader_take(struct route53_reader *reader,
                                     const struct route53_query *query,
                                     const struct route53_listing_part *page, bool *ret_done,
                                     struct error *error);
 
-/* Copies the fence, state, obstacle and summary of a complete reading. Leaves reading->sync
- * alone. */
+/* Copies the result into *reading, once route53_reader_take has reported that the reader is done.
+ * The result includes the fence, the records, their summary, and any problem that prevents a
+ * change. Only reading->sync keeps its old value. */
 void route53_reader_result(const struct route53_reader *reader, struct driver_reading *reading);
 
 #endif

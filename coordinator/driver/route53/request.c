@@ -49,8 +49,9 @@ static bool is_worth_waiting(const struct aws_error *refusal) {
     return refusal->class == AWS_ERROR_THROTTLED || refusal->class == AWS_ERROR_BUSY;
 }
 
-/* Handles the reply to a change. Only a recognized 4xx error counts as REFUSED. After any other
- * failure of a request that was sent, the change may still have been applied. */
+/* Handles the reply to a change of records. The change is reported as refused only if Route 53
+ * answered with a 4xx error that Noctua knows. After any other failure of a request that was sent,
+ * the outcome is reported as unknown, because Route 53 may have applied the change. */
 static void on_sent_reply(void *context, const struct aws_reply *reply) {
     static const struct error none = {ERROR_OK, ""};
     struct route53_call *call = context;
@@ -95,8 +96,9 @@ static void give_up_read(struct route53_call *call, const struct aws_reply *repl
     }
 }
 
-/* Retries a read that Route 53 refused as throttled or busy, after a random pause whose limit
- * doubles each time. Any other failure ends the read. */
+/* Handles a failed request of a read. If Route 53 has throttled the request or is busy, the request
+ * is retried after a random pause. The longest possible pause doubles with each retry. Any other
+ * failure ends the read, and so does running out of retries or time. */
 static void retry_or_give_up_read(struct route53_call *call, const struct aws_reply *reply) {
     if (reply->outcome == AWS_REFUSED && is_worth_waiting(&reply->refusal)) {
         heed_throttling(call, &reply->refusal);
@@ -215,10 +217,10 @@ static bool waits_for_listing(const struct route53_call *call) {
            call->change_id[0] == '\0';
 }
 
-/* `sender` is a read that is about to request the zone's listing of records. This function lets
- * every other read share that request if it waits to list the same zone with the same IAM role.
- * Those reads get no stale records, because the request is sent after they began. Returns the
- * latest deadline among all these reads.
+/* Lets several reads share one request that lists a zone's records. `sender` is the read that is
+ * about to send the request. Every waiting read that needs to list the same zone with the same IAM
+ * role will get the reply too. The records are fresh enough for those reads, because the request is
+ * sent after they began. Returns the latest deadline among all these reads.
  *
  * Also sets sender->query, which says where the listing starts:
  * - At the beginning of the zone, if the request is shared and none of its reads has received the

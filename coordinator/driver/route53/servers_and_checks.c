@@ -22,9 +22,9 @@
 
 /* --- name servers --- */
 
-/* Stores the name servers from the first NS record in the zone's listing of records. A listing
- * begins with the zone's own name, so that record is the zone's own and not the delegation of a
- * subdomain. */
+/* Stores in `zone` the name servers from the first NS record in Route 53's list of the zone's
+ * records. Route 53 lists the records with the zone's own name first. So the first NS record names
+ * the zone's own servers, and not those of a subdomain. */
 static void store_name_servers(const struct route53_listing_part *page, struct zone_servers *zone) {
     const struct xml_document *document = &page->document;
     const struct xml_node *set = xml_first_child(document, page->sets);
@@ -103,8 +103,9 @@ static void fail_check_read(struct check_reading *reading, const struct error *e
     finish_check_read(reading, SET_CHECK_UNREAD, what);
 }
 
-/* Ends the read with the check's result. `is_up` is the health check's status before its setting
- * Inverted is applied. If that setting is on, the check passes when `is_up` is false. */
+/* Ends the read of a health check, and reports whether the check passes. `is_up` is true if
+ * Route 53 considers the checked endpoint healthy. Normally the check then passes. But a check with
+ * the setting Inverted passes only if `is_up` is false. */
 static void finish_with_health(struct check_reading *reading, bool is_up, const char *why) {
     bool passes = is_up != reading->is_inverted;
     char what[REASON_SIZE];

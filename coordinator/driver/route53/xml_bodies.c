@@ -39,13 +39,13 @@ static enum error_code write_fence(struct buffer *body, const char *action,
     return code;
 }
 
-/* Appends the DELETE of the fence that the change expects. Route 53 deletes only a record set that
- * matches exactly. So if change->fence_form has the fence's record sets as they were read, the
- * DELETE repeats those sets.
+/* Appends the DELETE of the fence that the change expects. Route 53 deletes a record set only if
+ * the request matches it exactly. So if the caller has passed the fence's record sets as they were
+ * read from the zone (change->fence_form), the DELETE repeats those sets.
  *
- * The sets from fence_form are checked first, so that no other record can be deleted. They must
- * contain the expected fence, and each must be a TXT or CNAME set with the fence's DNS name.
- * Otherwise this function fails. */
+ * Those sets are checked first, so that no other record can be deleted. They must contain the
+ * expected fence, and each must be a TXT or CNAME set with the fence's DNS name. Otherwise this
+ * function fails. */
 static enum error_code delete_fence(struct buffer *body, const struct zone_target *target,
                                     const struct driver_change *change, struct error *error) {
     const char *form = change->fence_form;
@@ -86,7 +86,8 @@ static size_t value_characters(const struct zone_records *records) {
     return sum;
 }
 
-/* Returns an upper bound for the characters of the old and the new fence together. */
+/* Returns the most characters that the old and the new fence together can add to a change batch.
+ * Route 53 limits the total length of a batch's record values. */
 static size_t fence_characters(const struct driver_change *change) {
     size_t form = change->fence_form == NULL ? 0 : strlen(change->fence_form);
     size_t usual = DRIVER_FENCE_MAX + 2;

@@ -17,10 +17,12 @@
 #define ROUTE53_VALUE_CHARACTERS_MAX 32000 /* limit for all record values of one batch */
 #define ROUTE53_REQUEST_SIZE_MAX ((size_t)256 * 1024)
 
-/* Writes a <ChangeResourceRecordSetsRequest>. All DELETEs come before the CREATEs, and the fence's
- * DELETE is first. The DELETEs must come first because Route 53 validates a batch in order: in any
- * other order, the two records of a failover pair couldn't swap their roles. Fails with
- * ERROR_INVALID if the change contradicts itself; such a change is never sent. */
+/* Writes a <ChangeResourceRecordSetsRequest>. Fails with ERROR_INVALID if the change contradicts
+ * itself; such a change is never sent.
+ *
+ * The batch first deletes the old fence, then deletes the old records, and then creates the new
+ * fence and records. Route 53 validates a batch in order. So the PRIMARY and SECONDARY records of a
+ * failover pair can swap their roles only if both are deleted before either is created. */
 enum error_code route53_write_change(const struct zone_target *target,
                                      const struct driver_change *change, struct buffer *ret_body,
                                      struct error *error);
@@ -41,7 +43,9 @@ struct route53_listing_part {
     struct xml_document document;
     const struct xml_node *sets; /* <ResourceRecordSets> */
     bool truncated;
-    char next_name[ZONE_NAME_SIZE]; /* canonical; set only if `truncated` */
+    /* If `truncated` is true, more records follow, and this is the DNS name of the next record set,
+     * in canonical form. */
+    char next_name[ZONE_NAME_SIZE];
     char next_type[8];
     char next_identifier[513]; /* "" if the next set has no identifier */
 };
