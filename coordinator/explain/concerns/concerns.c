@@ -24,8 +24,8 @@ struct row {
     struct concern_kind kind;
     enum subject subject;
     concern_test *holds;
-    /* The concern's sentence is the service's name followed by `predicate`. If `predicate` is NULL,
-     * the row's function (`holds`) writes the whole sentence. */
+    /* The end of the concern's sentence, such as "is between two regions". The service's name is
+     * put in front of it. If it is NULL, the row's function writes the whole sentence itself. */
     const char *predicate;
 };
 
@@ -169,8 +169,8 @@ const struct concern_kind *concern_kind_at(uint32_t kind) {
 
 struct search {
     const struct facts *facts;
-    /* Only concerns with one of these alarms are visited. This is a mask of ALARM_BITs, in which
-     * the bit of ALARM_NONE selects the concerns that have no alarm. */
+    /* A bit mask (see ALARM_BIT) that limits the search to the concerns that have one of these
+     * alarms. To include the concerns that have no alarm, set the bit of ALARM_NONE. */
     uint64_t alarms;
     uint32_t service; /* NONE_INDEX to search all services */
     concern_visit visit;
@@ -198,9 +198,9 @@ static const char *service_name(const struct facts *facts, const struct concern 
     return concern->service == NONE_INDEX ? "" : facts->state->services[concern->service].name;
 }
 
-/* Tests whether the concern in row `kind` of the table holds for the subject (such as a service or
- * a node) at `index`. If it holds and the search asks for it, passes the concern to
- * `search->visit`. */
+/* Tests one subject, such as a service or a node, for one kind of concern. `kind` is the number of
+ * a row in the table of concerns, and `index` selects the subject. If the subject has that concern,
+ * and the concern passes the filters in `search`, calls search->visit with it. */
 static void evaluate_row(const struct search *search, uint32_t kind, uint32_t index) {
     assert(kind < ARRAY_LENGTH(rows));
     const struct facts *facts = search->facts;
@@ -213,8 +213,9 @@ static void evaluate_row(const struct search *search, uint32_t kind, uint32_t in
                               .alarm = row->kind.alarm};
     bool is_wanted = search->service == NONE_INDEX || concern.service == NONE_INDEX ||
                      search->service == concern.service;
-    /* visit_concerns has already compared the row's alarm with `search->alarms`. Compare again
-     * after calling `row->holds`, because that function may change the concern's alarm. */
+    /* The search wants only concerns with certain alarms. The caller has already tested the row's
+     * default alarm. But the row's function (`row->holds`) may choose a different alarm, so test
+     * the alarm again after that call. */
     if (!is_wanted || !row->holds(facts, index, &concern) ||
         (search->alarms & ALARM_BIT(concern.alarm)) == 0) {
         return;
@@ -260,10 +261,10 @@ void concerns_of_service(const struct facts *facts, uint32_t service, concern_vi
     visit_concerns(&(struct search){facts, UINT64_MAX, service, visit, context});
 }
 
-/* Whether it is too early for this node to tell if the service should have this alarm. The node may
- * not have read the service's targets or backups yet, may have no probe results, or may not have
- * timed a waiting move for long enough. For example, a node that has just started has no probe
- * results, and counts every waiting time from 0. */
+/* Returns true if this node doesn't know enough yet to decide whether the service should have this
+ * alarm. It may not have read the service's targets or backups yet, or may have no probe results.
+ * It may also have watched a waiting move only briefly: a node that has just started measures every
+ * waiting time from 0. */
 static bool lacks_facts_for_alarm(const struct facts *facts, enum alarm alarm, uint32_t service) {
     assert(service < SERVICE_MAX);
     const struct service *s = &facts->state->services[service];
@@ -299,8 +300,9 @@ bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t ser
     if (!facts->was_caught_up) {
         return false;
     }
-    /* Some alarms are judged only by the leader. A new leader can't judge them until it has led for
-     * REPORT_EXPIRE_MS, because only then has every living node sent it a report. */
+    /* For some alarms, only the leader decides whether they are due. A new leader must wait
+     * REPORT_EXPIRE_MS before it does so. Only after that time can it be sure to have a report from
+     * every living node. */
     if (alarm_judge(alarm) == ALARM_BY_LEADER &&
         (policy == NULL || facts->now_ms < policy->term_start_ms + REPORT_EXPIRE_MS)) {
         return false;

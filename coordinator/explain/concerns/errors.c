@@ -20,10 +20,10 @@ static bool is_standby(const struct state *state, uint32_t service, uint32_t reg
            spec_may_serve(&state->spec, service, region);
 }
 
-/* Whether failed probes in a region that still answers can start an automatic failover of this
- * service. The spec allows that only for checks that have the key `errors`, and only such a check
- * can give a node the opinion ERRORS_TOO_MANY. So it is enough to look for a node with that opinion
- * of the active region. */
+/* Returns true if the failed probes of the active region, which still answers, could start an
+ * automatic failover. That needs a check with the key `errors` in the spec, which sets a limit on
+ * the share of failed probes. A node's opinion becomes ERRORS_TOO_MANY only if such a limit is
+ * exceeded. So it is enough to look for a node with that opinion of the active region. */
 static bool errors_may_move_service(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool moves = false;
@@ -33,9 +33,9 @@ static bool errors_may_move_service(const struct state *state, uint32_t service)
     return moves;
 }
 
-/* Returns a standby that would serve better than the active region, whose probes fail in part. If
- * several standbys would, prefers the one that an automatic failover would choose, and otherwise
- * takes the first. Returns NONE_INDEX if no standby is better. */
+/* Called when many probes of the active region fail. Returns a standby that would serve users
+ * better, or NONE_INDEX if there is none. Among several such standbys, it prefers the one that an
+ * automatic failover would choose, and otherwise returns the first. */
 static uint32_t find_better_standby(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     uint32_t chosen = preview_choose_destination(facts, service);
@@ -87,8 +87,9 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
         concern->alarm = ALARM_NONE;
     }
     concern->page_after_ms = ERRORS_PAGE_AFTER_MS;
-    /* If the errors have opened a confirm window, hide this concern. The concern about that window
-     * (in outage.c) tells people more. */
+    /* If the failed probes have made Noctua suspect the region and open a confirm window, don't
+     * show this concern. A concern in outage.c then reports the suspicion, with more
+     * information. */
     concern->hidden = errors_are_the_reason(state, service);
     document_say_errors(facts, service, s->active, concern->text);
     concern_advise(concern, ADVICE(explain, s->name));

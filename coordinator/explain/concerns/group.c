@@ -15,8 +15,8 @@
  * because a node's report that arrives late makes that node's clock look wrong for a second. */
 #define CLOCKS_STEADY_MS 2000
 
-/* Appends `before` and the names of the nodes that this node doesn't see. Appends nothing if this
- * node sees all nodes. */
+/* Appends to `text` the names of the nodes from which this node doesn't hear, with the string
+ * `before` in front of the list. Appends nothing if this node hears from all nodes. */
 static void say_silent_nodes(const struct facts *facts, const char *before, char *text) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (!document_node_is_seen(facts, n)) {
@@ -106,8 +106,8 @@ bool concern_certificate(const struct facts *facts, uint32_t node, struct concer
     return true;
 }
 
-/* Whether the group has a quorum of nodes, but too few regions vote to declare an active region
- * down. In that case no failover would start by itself. */
+/* Returns true if the group has a quorum, but too few regions are voting on the health of an active
+ * region. If that region died, the votes wouldn't be enough to start an automatic failover. */
 bool concern_few_observers(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     if (document_lacks_quorum(facts) || outage_least_spare_observers(facts, true) >= 0) {
@@ -127,8 +127,9 @@ static bool is_forgotten(const struct facts *facts, const struct override *overr
     return facts->wall_ms > override->wall_ms + facts->page_after.pause_forgotten_ms;
 }
 
-/* Describes a veto, pause or maintenance. Writes the concern's sentence, the command that ends the
- * override, and a text such as: by alice until 04:10:00Z, "bad deploy" */
+/* Fills in the concern about an override, which is a veto, a pause or maintenance. The concern's
+ * command is the one that ends the override. Its text says who ordered the override, until when and
+ * why, for example: by alice until 04:10:00Z, "bad deploy" */
 static void describe_override(const struct facts *facts, const struct override *override,
                               struct concern *concern) {
     bool of_all = override->service[0] == '\0';

@@ -31,15 +31,17 @@ static uint32_t region_left(const struct execution *execution) {
 /* --- an operation that stopped --- */
 
 /* Returns the step that has stopped the operation, or NULL if there is none. That is the first step
- * that was refused or has an unknown result; steps marked `continue_on_failure` are ignored. An
- * open operation can't get past such a step until a person acts. A refused step doesn't block a
- * cancellation, though. So while the operation is being cancelled, only a step with an unknown
- * result is returned. */
+ * that was refused or whose result is unknown. An open operation can't continue after such a step
+ * until a person acts.
+ *
+ * There are two exceptions. A step marked `continue_on_failure` never stops an operation. And while
+ * an operation is being cancelled, refused steps are ignored, because they don't block the
+ * cancellation. */
 static const struct step *find_failed_step(const struct execution *execution) {
     bool open = execution_is_open(execution);
-    /* An automatic repair is skipped here, so its failed steps are never reported as such. The
-     * leader regularly inspects the DNS records, and that inspection reports whatever the repair
-     * has left wrong. */
+    /* If the operation is an automatic repair of DNS records, look at none of its steps. A failed
+     * repair is reported in another way: the leader regularly reads the DNS records, and reports
+     * those that are still wrong. */
     for (uint32_t i = 0; !execution_is_own_repair(execution) && i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool refused =
@@ -96,8 +98,8 @@ bool concern_stopped(const struct facts *facts, uint32_t service, struct concern
 
 /* --- an operation that goes on --- */
 
-/* Whether `waiting` is a step that writes a zone's DNS records, and the move's write to the latch
- * has already moved the traffic. */
+/* Returns true if the move has already redirected the traffic by writing the latch, and the step
+ * `waiting` is one that changes the DNS records of a zone. */
 static bool moved_by_latch(const struct service *s, const struct step *waiting) {
     const struct execution *execution = &s->execution;
     bool moved = false;
@@ -160,7 +162,9 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
     struct course course;
     bool is_move = course_judge(facts, service, &course);
     if (is_move && course_is_held(&course)) {
-        return false; /* the move's destination is in trouble, which turns.c reports */
+        /* The step waits because the move's destination is unhealthy. A concern in turns.c reports
+         * that, so don't report it here too. */
+        return false;
     }
     concern->region = region_left(&s->execution);
     concern->since_wall_ms = facts->wall_ms - waiting->for_ms;

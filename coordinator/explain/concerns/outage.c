@@ -1,8 +1,10 @@
 /* The concerns about a service whose active region is down. explain/outage.h decides which stage
- * the outage is in (undecided, being confirmed, waiting for approval, or blocked); this file
- * chooses the alarm and writes the texts for each stage. Several of these concerns may hold at
- * once, so that each keeps its alarm open. All but one are then marked `hidden`, and people see
- * only that one. rows.h describes how these functions are called. */
+ * the outage is in: undecided, being confirmed, waiting for approval, or blocked. This file chooses
+ * the alarm and writes the texts for each stage.
+ *
+ * One outage can have several of these concerns at once, because an alarm stays open only while its
+ * concern exists. People are shown only one of them, and the others are marked `hidden`. rows.h
+ * describes how these functions are called. */
 #include "base/advice.h"
 #include "rows.h"
 #include "core/errors.h"
@@ -16,9 +18,9 @@
  * needs some time to decide on a failover: the nodes notice the outage one after the other, and the
  * leader may have died with the region. */
 #define DOWN_PAGE_AFTER_MS 30000
-/* If an outage has lasted this long and no move has been decided, the move counts as overdue, and
- * the alarm `down` is sent. Invariant 30 (docs/internals/protocol.md) demands that a person is
- * paged within a minute. */
+/* If an outage has lasted this long and Noctua still hasn't decided on a failover, it sends the
+ * alarm `down`. The time is just under a minute, because invariant 30 (docs/internals/protocol.md)
+ * demands that a person is paged within a minute. */
 #define OVERDUE_AFTER_MS 55000
 /* How long the leader may take to decide on a move after the spec's `confirm` time has passed. */
 #define DECISION_MS 5000
@@ -38,7 +40,7 @@ static bool find_pageable_outage(const struct facts *facts, uint32_t service, st
     return !is_observed(facts, service) && outage_judge(facts, service, ret);
 }
 
-/* Begins both the concern's text and its sentence by saying which region is down. */
+/* Writes which region is down at the start of both concern->text and concern->sentence. */
 static void begin_outage_texts(const struct facts *facts, const struct outage *outage,
                                struct concern *concern) {
     concern->region = outage->region;
@@ -48,9 +50,10 @@ static void begin_outage_texts(const struct facts *facts, const struct outage *o
     outage_say_down(facts, outage, concern->sentence);
     const struct service *s = &facts->state->services[outage->service];
     uint32_t users = course_users_region(s);
-    /* Say which region the users are sent to only during a move, or while the service is
-     * half-moved. At other times Noctua can't be sure of that region: after releasing (giving up) a
-     * step, a person may have changed the DNS records by hand. */
+    /* If the users are in a different region than the one that is down, say so. But say it only
+     * during a move, or while the service is half-moved. At other times Noctua can't be sure where
+     * the users are, because a person may have released a stuck step and then changed the DNS
+     * records by hand. */
     if (users != outage->region && (execution_is_moving(&s->execution) || s->half_moved)) {
         concern_say(concern->sentence, ", and users are still in %s",
                     document_region_name(facts->state, users));
@@ -84,8 +87,8 @@ static bool say_why_service_stays(const struct facts *facts, const struct outage
     if (!outage_say_why(facts, outage, why)) {
         return false;
     }
-    /* Don't mention a lost majority while the confirm window runs, because the replica set may
-     * still elect a primary by itself. */
+    /* The replica set may have lost its majority. Don't report that while the confirm window is
+     * still running, because the set may yet elect a primary by itself. */
     bool is_early = outage->stage == OUTAGE_CONFIRMING;
     if (!is_early && say_lost_majority(facts, outage, concern)) {
         return true;
@@ -120,11 +123,11 @@ static uint64_t seconds_left_ms(uint64_t window_ms, uint64_t held_ms) {
     return held_ms < window_ms ? (window_ms - held_ms + 999) / 1000 * 1000 : 0;
 }
 
-/* Appends how soon the failover will start: "in 20s", or a range such as "in 20s to 35s". The
- * failover starts at the earlier time, when the spec's `confirm` has passed, if the region refuses
- * the probes at once. It may start as late as the later time if the probes hang until their
- * timeout. Both times are given, because a person who wants to veto the move needs to know the
- * earlier one. */
+/* Appends how soon the failover will start: "in 20s", or a range such as "in 20s to 35s". There is
+ * a range because the time depends on how the region fails. If it refuses the probes at once, the
+ * failover starts at the earlier time, when the spec's `confirm` has passed. If the probes hang
+ * until their timeout, it may start as late as the later time. A person who wants to veto the
+ * failover needs to know the earlier time. */
 static void say_when_move_comes(uint64_t soonest_ms, uint64_t latest_ms,
                                 char text[CONCERN_TEXT_SIZE]) {
     char soonest[DURATION_TEXT_SIZE];
@@ -181,8 +184,8 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
     }
 }
 
-/* Whether the service has an outage in this stage, and no person has rejected or vetoed its
- * failover. If so, fills in the concern. */
+/* Returns true if the service has an outage whose stage is `stage`, and fills in the concern.
+ * Returns false if a person has already rejected or vetoed the failover for that outage. */
 static bool outage_is_in_stage(const struct facts *facts, uint32_t service, enum outage_stage stage,
                                struct concern *concern) {
     struct outage outage;
@@ -198,26 +201,26 @@ bool concern_blocked(const struct facts *facts, uint32_t service, struct concern
     return outage_is_in_stage(facts, service, OUTAGE_BLOCKED, concern);
 }
 
-/* Returns how long after the start of an outage the failover counts as overdue. By then the confirm
- * window should have ended, and the leader should have committed either a move or a note on why the
- * service stays. */
+/* Returns how long an outage may last without a decision before people are paged. Within that time
+ * the confirm window should have ended. The leader should then have either started a failover, or
+ * recorded in the log why it starts none. */
 static uint64_t overdue_ms(const struct facts *facts, uint32_t service) {
     uint64_t end_ms = facts->state->spec.services[service].policy.confirm_ms + DECISION_MS;
     return end_ms > OVERDUE_AFTER_MS ? end_ms : OVERDUE_AFTER_MS;
 }
 
-/* Whether the open confirm window may last longer than the spec's `confirm`. Noctua lengthens the
- * window after false alarms, or if the probes are slow. The caller then pages people about the
- * outage without waiting for the window's end. */
+/* Returns true if a confirm window is open and may last longer than the spec's `confirm`. Noctua
+ * makes the window longer after false alarms, or if the probes are slow. If the result is true, the
+ * caller pages people about the outage without waiting for the window's end. */
 static bool window_outlasts_confirm(const struct facts *facts, const struct outage *outage) {
     const struct spec_policy *policy = &facts->state->spec.services[outage->service].policy;
     return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 &&
            pace_window_ms(facts->state, outage->service) > policy->confirm_ms;
 }
 
-/* Raises the alarm `down` for an outage about which no other alarm (for a move, a request for
- * approval or a blocked move) pages people. Examples are an outage that too few regions confirm,
- * one whose failover is overdue, and one whose failover a person has rejected. */
+/* Raises the alarm `down`, which covers the outages that no other alarm reports. Other alarms
+ * report a move, a request for approval, and a blocked move. That leaves, for example, an outage
+ * that too few regions confirm, or one whose failover is overdue or was rejected by a person. */
 bool concern_down(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
     if (!find_pageable_outage(facts, service, &outage)) {
@@ -228,10 +231,11 @@ bool concern_down(const struct facts *facts, uint32_t service, struct concern *c
     if (concern->hidden && (outage.stage != OUTAGE_CONFIRMING || outage.down_nodes == 0)) {
         return false;
     }
-    /* During a confirm window this concern is hidden from people, but the function still returns
-     * true. The reason is that an alarm is only sent once its concern has lasted for
-     * `page_after_ms` without a break. Returning false would restart that time whenever a confirm
-     * window opens or the quorum returns, and the alarm might never be sent. */
+    /* While a confirm window is open, people aren't shown this concern, but the function must still
+     * return true. The alarm `down` is only sent once the concern has existed for `page_after_ms`
+     * without a break. If the function returned false during each confirm window, that timer would
+     * start again every time a window opens or the quorum returns. The alarm might then never be
+     * sent. */
     bool is_usual = concern->hidden && !window_outlasts_confirm(facts, &outage);
     concern->page_after_ms = is_usual ? overdue_ms(facts, service) : DOWN_PAGE_AFTER_MS;
     concern_describe_outage(facts, &outage, concern);
@@ -251,9 +255,9 @@ bool concern_suspect(const struct facts *facts, uint32_t service, struct concern
         return false;
     }
     concern->hidden = outage.stage != OUTAGE_CONFIRMING;
-    /* In a region that fails only some of its probes, a few probes often fail in a row by chance,
-     * and each time a confirm window opens. Raise no alarm for such a window, because the alarm
-     * `errors` already pages people about that region. */
+    /* If a region fails a part of its probes, several probes will often fail in a row by chance.
+     * Each time, the region looks down and a confirm window opens. Don't raise an alarm for such a
+     * window, because the alarm `errors` already pages people about that region. */
     if (!outage.of_errors && errors_are_seen(facts->state, service, outage.region)) {
         concern->alarm = ALARM_NONE;
     }

@@ -1,10 +1,12 @@
-/* The functions that the rows of the table in concerns.c name, and the helpers that they share.
+/* Declares the functions that detect concerns, and the helpers that they share. Each row of the
+ * table in concerns.c names one of these functions.
  *
- * Each concern_test examines one subject: a service, a run, an override (a veto, pause or
- * maintenance), a node, or the whole group. `index` is the subject's position in its array in the
- * state, or 0 for the group. The caller has filled in the concern from its row. The function
- * returns whether the concern holds, and writes the concern's text and command. It may also change
- * what the row has set, such as the alarm. */
+ * Each such function has the type concern_test, and examines one subject: a service, a run, an
+ * override (a veto, pause or maintenance), a node, or the whole group. `index` is the subject's
+ * position in its array in the state, or 0 for the group. The caller has already filled in the
+ * concern with the values from the table. The function returns true if the subject has that concern
+ * now, and writes the concern's text and command. It may also change the values from the table,
+ * such as the alarm. */
 #ifndef EXPLAIN_CONCERNS_ROWS_H
 #define EXPLAIN_CONCERNS_ROWS_H
 
@@ -41,8 +43,8 @@ concern_test concern_records_elsewhere, concern_records_repaired, concern_answer
 /* runs.c */
 concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_run_missed,
     concern_backup_missing;
-/* Also in runs.c. The concerns BACKUP LATE and BACKUP SMALL share concern_backup_bad, which tells
- * them apart by `concern->alarm`. */
+/* These two are also in runs.c. concern_backup_bad detects both a late backup and one that is too
+ * small. It learns from `concern->alarm` which of the two problems to look for. */
 concern_test concern_backup_bad, concern_backup_unread;
 /* writes.c */
 concern_test concern_no_primary, concern_writes_fail;
@@ -53,12 +55,13 @@ void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Sets the concern's command. Make `command` with the macro ADVICE (base/advice.h). */
 void concern_advise(struct concern *concern, const char *command);
-/* Ends the concern's sentence with ". PURPOSE: COMMAND", or with ": COMMAND" if `purpose` is "".
- * Records where these parts are, so that nobody has to search the sentence for them. `purpose` must
- * be a string constant. */
+/* Appends a suggested command to concern->sentence, in the form ". PURPOSE: COMMAND", as in ". To
+ * stop it: noctuactl cancel shop". If `purpose` is "", the form is ": COMMAND". The function also
+ * stores the positions of these parts in the concern, so that other code needn't parse the
+ * sentence. `purpose` must be a string constant. */
 void concern_offer(struct concern *concern, const char *purpose, const char *command);
-/* Appends `words` to the concern's sentence, and then ends the sentence with ". PURPOSE: COMMAND",
- * like concern_offer. The command is the one that is already set in the concern. */
+/* Appends `words` to concern->sentence. Then it appends ". PURPOSE: COMMAND" as concern_offer does,
+ * where COMMAND is concern->command, which the caller must have set before. */
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
 
 /* Whether a person's move to region `to` would be accepted now, without skipping a gate. */

@@ -34,8 +34,9 @@ static const char *number_text(uint64_t number, char text[NUMBER_SIZE]) {
     return text;
 }
 
-/* Appends the run's current step, or its last step if the run is past the end, and returns that
- * step. Examples: "restore, step 2 (approve): " and "restore, step 3 (run on n2): ". */
+/* Appends the runbook's name and the run's current step to the concern's text, for example
+ * "restore, step 2 (approve): " or "restore, step 3 (run on n2): ". If the run has finished all
+ * steps, the last step is used. Returns that step. */
 static const struct run_step *say_run_step(const struct state *state, const struct run *run,
                                            struct concern *concern) {
     uint32_t index = run->step < run->step_count ? run->step : run->step_count - 1;
@@ -53,8 +54,9 @@ static const struct run_step *say_run_step(const struct state *state, const stru
     return &run->steps[index];
 }
 
-/* Whether the run's program was started on a node that has fallen silent. If so, fills in the
- * concern, because only a person can know whether that node is dead. */
+/* Returns true if a node has started the program of the run's current step, and has then gone
+ * silent. In that case it fills in the concern. The run needs a person, because Noctua can't tell
+ * whether the node is dead or is still running the program. */
 static bool waits_for_node(const struct facts *facts, const struct run *run,
                            struct concern *concern) {
     const struct node *silent = run->phase == RUN_OPEN ? run_silent_node(facts->state, run) : NULL;
@@ -198,9 +200,9 @@ bool concern_run_missed(const struct facts *facts, uint32_t service, struct conc
 
 /* --- backups in S3, as explain/backups.h judges them --- */
 
-/* Appends to the concern's text each backup of the service that has the concern's problem.
- * `concern->alarm` says which problem that is: the backup is late, is too small, or can't be
- * listed. Returns whether any backup has that problem. */
+/* Looks for backups of the service that have one particular problem. `concern->alarm` selects the
+ * problem: the backup is late, is too small, or can't be listed. Appends a description of each such
+ * backup to the concern's text, and returns true if there is at least one. */
 bool concern_backup_bad(const struct facts *facts, uint32_t service, struct concern *concern) {
     for (uint32_t i = 0; i < facts->state->spec.services[service].backup_count; i++) {
         struct backup_verdict verdict;

@@ -18,8 +18,9 @@ bool concern_move_would_pass(const struct facts *facts, uint32_t service, enum e
     return preview_move(facts, service, kind, to, 0, &move) == CORE_OK && move.failing == 0;
 }
 
-/* Appends the command for an adoption or a repair, with --skip for the gates that would refuse it.
- * Returns false, and appends nothing, if the command would be refused even with --skip. */
+/* Appends to `command` the noctuactl command for an adoption or a repair, as `kind` selects. If
+ * gates would refuse that operation, the command includes --skip for them. If it would be refused
+ * even with --skip, the function appends nothing and returns false. */
 static bool append_advised_command(const struct facts *facts, uint32_t service,
                                    enum execution_kind kind, char command[CONCERN_TEXT_SIZE]) {
     const struct service *s = &facts->state->services[service];
@@ -40,9 +41,10 @@ static bool append_advised_command(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* Sets the concern's command to an adoption (if `adopts`), a repair (if `repairs`), or both in that
- * order. An adoption restores a lost fence, and a repair corrects the DNS records. If one of them
- * would be refused, the command is `noctuactl explain` instead. */
+/* Suggests an adoption, a repair, or an adoption followed by a repair, as the concern's command.
+ * The flags `adopts` and `repairs` say which of the two are needed. An adoption restores a lost
+ * fence, and a repair corrects the DNS records. If a needed operation would be refused, the
+ * function suggests `noctuactl explain` instead. */
 static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, bool adopts,
                                    bool repairs, struct concern *concern) {
     if ((adopts && !append_advised_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
@@ -97,10 +99,12 @@ void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
     if (facts->target != NULL && of_zone) {
         facts->target(facts->readings_context, spec->name, zone->id, &target);
     }
-    /* `was_hopeless` is true if a plain repair would only be refused again. That is so if the step
-     * was refused even before it could read and log the zone's fence (in its INTENT entry), or if
-     * the refused step was itself part of a repair. The advice is then an adoption if the fence is
-     * missing or wrong, and otherwise a correction of the records by hand. */
+    /* `was_hopeless` is true if it is useless to advise only a repair, because the repair would be
+     * refused like the failed step. There are two such cases. Either the step was refused before it
+     * had even read the zone's fence, or the step was itself part of a repair.
+     *
+     * In these cases, advise an adoption if the fence is missing or wrong. Otherwise advise
+     * correcting the records by hand. */
     bool was_hopeless = step->phase == STEP_REFUSED && !execution->cancelled &&
                         (step->fence_before[0] == '\0' || execution->kind == EXECUTION_REPAIR);
     bool of_fence = cause == STEP_CAUSE_NO_FENCE || cause == STEP_CAUSE_WRONG_FENCE;
@@ -116,8 +120,9 @@ void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
      * needs an adoption. */
     adopts = adopts || (by_hand && cause == STEP_CAUSE_NO_TARGET);
     if (cause == STEP_CAUSE_NO_FENCE) {
-        /* Don't quote the step's detail here. It ends with advice of its own, and
-         * advise_adopt_or_repair below gives the complete command. */
+        /* Don't append the step's error text (step->detail) here. That text ends with its own
+         * advice, and the call of advise_adopt_or_repair below already suggests the complete
+         * command. */
         concern_say(concern->text, ": there is no fence %s",
                     step->zone == TARGET_NUMBER_OF_SET ? "in the replica set's tags"
                                                        : zone->fence_name);

@@ -6,13 +6,14 @@
 
 #include "explain/concerns.h"
 
-/* Appends what is wrong with a zone, a replica set or a latch to the concern's text, and sets its
- * command. */
+/* Appends to the concern's text what is wrong with `target`, which is a zone, a replica set or a
+ * latch. If a command can correct the problem, it becomes the concern's command. */
 void concern_advise_on_target(const struct facts *facts, uint32_t service,
                               const struct target_facts *target, struct concern *concern);
 
-/* For a failed step that should have written the active region's DNS records: appends why the step
- * failed to the concern's text, and sets the command that puts the records right. */
+/* `step` is a failed step that should have pointed the DNS records to the active region. This
+ * function appends the reason for the failure to the concern's text. It also sets the concern's
+ * command to one that corrects the records. */
 void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
                                    const struct step *step, struct concern *concern);
 

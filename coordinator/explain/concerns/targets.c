@@ -13,9 +13,9 @@
 #include "documents/sections.h"
 #include "explain/document_parts.h"
 
-/* Name servers must answer with the wrong region for this long before the alarm is sent. Their
- * answers depend on the provider's health checks, which may need this long to change their result.
- */
+/* A zone's name servers must answer with the wrong region for this long before the alarm is sent.
+ * Their answers depend on the DNS provider's health checks, and those checks may need this long to
+ * notice a change. */
 #define ANSWERS_PAGE_AFTER_MS 30000
 #define REPAIR_TOLD_MS 300000 /* how long the alarm about an automatic repair stays open */
 #define UNWATCHED_PAGE_AFTER_MS 45000
@@ -64,8 +64,9 @@ bool concern_targets_are_readable(const struct facts *facts, uint32_t service) {
     return all;
 }
 
-/* With `foreign_change: repair` in the spec, a person expects Noctua to correct records that point
- * to the wrong region. If Noctua refuses to do that, appends the reason to the concern's text. */
+/* If the spec has `foreign_change: repair`, people expect Noctua to correct DNS records that point
+ * to the wrong region. If Noctua won't do so for this target, the function appends the reason to
+ * the concern's text. */
 static void say_why_not_repaired(const struct state *state, uint32_t service,
                                  const struct target_facts *target, struct concern *concern) {
     const char *why;
@@ -116,9 +117,10 @@ bool concern_records_repaired(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* Whether a zone's name servers send users to a region that isn't active, and wrong records aren't
- * the known cause. Either the zone's records name the active region, or the leader hasn't read them
- * yet. A failing Route 53 health check can cause such answers, for example. */
+/* Returns true if a zone's name servers send users to a region that isn't active, although the
+ * zone's records aren't known to be wrong. That is, the records name the active region, or the
+ * leader hasn't read them yet. A failing Route 53 health check can cause such answers, for
+ * example. */
 bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     const struct service *s = &facts->state->services[service];
@@ -156,9 +158,9 @@ bool concern_foreign_change(const struct facts *facts, uint32_t service, struct 
         struct target_facts target;
         const char *zone = read_target_at(facts, service, index, &target);
         if (target.result == TARGET_FOREIGN && !target.is_fenced) {
-            /* If the zone's records point to another region, or its fence is newer than the
-             * group's, the concern RECORDS ELSEWHERE already shows the same text. Hide this concern
-             * then. */
+            /* Don't show this concern if the zone's records point to another region, or if its
+             * fence names a later epoch than the group knows. In both cases, another concern
+             * (RECORDS ELSEWHERE) already shows the same text. */
             concern->hidden =
                 index < spec->zone_count && (target_points_elsewhere(&target) || target.is_newer);
             describe_target(facts, service, zone, &target, concern);
@@ -240,9 +242,10 @@ bool concern_unwatched(const struct facts *facts, uint32_t service, struct conce
     return true;
 }
 
-/* Whether the service is in its home region, but its latch isn't armed (the DNS records aren't set
- * up to follow the latch). That happens after a failback, for example. The next failover would then
- * only work if Route 53 accepts changes to records. */
+/* Returns true if the service is in its home region, but its DNS records aren't set up to follow
+ * its latch. That happens after a move back to the home region, for example. The latch couldn't
+ * move the traffic then, so the next failover would only work if Route 53 accepts changes to
+ * records. */
 bool concern_unprepared(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_service *spec = &facts->state->spec.services[service];

@@ -1,6 +1,7 @@
-/* The concerns about a move that waits, a move that Noctua gave up (ended, undid or redirected),
- * and a data store that such a move may have left writable. The texts of these concerns come from
- * explain/course.h and explain/ending.h. rows.h describes how these functions are called. */
+/* The concerns about a move that is stuck, and about a move that Noctua gave up by ending, undoing
+ * or redirecting it. One more concern warns that such a move may have left a data store writable in
+ * the wrong region. The texts come from explain/course.h and explain/ending.h. rows.h describes how
+ * these functions are called. */
 #include <inttypes.h>
 
 #include "base/advice.h"
@@ -15,9 +16,10 @@
 /* A gate must block the undo or redirection of a move for this long before the alarm is sent. The
  * wait is needed because an election in the replica set makes a gate fail for a moment. */
 #define GATE_PAGE_AFTER_MS 5000
-/* How long the alarm stays open after Noctua gave up a move (ended, undid or redirected it). The
- * alarm can't simply last as long as the undo or redirection, which may be over in a second. It
- * can't last until a person acknowledges it either, because there is no command for that. */
+/* When Noctua gives up a move by ending, undoing or redirecting it, an alarm stays open for this
+ * long. A fixed time is used because nothing else could end the alarm sensibly. The undo or
+ * redirection may be over in a second, and there is no command with which a person could
+ * acknowledge the alarm. */
 #define TURN_TOLD_MS 300000
 
 /* --- a move that waits --- */
@@ -56,13 +58,15 @@ bool concern_turn_approval(const struct facts *facts, uint32_t service, struct c
     return move_waits_for(facts, service, COURSE_APPROVAL, concern);
 }
 
-/* Whether the service's open move is stuck: its destination is unhealthy, or it has made no
+/* Returns true if the service's open move is stuck: its destination is unhealthy, or it has made no
  * progress for a minute. Invariant 30 (docs/internals/protocol.md) demands that a person is paged
  * about such a move.
  *
- * `has_switched` selects the moves to examine: those past their `switch` step if true, and those
- * before it if false. If the only problem is the lack of progress, and concern_step_waits already
- * reports that, the result is false, so that people aren't paged twice. */
+ * If `has_switched` is true, the function reports only a move that has completed its `switch` step.
+ * Otherwise it reports only a move that hasn't.
+ *
+ * The function returns false for a lack of progress that concern_step_waits already reports, so
+ * that people aren't paged twice. */
 static bool move_waits(const struct facts *facts, uint32_t service, bool has_switched,
                        struct concern *concern) {
     uint64_t stalled_ms = facts->waiting[service].stalled_ms;
@@ -75,8 +79,8 @@ static bool move_waits(const struct facts *facts, uint32_t service, bool has_swi
         (stalled_ms < COURSE_STALLED_MS || concern_step_waits(facts, service, &step_concern))) {
         return false;
     }
-    /* If the move waits for a gate or for an approval, the concern BLOCKED or WAITS FOR APPROVAL
-     * already shows the same text. Hide this concern then. */
+    /* If the undo or redirection of the move is blocked by a gate or needs an approval, don't show
+     * this concern. Another concern (BLOCKED or WAITS FOR APPROVAL) already shows the same text. */
     concern->hidden = course.wait >= COURSE_GATE;
     concern->since_wall_ms = course_is_held(&course) ? 0 : facts->wall_ms - stalled_ms;
     describe_wait(facts, service, &course, concern);
@@ -93,9 +97,10 @@ bool concern_records_wait(const struct facts *facts, uint32_t service, struct co
 
 /* --- a move that Noctua gave up --- */
 
-/* Returns the wall-clock time at which the move ended. Usually that is its start plus `took_ms`.
- * But if the move began on a leader whose clock was ahead, the start is too late and `took_ms` is
- * 0. In that case the time is taken from the event that recorded the move's end. */
+/* Returns the wall-clock time at which the move ended. Usually that is its start time plus its
+ * duration, move->took_ms. That sum is wrong if the move began under a leader whose clock was
+ * ahead: the recorded start is then too late, and the recorded duration is 0. So if the duration is
+ * 0, the function uses the time of the event that recorded the move's end. */
 static uint64_t ended_wall_ms(const struct state *state, const struct move *move) {
     for (uint64_t number = state->event_count; move->took_ms == 0; number--) {
         const struct event *event = document_find_event(state, number);
@@ -170,9 +175,9 @@ bool concern_move_redirected(const struct facts *facts, uint32_t service, struct
 
 /* --- a store that `before_switch` may have left writable --- */
 
-/* Sets the concern's command to a move whose destination is the region that is already active. Such
- * a move runs the `before_switch` runbook, and also brings the parts of a half-moved service back
- * from the other region. */
+/* Suggests a move to the region that is already active, as the concern's command. That is useful
+ * for a half-moved service. Such a move runs the runbook `before_switch`, and brings back the parts
+ * of the service that are in the other region. */
 static void advise_move_to_active(const struct facts *facts, uint32_t service,
                                   struct concern *concern) {
     const struct service *s = &facts->state->services[service];

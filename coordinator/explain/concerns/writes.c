@@ -1,6 +1,6 @@
-/* The concerns about a replica set that takes no writes, for a reason that doesn't make the nodes
- * vote any region down: the set has no primary, or its primary finishes no write. rows.h describes
- * how these functions are called. */
+/* The concerns about a replica set that accepts no writes: either it has no primary, or its primary
+ * finishes no write. They cover the cases in which the nodes vote no region down, so that no outage
+ * is reported. rows.h describes how these functions are called. */
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
@@ -11,11 +11,13 @@
  * an election in the replica set to end, and for each node to try the new primary. */
 #define PAGE_AFTER_MS 15000
 
-/* Whether some node sees the active region degraded or down. Always false on a follower.
+/* Returns true if some node sees the active region degraded or down. Always returns false on a
+ * follower.
  *
- * The caller uses this to confirm that the replica set really has no primary. A node that can't log
- * in to the set, or hasn't queried it yet, also sees no primary. But only a primary that is really
- * missing makes the node's check fail, and so changes its opinion of the region. */
+ * The caller uses this to confirm that the replica set really has no primary. It isn't enough that
+ * no node sees a primary, because the nodes may be unable to log in to the set, or may not have
+ * queried it yet. In those cases a node's check of the replica set doesn't fail. It does fail if
+ * the primary is really missing, and the node then sees the region degraded or down. */
 static bool some_node_sees_check_fail(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -27,9 +29,10 @@ static bool some_node_sees_check_fail(const struct facts *facts, uint32_t servic
     return is_missed;
 }
 
-/* Whether a replica set with `steer: none` (Noctua never promotes its members) has no primary. For
- * such a set, the check `mongo` never votes a region down. A missing primary therefore doesn't
- * count as an outage, and without this concern nobody would be paged. */
+/* Returns true if the replica set has no primary, and the spec has `steer: none` for it, which
+ * means that Noctua never promotes its members. With that setting, a missing primary never makes
+ * the nodes vote a region down. So no outage is reported, and without this concern nobody would be
+ * paged. */
 bool concern_no_primary(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
@@ -54,8 +57,9 @@ bool concern_no_primary(const struct facts *facts, uint32_t service, struct conc
     return true;
 }
 
-/* Advises a failover if it would help and is possible: its destination is not the region of the
- * current primary, it would promote a member there, and all its gates would pass. */
+/* Sets the concern's command to a failover, if a failover would replace the failing primary and is
+ * possible now. Three things must be true for that: the destination isn't the primary's region,
+ * Noctua would promote a member there, and all gates would pass. */
 static void advise_failover(const struct facts *facts, uint32_t service, uint32_t primary_region,
                             struct concern *concern) {
     const char *name = facts->state->services[service].name;

@@ -10,19 +10,21 @@
 
 struct backup_verdict {
     const struct spec_backup *spec;
-    /* What the last listing of the bucket found, with `age_ms` advanced to the present. */
+    /* What the leader found when it last listed the backup's objects in S3. The time that has
+     * passed since that listing has been added to found.age_ms. */
     struct backup_facts found;
     /* True once a listing has succeeded; only then are `is_late` and `is_small` valid. */
     bool is_listed;
     bool is_late, is_small;
-    bool is_unread; /* the last listing failed */
+    /* True if the last attempt to list the backup's objects failed. */
+    bool is_unread;
 };
 
 void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
                   struct backup_verdict *ret);
 
-/* Returns true if this node can't tell yet whether to raise `alarm`, because it still lacks the
- * bucket listing of one of the service's backups. `alarm` is one of the alarms about backups. */
+/* Returns true if it is too early to decide on `alarm`, which is one of the alarms about backups.
+ * That is so while this node hasn't yet listed the S3 objects of each of the service's backups. */
 bool backups_are_pending(const struct facts *facts, uint32_t service, enum alarm alarm);
 
 #define BACKUP_TEXT_SIZE 400

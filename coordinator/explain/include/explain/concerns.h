@@ -33,7 +33,9 @@ struct concern_kind {
     enum concern_level level;
     enum alarm alarm;
     const char *meaning;
-    const char *remedy; /* what to do; NULL if there is an alarm, whose remedy is in alarms.def */
+    /* What a person should do about the concern. It is NULL if the concern has an alarm, because
+     * alarms.def then gives that advice. */
+    const char *remedy;
 };
 
 /* Returns the kind of concern in row number `kind` of the table in concerns/concerns.c, or NULL if
@@ -49,31 +51,38 @@ struct concern {
     /* The service's index in the spec; NONE_INDEX if the concern is about the group or about all
      * services. */
     uint32_t service;
-    uint32_t region;        /* the region that is down or that a move leaves, or NONE_INDEX */
+    /* The region that the concern is about: the one that is down, or the one that a move leaves. It
+     * is NONE_INDEX if there is no such region. */
+    uint32_t region;
     uint64_t since_wall_ms; /* 0 if unknown */
 
-    enum alarm alarm;       /* ALARM_NONE if this node raises no alarm for the concern */
-    uint32_t page_after_ms; /* how long the concern must last without a break before it pages */
-    /* Lets an open alarm page people a second time, when something new has happened. The alarm
-     * pages again whenever `news` is greater than it was at the alarm's last page. If `news` stays
-     * 0, the alarm pages only once. */
+    /* The alarm that this node raises for the concern, or ALARM_NONE if it raises none. */
+    enum alarm alarm;
+    /* The alarm is only sent once the concern has lasted this long without a break. */
+    uint32_t page_after_ms;
+    /* A number that rises when something new happens while the alarm is open, such as the epoch of
+     * the latest repair. Normally an alarm pages people only once. It pages them again if this
+     * number is greater than it was when the alarm last paged. */
     uint64_t news;
-    /* True if a person has already rejected or vetoed the failover for this outage. The concern
-     * then pages only if no other alarm has paged for the outage. */
+    /* True if a person has rejected or vetoed the failover for this outage. That person knows about
+     * the outage already. So this concern's alarm is only sent if no other alarm has been sent for
+     * the same outage. */
     bool told_once;
     /* True if the concern is left out of what people are shown. A hidden concern still raises its
      * alarm and keeps it open. */
     bool hidden;
 
-    /* A sentence that anybody can understand on its own: "shop is between two regions." */
+    /* A complete sentence about the concern that can be understood without any context, for example
+     * "shop is between two regions." */
     char sentence[CONCERN_TEXT_SIZE];
-    /* These three fields split a `sentence` that ends with a command, such as "shop is moving. To
-     * stop it: noctuactl cancel shop". The first `statement_length` bytes are the statement ("shop
-     * is moving"), `purpose` is "To stop it", and the command begins at `command_offset`. If the
-     * sentence has no command, `purpose` is NULL. */
+    /* The next three fields locate the parts of the string `sentence`, if it ends with a command.
+     * Take "shop is moving. To stop it: noctuactl cancel shop" as an example. `statement_length` is
+     * the length of "shop is moving", `purpose` is "To stop it", and `command_offset` is the
+     * position of "noctuactl". If the sentence has no command, `purpose` is NULL. */
     size_t statement_length, command_offset;
     const char *purpose;
-    /* The details, to be shown after the service's name. They have no full stop. */
+    /* The details of the concern, which are shown after the service's name. This text doesn't end
+     * with a full stop. */
     char text[CONCERN_TEXT_SIZE];
     /* A command line that would help a person in the present situation; "" if there is none. */
     char command[CONCERN_TEXT_SIZE];
@@ -82,8 +91,8 @@ struct concern {
 /* Receives each concern that is found. The concern is valid only during the call. */
 typedef void (*concern_visit)(void *context, const struct concern *concern);
 
-/* Visits every concern, the most urgent first. Several concerns may have the same alarm and
- * service, and even the same kind. */
+/* Calls `visit` for every current concern, beginning with the most urgent. The callback may get
+ * several concerns with the same alarm and the same service, and even of the same kind. */
 void concerns_each(const struct facts *facts, concern_visit visit, void *context);
 /* Visits only the concerns whose alarm is in `alarms`, a mask of ALARM_BIT values. Asking for
  * ALARM_NOT_READY is expensive, because it simulates a failover of each service
@@ -94,10 +103,11 @@ void concerns_of_alarms(const struct facts *facts, uint64_t alarms, concern_visi
 void concerns_of_service(const struct facts *facts, uint32_t service, concern_visit visit,
                          void *context);
 
-/* Returns whether this node knows enough to find the concerns that raise `alarm` for the service,
- * or for the group if `service` is NONE_INDEX. If it returns false, a problem may exist although
- * the node finds no concern. For example, only the leader knows all nodes' clocks and reads the
- * targets, and a node that is replaying its log knows only the past. */
+/* Returns whether this node has the information that it needs to decide whether `alarm` is due for
+ * the service. Pass NONE_INDEX as `service` to ask about the whole group. If the result is false,
+ * the problem may exist even though this node finds no concern. For example, a follower knows
+ * neither the other nodes' clocks nor the state of the targets, and a node that is replaying its
+ * log knows only the past. */
 bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t service);
 
 /* Writes the concern as the one-line text of an alarm: "shop: us-east-1 is down; noctuactl approve

@@ -21,25 +21,28 @@ uint64_t document_set_lag_ms(const struct facts *facts, uint32_t service, uint32
 json_t *document_replica_set(const struct facts *facts, uint32_t service);
 
 /* Returns true if none of the servers in the spec's MongoDB `uri` is a member of the replica set.
- * In that case it writes to `text` what one of these servers is instead. */
+ * In that case it writes to `text` what is wrong with one of these servers, for example that it is
+ * a standalone server or a mongos. */
 bool document_uri_names_no_member(const struct facts *facts, uint32_t service, char *text,
                                   size_t size);
 
-/* Returns true if the return of `left_out`, a member that a forced reconfiguration removed from the
- * replica set, could undo that reconfiguration. This is so if the member may know a newer MongoDB
- * election term than the set's current primary. MongoDB would then prefer the member's old config
- * to the current one, and so restore the old membership. This can't happen before MongoDB 4.4. */
+/* `left_out` is a member that a forced reconfiguration removed from the replica set. Returns true
+ * if that member could undo the reconfiguration by coming back. The danger exists if the member may
+ * have seen a later MongoDB election term than the current primary. MongoDB then prefers the
+ * member's old config to the current one, which restores the old list of members. Versions of
+ * MongoDB before 4.4 don't do that. */
 bool document_would_impose(const struct left_out *left_out, const struct mongo_view *view);
 /* Returns true if some node has read the replica set's config, and that config doesn't list `host`
  * as a member. */
 bool document_is_left_out(const struct mongo_facts *facts, const char *host);
 
-/* Describes the writes that the move may lose, as {case, acked, lag_ms, age_ms, writes, text}.
- * Returns NULL for a move that promotes no member. */
+/* Describes the database writes that the previewed move may lose, as a JSON object (see "loss" in
+ * explain/documents.h). Returns NULL for a move that promotes no member. */
 json_t *document_loss(const struct facts *facts, const struct move_preview *preview);
 
-/* Returns whether the move would test its new primary with a w:1 write instead of a majority write
- * (see mongo_writes_alone). */
+/* A move tests the new primary with a write, which normally a majority of the members must
+ * acknowledge. Returns true if the previewed move would require only the primary's acknowledgement
+ * (w:1). mongo_writes_alone says when that happens. */
 bool document_writes_alone(const struct facts *facts, const struct move_preview *preview);
 
 /* With `steer: primary` in the spec, Noctua promotes a member but never changes priorities. Returns
@@ -52,27 +55,30 @@ json_t *document_priority_warning(const struct state *state, uint32_t service,
  * writes will work as before. */
 json_t *document_write_warnings(const struct facts *facts, const struct move_preview *preview);
 
-/* Checks whether the members counted in `count` are enough to acknowledge a write with the replica
- * set's default write concern. If they are too few, appends to `text` an explanation and the
- * command that changes the default. Returns whether it appended anything. */
+/* Tests whether enough members are available to acknowledge a write that uses the replica set's
+ * default write concern. `count` says how many members are available. If they are too few, the
+ * function appends an explanation to `text`, with the MongoDB command that changes the default, and
+ * returns true. */
 bool document_append_unmet_concern(const struct mongo_facts *facts, const struct mongo_count *count,
                                    struct buffer *text);
 
-/* Records which database writes the move may have lost in `row`, the move's JSON object in the
- * output of `noctuactl history`. It sets the keys `case`, `lost`, `lost_ms`, `lost_writes` and
- * `wrote_alone`. */
+/* `row` is the JSON object that describes `move` in the output of `noctuactl history`. This
+ * function adds to it which database writes the move may have lost, under the keys "case", "lost",
+ * "lost_ms", "lost_writes" and "wrote_alone". */
 void document_fill_lost(const struct move *move, json_t *row);
 
-/* Counts the replica set's members as if those in region `lost` were gone and all others were
- * healthy. */
+/* Counts the replica set's members as they would be after the loss of a region. It assumes that all
+ * members in the region with the index `lost` are dead, and that all others are healthy. */
 struct mongo_count document_count_without(const struct mongo_facts *facts, uint32_t lost);
 
-/* Returns true if the replica set would lose its majority of voters together with region `lost`. */
+/* Returns true if the death of the region with the index `lost` would leave the replica set without
+ * a majority of its voting members. */
 bool document_set_depends_on(const struct mongo_facts *facts, uint32_t lost);
 
-/* Returns true if the voting members with data outside region `lost` are too few to acknowledge a
- * majority write. If that region is lost, the gate `mongo_data` blocks an automatic move, even if
- * the replica set still has a primary. */
+/* Returns true if the death of the region with the index `lost` would leave too few members to
+ * acknowledge a majority write. Only voting members that store data can acknowledge one. After that
+ * region's death, the gate `mongo_data` would block an automatic move, even if the replica set
+ * still had a primary. */
 bool document_set_stalls_without(const struct mongo_facts *facts, uint32_t lost);
 
 /* If some node can't log in to the replica set, returns that node's error code. Otherwise returns
@@ -80,8 +86,10 @@ bool document_set_stalls_without(const struct mongo_facts *facts, uint32_t lost)
 const char *document_set_login_trouble(const struct facts *facts, uint32_t service);
 
 struct failing_writes {
-    uint32_t node_count; /* nodes whose last `write_check` failed */
-    const char *trouble; /* the error on one of these nodes */
+    /* The number of nodes whose last test write (`write_check` in the spec) failed. */
+    uint32_t node_count;
+    /* The error that one of those nodes got for its test write. */
+    const char *trouble;
 };
 
 /* Counts the nodes whose test write to the replica set (`write_check`) fails. The count is 0 if

@@ -11,7 +11,8 @@
 #include "base/buffer.h"
 #include "base/clock.h"
 
-/* These two functions take over the reference to `value`. NULL is stored as JSON null. */
+/* document_set stores `value` in an object, and document_append adds it to an array. Both take over
+ * the caller's reference to `value`, and store JSON null if `value` is NULL. */
 void document_set(json_t *object, const char *key, json_t *value);
 void document_append(json_t *array, json_t *value);
 /* Returns a JSON string, or null for NULL and "". Bytes that aren't valid UTF-8, such as a
@@ -20,12 +21,14 @@ json_t *document_text(const char *text);
 /* Returns the buffer's text as a JSON string, or NULL if the buffer ran out of memory. Frees the
  * buffer's memory, and leaves the buffer empty and ready for the next text. */
 json_t *document_take_line(struct buffer *line);
-/* Appends a choice with a command to the array `choices`. `words` says what the command is for, or
- * is "". A choice without a command is appended as a plain string. */
+/* Appends one piece of advice for a person to the JSON array `choices`. The advice is a command to
+ * type, and `words` says what that command is for ("" if nothing needs saying). For advice that has
+ * no command, callers append a plain string instead of calling this function. */
 void document_offer(json_t *choices, const char *words, const char *command);
-/* Stores the array `choices` (advice for a person, see document_offer) in `object` in two forms,
- * and releases the array. Under the key `choices`, each choice is one line of text. Under
- * `choice_parts`, its words and its command are separate. Both keys are null if `choices` isn't an
+/* Stores a list of advice for a person (see document_offer) in `object`, and takes over the
+ * reference to the array `choices`. The list is stored twice. Under the key "choices", each piece
+ * of advice is one line of text. Under the key "choice_parts", each is an object with the
+ * explanation and the command as separate strings. Both keys are null if `choices` isn't an
  * array. */
 void document_set_choices(json_t *object, json_t *choices);
 json_t *document_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -54,9 +57,10 @@ static inline uint64_t elapsed_ms(uint64_t from_ms, uint64_t to_ms) {
     return to_ms > from_ms ? to_ms - from_ms : 0;
 }
 
-/* Returns whether less than `within_ms` has passed since `wall_ms`, a time taken from a leader's
- * clock. Returns false if `wall_ms` is far ahead of this node's clock. One of the two clocks is
- * then wrong, and the event may have happened long ago. */
+/* Returns whether an event happened less than `within_ms` ago. `wall_ms` is the event's time by the
+ * clock of the node that was the leader then. If that time is far in the future by this node's
+ * clock, the result is false: one of the two clocks is wrong, and the event may have happened long
+ * ago. */
 static inline bool is_recent(const struct facts *facts, uint64_t wall_ms, uint64_t within_ms) {
     return facts->wall_ms < wall_ms + within_ms && wall_ms <= facts->wall_ms + CLOCK_SPREAD_MAX_MS;
 }
@@ -67,13 +71,15 @@ char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
 
 /* Formats the time of day in UTC: "03:07:41Z". */
 char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
-/* Like document_clock for a future time, but includes the date if that is a day or more away. */
+/* Formats a future time. If it is less than a day away, the result is only the time of day, as from
+ * document_clock. Otherwise the result includes the date. */
 char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
                              char text[CLOCK_TEXT_SIZE]);
 
-/* Returns the input that core/policy.h needs to evaluate gates. On the leader that is
- * facts->policy, which has the reports of all nodes. On another node, the function puts this node's
- * own report into the caller's buffer `own_input`, and returns that buffer. */
+/* Returns the input that the functions of core/policy.h need to evaluate gates. On the leader, this
+ * is facts->policy, which has the reports of all nodes. A follower has only its own report. There
+ * the function builds an input from that report in the caller's buffer `own_input`, and returns
+ * `own_input`. */
 const struct policy_input *document_policy_input(const struct facts *facts,
                                                  struct policy_input *own_input);
 
@@ -86,27 +92,31 @@ bool document_node_is_seen(const struct facts *facts, uint32_t node);
 struct quorum {
     uint32_t total, seen, need;
 };
-/* Counts the voters as if the node `without` had been removed. Pass NONE_INDEX to count all. */
+/* Counts the group's voting nodes. If `without` is the index of a node, the function counts as if
+ * that node had been removed from the group. Pass NONE_INDEX to leave no node out. */
 struct quorum document_quorum(const struct facts *facts, uint32_t without);
 /* Returns whether, as far as this node knows, the group has no quorum and so can't decide anything.
  * The state that this node shows is then out of date, or soon will be. */
 bool document_lacks_quorum(const struct facts *facts);
 /* Returns the last report of `node`, or NULL if this node has none or it has expired. */
 const struct report *document_node_report(const struct facts *facts, uint32_t node);
-/* Like document_node_report, but also returns NULL if the report was made under another spec than
- * the current one. Its indexes of services and regions would then mean something else. */
+/* Returns the last report of `node`, like document_node_report. But it returns NULL if the node
+ * made that report under a different version of the spec. The indexes of services and regions in
+ * such a report may not match the current spec. */
 const struct report *document_current_report(const struct facts *facts, uint32_t node);
 
-/* Returns the leader's last reading of a zone, of the latch if `zone` is LATCH_NAME, or of the
- * replica set if `zone` is NULL. On other nodes, its `result` is TARGET_NOT_READ. */
+/* Returns the leader's last reading of one of the service's targets. `zone` selects the target: a
+ * zone's ID, LATCH_NAME for the latch, or NULL for the replica set. On a follower, the returned
+ * reading has the result TARGET_NOT_READ. */
 struct target_facts document_read_target(const struct facts *facts, uint32_t service,
                                          const char *zone);
 
-/* Returns the node that was told to run the program of the run's current step, if that node has
- * fallen silent and may still be running the program. Returns NULL if there is no such node, or if
- * the step's timeout must have ended the program by now. */
+/* Returns the node that was ordered to execute the program of the run's current step, if that node
+ * has since gone silent. The program may still be running there. Returns NULL if there is no such
+ * node, or if the step's timeout must have ended the program by now. */
 const struct node *document_unsure_node(const struct facts *facts, const struct run *run);
-/* Appends a warning for each program of the run that no node could run, or that some node lacks. */
+/* Checks each step of the run that executes a program. Appends a warning to `warnings` if no node
+ * could execute the step's program, or if the program is missing on some node. */
 void document_append_program_warnings(const struct facts *facts, const struct run *run,
                                       json_t *warnings);
 /* Appends a warning for each `restart` step of the run that would be refused in `region`. It judges
@@ -115,14 +125,15 @@ void document_append_program_warnings(const struct facts *facts, const struct ru
 bool document_append_restart_warnings(const struct facts *facts, const struct run *run,
                                       uint32_t region, json_t *warnings);
 
-/* Returns whether the service's state should be shown as "moving". That is so whenever the service
- * has an open execution, with one exception: the active region is under suspicion, and a failover
- * would be allowed to replace the execution. */
+/* Returns whether `status` should show the service as "moving". That is normally so whenever the
+ * service has an open operation. The exception is when the active region is suspected of being
+ * down, and an automatic failover would be allowed to replace that operation. */
 bool document_is_moving(const struct service *service);
 
-/* Returns the time from now until the service's open confirm window ends and the automatic move in
- * `preview` is decided. `window_ms` is the window's whole length. Returns UINT64_MAX if the time is
- * unknown, or if no move will follow. */
+/* Returns how long it will be until the service's confirm window ends, at which point Noctua
+ * decides on the automatic failover in `preview`. `window_ms` is the window's whole length. Returns
+ * UINT64_MAX if the remaining time is unknown, or if that failover has no destination or is blocked
+ * by a gate. */
 uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
                               const struct move_preview *preview, uint64_t window_ms);
 
@@ -149,17 +160,17 @@ struct gate_count {
 struct gate_count document_count_gates(const struct gate_reading gates[GATE_COUNT]);
 /* Returns the gates as the JSON array [{gate, value, limit, result, doc}]. */
 json_t *document_gates(const struct gate_reading gates[GATE_COUNT]);
-/* Writes the names of those gates in the mask `bits` that a person may skip, separated by spaces:
- * "vetoed cooldown". The macro ADVICE needs this form to build a suggested command. Returns
- * `text`. */
+/* Writes the names of the gates in the bit mask `bits` to `text`, separated by spaces, for example
+ * "vetoed cooldown". Gates that a person isn't allowed to skip are left out. The macro ADVICE takes
+ * such a list to suggest a command that skips these gates. Returns `text`. */
 char *document_gate_list(uint32_t bits, char *text, size_t size);
 /* Returns an array of the names of the gates in `bits`. */
 json_t *document_gate_words(uint32_t bits);
 
-/* Returns, as JSON text, what a step of a move acts on: DNS records ("nocturnal.com",
- * "nocturnal.com and 2 more"), a fence, the service, or the replica set ("rs0"). For a promotion,
- * it also names the member in region `to` that would be promoted. `view` is what the nodes know of
- * the replica set. */
+/* Returns a JSON string that names what a step of a move acts on. That can be DNS records
+ * ("nocturnal.com and 2 more"), a fence, the service, or the replica set ("rs0"). For a step that
+ * promotes a member, the string also names the member in region `to` that would be promoted. `view`
+ * is what the nodes know of the replica set. */
 json_t *document_step_target(const struct state *state, uint32_t service, enum step_kind kind,
                              uint32_t zone, uint32_t debt, const struct mongo_view *view,
                              uint32_t to);

@@ -123,14 +123,15 @@ json_t *document_status(const struct facts *facts);
 json_t *document_service(const struct facts *facts, uint32_t service);
 /* Describes the service's open execution, or else its last one. JSON null if there was none. */
 json_t *document_execution(const struct facts *facts, uint32_t service);
-/* Explains the move in `preview`, whether or not the gates refuse it. If `preview` is NULL,
- * explains what the policy does by itself. */
+/* Builds the output of `noctuactl explain` for the move in `preview`, even if a gate would refuse
+ * that move. If `preview` is NULL, the output explains what Noctua is doing, or would do,
+ * automatically. */
 json_t *document_explain(const struct facts *facts, uint32_t service,
                          const struct move_preview *preview);
-/* Previews the failover that `noctuactl ready` examines. If `to` is NONE_INDEX, the destination is
- * the region that the other regions' nodes would choose if the active region died. If they would
- * find no region fit, it is the service's first standby. Returns the same errors as
- * preview_move. */
+/* Previews the failover that `noctuactl ready` examines, which is a failover to region `to`. If
+ * `to` is NONE_INDEX, the function picks the destination that the surviving nodes would choose if
+ * the active region died. If they would find no usable destination, it picks the service's first
+ * standby. Returns the same errors as preview_move. */
 enum core_error document_ready_move(const struct facts *facts, uint32_t service, uint32_t to,
                                     struct move_preview *ret);
 /* Builds the output of `noctuactl ready`: whether the failover in `preview` could be carried out if
@@ -138,12 +139,12 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
  * FAIL. */
 json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready);
-/* Returns whether the service is expected to be ready for a failover. That is so if it is managed,
- * isn't in mode observe, is neither suspected nor moving, and has neither a pause nor a person's
- * veto. */
+/* Returns whether the service is expected to be ready for a failover now. That is so if Noctua
+ * manages it in a mode other than observe. But it isn't expected during a suspicion, a move or a
+ * pause, or while a person's veto is in force. */
 bool document_should_be_ready(const struct facts *facts, uint32_t service);
-/* Returns whether `noctuactl ready` would pass for the service, not counting a veto as a failure.
- * Writes the names of the failing rows of its output to `why`. Only the leader knows enough to
+/* Returns whether `noctuactl ready` would pass for the service. A veto is ignored here. Writes to
+ * `why` the names of the tests of `noctuactl ready` that fail. Only the leader knows enough to
  * answer this. */
 bool document_is_ready(const struct facts *facts, uint32_t service, char why[REASON_SIZE]);
 json_t *document_plan(const struct facts *facts, const struct move_preview *preview);
@@ -163,7 +164,8 @@ json_t *document_history(const struct facts *facts, const struct history_query *
 json_t *document_runs(const struct facts *facts, const char *service, uint64_t number);
 /* Sums up the past runs of each runbook. An empty `service` stands for all services. */
 json_t *document_runbooks(const struct facts *facts, const char *service);
-/* Describes a run that hasn't been started, with warnings, for a dry run. */
+/* Builds the output of a dry run of a runbook. It describes `run`, which hasn't been started, and
+ * warns of the problems that the run would meet. */
 json_t *document_runbook(const struct facts *facts, const struct run *run);
 json_t *document_nodes(const struct facts *facts);
 json_t *document_version(const struct facts *facts);
@@ -173,24 +175,25 @@ json_t *document_revisions(const struct facts *facts);
 /* Describes an event. Events are numbered from 1 over the group's whole life, so the newest has the
  * number state->event_count. */
 json_t *document_event(const struct event *event, uint64_t number);
-/* Like document_event, for an event that the state still keeps, but also sets the duration
- * `took_ms`. For the outcome of a step, that is the time since the step's intent was logged. For
- * the end of a move, it is the time since the move was decided. */
+/* Describes the event with this number like document_event, and adds the key "took_ms". The state
+ * must still have the event. If the event is the end of a step, "took_ms" is the time since the
+ * step's INTENT entry. If it is the end of a move, "took_ms" is the time since the move was
+ * decided. */
 json_t *document_timed_event(const struct state *state, uint64_t number);
 /* Returns the event with this number, or NULL if the state doesn't keep it. */
 const struct event *document_find_event(const struct state *state, uint64_t number);
 
-/* Returns whether the service's replica set is known to have lost its majority. If so, `text` says
- * that, and `command` gets the failover command that declares the silent members dead. If that
- * command and the text together are longer than `size` bytes, `command` gets `noctuactl explain`
- * instead. */
+/* Returns true if the service's replica set is known to have lost its majority. In that case it
+ * writes a sentence about the loss to `text`. It also writes to `command` the failover command that
+ * declares the silent members dead. If the sentence and that command together wouldn't fit into
+ * `size` bytes, it writes `noctuactl explain` to `command` instead. */
 bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size,
                             char command[ADVICE_SIZE]);
 
-/* Writes a line for people, and a command to type, if the region that took over is short of
- * capacity. That is so if it runs fewer replicas than the move asked for, or if it was a cold
- * standby (a region scaled to zero) and doesn't pass its checks. Only the leader knows the numbers
- * of replicas. Returns false if there is nothing to say. */
+/* Returns true if the region to which the service has moved is short of capacity. In that case it
+ * writes a description to `text`, and a suggested command to `command`. A region is short of
+ * capacity if it runs fewer copies than the move requested, or if it was a cold standby and doesn't
+ * pass its checks. Only the leader knows the numbers of copies. */
 bool document_short_of_capacity(const struct facts *facts, uint32_t service, char *text,
                                 size_t size, char command[ADVICE_SIZE]);
 #define TARGET_LINE_SIZE 512
@@ -209,8 +212,9 @@ enum clock_trouble document_clock_line(const struct facts *facts, char *text, si
 
 /* Returns the word for the service's state that `status` shows. */
 const char *document_service_state(const struct facts *facts, uint32_t service);
-/* The next two functions write a gate's value and its limit for people, such as "down, votes 2",
- * "44s" or "94s (51s old)". */
+/* For the output that people read, document_gate_value writes what a gate has measured, and
+ * document_gate_limit writes what the gate requires. Examples of such texts are "down, votes 2",
+ * "44s" and "94s (51s old)". */
 #define GATE_TEXT_SIZE 64
 void document_gate_value(enum gate gate, const struct gate_reading *reading,
                          char text[GATE_TEXT_SIZE]);

@@ -23,18 +23,19 @@ const char *ending_word(enum move_ending kind);
  * back to us-east-1". Appends nothing for ENDING_NONE. */
 void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]);
 
-/* Returns true if the current move replaces an earlier failover about which `receiver` has already
- * had a message. Each move has its own series of messages, but readers should see a failover and
- * the moves that replace it as one incident.
+/* Decides whether the messages to `receiver` about the service's current move continue an earlier
+ * incident. Returns true if the current move replaces a failover about which that receiver has
+ * already had a message. People should see the failover and the moves that replace it as one
+ * incident.
  *
- * The caller sets *delay_ms to the receiver's `delay`, the time that an incident must last before
- * the receiver gets a message. The function subtracts the time that the incident had already lasted
- * before the current move. */
+ * A receiver gets its first message only after an incident has lasted for the receiver's `delay`.
+ * The caller sets *delay_ms to that delay. The function subtracts the time that the incident had
+ * already lasted before the current move. */
 bool ending_continues_thread(const struct state *state, uint32_t service, const char *receiver,
                              uint64_t *delay_ms);
 
-/* Returns whether the service was left half-moved. Returns false while a move that replaced the
- * unfinished one, such as an undo, is still open. */
+/* Returns whether a move has left the service half-moved. While another move that replaced the
+ * unfinished one, such as an undo, is still open, the result is false. */
 bool ending_left_half_moved(const struct state *state, uint32_t service);
 
 #endif

@@ -23,28 +23,34 @@
 
 /* This process's link to another node. */
 struct link_facts {
-    bool up;      /* always true for this node itself */
-    bool joining; /* the node receives the log, but has no vote yet */
+    /* True if the link is connected. In the array element for this node itself, it is always
+     * true. */
+    bool up;
+    /* True if the other node is still joining the group: it receives the log, but has no vote
+     * yet. */
+    bool joining;
     /* The index of the last Raft log entry that the other node has received. Only the leader knows
      * it; 0 if unknown. */
     uint64_t match_index;
 };
 
-/* One check of one region, as this node sees it. */
+/* The recent results of one check of a service in one region, from this node's own probes. */
 struct probe_facts {
     uint32_t service, region; /* indexes in the spec */
     const char *check;
-    /* `state` is UP, DOWN or UNKNOWN. A single probe needn't change it: the check's `rise` says how
-     * many probes in a row must succeed to make it UP, and `fall` how many must fail to make it
-     * DOWN. */
+    /* Whether the check passes: UP, DOWN or UNKNOWN. It changes only after several probes agree. In
+     * the spec, the check's key `rise` says how many probes in a row must succeed for UP, and
+     * `fall` says how many must fail for DOWN. */
     enum opinion_value state;
-    /* The result of the last probe, as a code from the probe module's table of results; "" before
-     * the first result. */
+    /* The result of the last probe as a short word, such as "ok" (see probe_result_text). It is ""
+     * until the first probe has ended. */
     const char *code;
     uint32_t http_status; /* 0 if there was no HTTP response */
-    uint32_t duration_ms; /* of the last probe */
+    uint32_t duration_ms; /* how long the last probe took */
     uint64_t failing_ms;  /* how long the check has been failing; 0 if it passes */
-    /* The share of failed probes now, and its highest value in the last 24 hours. */
+    /* `errors_percent` is the percentage of the check's recent probes that failed.
+     * `errors_day_percent` is the highest value that this percentage has had in the last 24
+     * hours. */
     uint32_t errors_percent, errors_day_percent;
 };
 
@@ -52,22 +58,31 @@ struct probe_facts {
  * nodes in the committed state (state->nodes). */
 struct stranger_facts {
     char name[NAME_SIZE];
-    bool up, joining; /* as in struct link_facts */
+    /* `up` is true if the link to that node is connected. `joining` is true if that node receives
+     * the log, but has no vote yet. */
+    bool up, joining;
     uint64_t match_index;
 };
 
-/* A lease that this node holds for the applications that poll its HTTP port. */
+/* A region's lease for a service. This node keeps it so that it can answer the applications that
+ * ask its HTTP port whether they may write. */
 struct lease_facts {
-    char service[NAME_SIZE]; /* "" if this slot holds no lease */
+    /* The service's name. It is "" if this element of the array facts->leases is unused. */
+    char service[NAME_SIZE];
     char region[NAME_SIZE];
-    uint64_t epoch, until_ms; /* CLOCK_BOOTTIME */
+    /* `until_ms` is the time at which the lease expires, on CLOCK_BOOTTIME. */
+    uint64_t epoch, until_ms;
 };
 
-/* Where a service's replica set takes writes, as this node observed it. */
+/* The region in which the primary of a service's replica set runs, as this node last saw it. */
 struct primary_facts {
-    bool is_watched;   /* the service has a replica set */
-    uint32_t region;   /* index in the spec; NONE_INDEX if no primary is known */
-    uint64_t until_ms; /* CLOCK_BOOTTIME at which this observation becomes stale */
+    /* True if the service has a replica set. */
+    bool is_watched;
+    /* The index of the primary's region in the spec, or NONE_INDEX if this node knows no
+     * primary. */
+    uint32_t region;
+    /* The time, on CLOCK_BOOTTIME, after which `region` is too old to be trusted. */
+    uint64_t until_ms;
 };
 
 /* The leader's last reading of one of a service's targets: a zone, the latch, or the fence of its
@@ -78,25 +93,34 @@ struct target_facts {
         TARGET_RIGHT,
         TARGET_FOREIGN,
         TARGET_UNREADABLE,
-        TARGET_IMMOVABLE /* the target is correct now, but a move would be refused */
+        /* The target is correct now, but the DNS provider would refuse the changes of a move. */
+        TARGET_IMMOVABLE
     } result;
-    uint64_t read_ms;  /* CLOCK_BOOTTIME */
-    const char *words; /* what is wrong; "" if nothing is */
-    /* True if the target's fence has a higher epoch than the service has in the group's state. This
-     * means that the group's state is out of date, so the target's DNS records aren't treated as
-     * wrong. */
+    uint64_t read_ms; /* when the target was read, on CLOCK_BOOTTIME */
+    /* A text for people that says what is wrong with the target, or "" if nothing is. */
+    const char *words;
+    /* True if the target's fence names a later epoch than the group knows, as after the nodes'
+     * disks were restored from older copies. The group's state is then out of date, so Noctua
+     * doesn't treat the target's DNS records as wrong. */
     bool is_newer;
-    bool is_fenced; /* the records point to the wrong region, but their fence is right */
-    /* True if the replica set's config, as read, is older than the last forced reconfiguration. The
-     * members that answered are then those that this reconfiguration left out (the "old side"). */
+    /* True if the zone's fence is correct, although its DNS records point to the wrong region. */
+    bool is_fenced;
+    /* True if the leader has read a config of the replica set that is older than Noctua's last
+     * forced config. That means that the answers came from the old side: the members that the
+     * forced config left out. */
     bool of_old_side;
-    enum mongo_concern write_concern; /* only for a replica set */
+    /* Says whether the replica set has a cluster-wide write concern. Other targets don't use it. */
+    enum mongo_concern write_concern;
     enum target_kind kind;
     enum target_remedy remedy;
-    /* Each of the next three texts is NULL or "" if there is nothing to say. */
-    const char *points_to; /* a region other than the active one to which records point */
-    const char *ttl;       /* describes a TTL in the zone that differs from the spec's */
-    /* Describes Route 53 weighted or failover record sets that would be wrong after a move. */
+    /* If the zone's records point to a region that isn't active, this is that region's name.
+     * Otherwise it is NULL or "". */
+    const char *points_to;
+    /* If a record's TTL differs from the TTL in the spec, this text describes the difference.
+     * Otherwise it is NULL or "". */
+    const char *ttl;
+    /* A text about those weighted or failover record sets (two kinds of Route 53 records) that
+     * differ from the spec in a way that a move wouldn't correct. NULL or "" if there are none. */
     const char *sets;
 };
 
@@ -106,72 +130,91 @@ static inline bool target_points_elsewhere(const struct target_facts *target) {
 
 /* How long a service's open execution has been waiting, as this node has measured it. */
 struct waiting_facts {
-    /* The index of the waiting step. Steps that are expected to take long, such as scaling up, are
-     * never chosen. */
+    /* The index of the first step that is waiting although it should end quickly. Steps that
+     * normally take long, such as scaling up, are ignored. */
     uint32_t step;
-    uint64_t for_ms;     /* how long that step has waited; 0 if no step waits */
-    uint64_t stalled_ms; /* how long the whole move has made no progress (course_progress) */
+    /* How long the step with the index `step` has been waiting. It is 0 if no step is waiting. */
+    uint64_t for_ms;
+    /* How long the move as a whole has made no progress, as course_progress defines progress. */
+    uint64_t stalled_ms;
 };
 
-/* The leader's last reading of one capacity in one region: how many replicas run there. */
+/* The leader's last reading of one capacity, such as a Kubernetes Deployment, in one region. It
+ * says how many copies of the service run there. */
 struct copies_facts {
-    uint64_t read_ms; /* CLOCK_BOOTTIME */
-    /* Tells whether this reading is newer than a move's scaling up. `epoch` is the epoch of a move
-     * that had already scaled this capacity up when `asked`, the requested number of copies, was
-     * read. It is 0 if a move was still scaling the capacity up at that time. */
+    uint64_t read_ms; /* when the capacity was read, on CLOCK_BOOTTIME */
+    /* The service's epoch at the time of the reading, or 0 if a move was still scaling this
+     * capacity up then. By comparing it with a move's epoch, a caller can tell whether the reading
+     * was taken after that move had scaled the capacity up. */
     uint64_t epoch;
-    /* Why the numbers of replicas aren't known, or what would hinder scaling up; "" if there is no
-     * problem. */
+    /* A text for people. It says why the numbers of copies couldn't be read, or what would keep
+     * Noctua from scaling the capacity up. It is "" if there is no problem. */
     const char *words;
-    const char *caution; /* what a person should check before scaling up, or NULL */
-    const char *manager; /* who last set the number of replicas; NULL if unknown */
+    /* A warning about something that a person should check before the capacity is scaled up, or
+     * NULL if there is none. */
+    const char *caution;
+    /* The name of the tool or controller that last set the number of copies, or NULL if unknown. */
+    const char *manager;
     struct restart_strategy restart;
     uint32_t asked, ready;
-    uint32_t scales_to; /* the most replicas that an autoscaler may set; 0 without an autoscaler */
-    bool known;         /* the last reading succeeded */
-    /* True if the reading gave the requested number of copies (`asked`), but not the number of
-     * ready copies (`ready`). */
+    /* The highest number of copies to which an autoscaler may scale this capacity. It is 0 if no
+     * autoscaler controls the number of copies. */
+    uint32_t scales_to;
+    /* True if the last attempt to read the capacity succeeded. */
+    bool known;
+    /* True if the number of ready copies couldn't be read. The field `ready` is then meaningless,
+     * but the field `asked` (the requested number of copies) is still valid. */
     bool lacks_ready;
 };
 
 /* What the leader knows of a service's latch, apart from the content of its S3 object. To get the
  * last reading of the object, call facts->target with LATCH_NAME as the zone. */
 struct latch_facts {
-    /* Both flags come from the last reading of the zones. `are_pairs` is true if each DNS record is
-     * a Route 53 failover pair (a primary and a secondary record), as a latch requires. `is_armed`
-     * is true if the latch decides which record of each pair Route 53 returns. */
+    /* Both flags come from the leader's last reading of the service's DNS zones. A latch needs each
+     * DNS record to be a Route 53 failover pair, which is a primary and a secondary record of the
+     * same name. `are_pairs` is true if all records are such pairs. `is_armed` is true if the latch
+     * controls which record of each pair Route 53 answers with. */
     bool are_pairs, is_armed;
     /* CLOCK_BOOTTIME at which this node last tested its permission to write the latch's S3 object;
      * 0 if it never has. */
     uint64_t write_ms;
-    const char *write_error; /* why this node can't write the object; "" if it can */
+    /* The reason why this node can't write the latch's S3 object, or "" if it can. */
+    const char *write_error;
     /* CLOCK_BOOTTIME at which the latch's Route 53 health checks were last read; 0 if never. */
     uint64_t checks_ms;
-    const char *checks_problem; /* what is wrong with the health checks; "" if nothing is */
-    const char *checks_error;   /* why the last attempt to read them failed; "" if it succeeded */
+    /* A text that says what is wrong with the latch's health checks, or "" if nothing is. */
+    const char *checks_problem;
+    /* The reason why the last attempt to read those health checks failed, or "" if it succeeded. */
+    const char *checks_error;
 };
 
-/* What the leader's last complete listing of the bucket showed for one of a service's `backups`. */
+/* What the leader found when it last listed the S3 objects of a backup completely. A backup is one
+ * item of the service's `backups` in the spec. */
 struct backup_facts {
-    uint64_t read_ms; /* CLOCK_BOOTTIME of that listing; 0 if there was none yet */
-    /* The number of backup objects found. If it is 0, the fields from `made_wall_ms` to `key` mean
-     * nothing. */
+    /* When the leader listed the objects, on CLOCK_BOOTTIME. It is 0 before the first listing. */
+    uint64_t read_ms;
+    /* The number of backup objects found. The fields from `made_wall_ms` to `key` are valid only if
+     * there is at least one. */
     uint64_t count;
     uint64_t made_wall_ms;
     /* The age that the newest object had when the bucket was listed, by S3's clock. */
     uint64_t age_ms;
     uint64_t size_bytes;
-    uint64_t usual_size_bytes; /* 0 if there is no earlier object to compare with */
+    /* The median size of the few objects before the newest one. It is 0 if there are none. */
+    uint64_t usual_size_bytes;
     const char *key;
-    const char *trouble; /* why the last listing failed; "" if it succeeded */
+    /* The reason why the last attempt to list the objects failed, or "" if it succeeded. */
+    const char *trouble;
 };
 
-/* A receiver of messages (`notify`) to which the last message couldn't be delivered, and why. */
+/* Describes a failed delivery of a message. `receiver` names a receiver from the spec's `notify`
+ * that didn't get its last message, and `words` says why. */
 struct receiver_trouble {
     char receiver[NAME_SIZE], words[REASON_SIZE];
 };
 
-/* What a receiver of messages answered to a test, or to the message of a runbook's step. */
+/* The result of sending one message to one receiver. The message was either a test, or was sent by
+ * a step of a runbook. */
 struct receiver_answer {
     char receiver[NAME_SIZE], words[REASON_SIZE];
     const char *kind;
@@ -180,55 +223,67 @@ struct receiver_answer {
 
 struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
     const struct state *state;
-    const struct policy_input *policy; /* NULL if this node doesn't lead */
-    const struct report *own_report;   /* this node's last report; NULL before the first */
-    const char *node;                  /* this node's name */
-    const char *version;               /* of the software */
-    /* `control` lists the hosts that this node contacts to test whether it is cut off itself. */
+    /* What the leader passes to the failover policy, such as the reports of all nodes. It is NULL
+     * if this node isn't the leader. */
+    const struct policy_input *policy;
+    const struct report *own_report; /* this node's last report; NULL before the first */
+    const char *node;                /* this node's name */
+    const char *version;             /* Noctua's version */
+    /* The control hosts, which this node probes to test its own network. */
     const struct config_address *control;
     uint32_t control_count;
     uint64_t now_ms;  /* CLOCK_BOOTTIME */
     uint64_t wall_ms; /* CLOCK_REALTIME */
 
-    /* `leads` is true if this node is the leader, and has applied the two log entries with which a
-     * new leader begins: Raft's barrier (an empty entry), and the LEADER entry that announces
-     * it. */
+    /* True if this node is the leader and has finished taking over. A new leader first appends two
+     * log entries: an empty one that Raft requires (the barrier), and a LEADER entry that announces
+     * the new leader. It has finished taking over when it has applied both. */
     bool leads;
     uint64_t leader_id; /* 0 if no leader is known */
     uint64_t term;      /* the Raft term */
-    bool caught_up;     /* every entry that is known to be committed has been applied */
+    /* True if this node has applied every log entry that it knows to be committed. */
+    bool caught_up;
     /* True if `caught_up` has been true at least once since this process started. Until then the
-     * node is still replaying its log, and its state may be old. So the HTTP endpoints about
-     * services answer 503, unless `repeats_routes` is true. */
+     * node is still replaying its log, and its state may be old. During that time the HTTP
+     * endpoints about services answer 503, or repeat stored answers (see `repeats_routes`). */
     bool was_caught_up;
-    /* CLOCK_BOOTTIME of the leader's last contact with a majority, or of a follower's last contact
-     * with the leader. 0 if there was none since the start. */
+    /* When this node was last in contact with a quorum, on CLOCK_BOOTTIME. For a follower, any
+     * contact with the leader is enough. It is 0 if there was no such contact since the start. */
     uint64_t quorum_contact_ms;
-    /* True if the node hasn't caught up with the group since its start. `state` is then not the
-     * applied state, but was built from the whole log on the node's disk. */
+    /* True if the field `state` was built from all log entries on this node's disk, and isn't the
+     * state that the node has applied. That is done to have something to show while a restarted
+     * node hasn't caught up with the group yet. */
     bool is_from_disk;
-    uint64_t disk_age_ms; /* the age of that state; UINT64_MAX if unknown */
-    /* The node has restarted and hasn't caught up with the log yet. Meanwhile its HTTP endpoints
-     * repeat the answers about active regions that it stored before the restart. */
+    /* If `is_from_disk` is true, this says how old the state from the disk is. It is UINT64_MAX if
+     * the age is unknown. */
+    uint64_t disk_age_ms;
+    /* True if this node has restarted, hasn't caught up with the log yet, and answers from stored
+     * data meanwhile. Its HTTP endpoints then name the active regions that they named before the
+     * restart. */
     bool repeats_routes;
-    /* `for_http` is true if the output is for the HTTP port, whose readers need no certificate. The
-     * output of runbooks' programs is then withheld (page.h). */
+    /* True if these facts are used to answer a request on the HTTP port. Anybody can read that port
+     * without a certificate, so the answer must not include what runbooks' programs have printed
+     * (page.h). */
     bool for_http;
     struct link_facts links[NODE_MAX]; /* indexed like state->nodes */
     struct stranger_facts strangers[NODE_MAX];
     uint32_t stranger_count;
-    uint64_t last_log_index; /* of the Raft log */
+    uint64_t last_log_index; /* the index of the last entry in this node's Raft log */
     /* How many lines of the daemon's log output (standard error) were dropped. */
     uint64_t dropped_line_count;
-    /* The next seven callbacks give what only the leader knows, and are NULL on other nodes.
-     * Numbers of services, capacities, regions and backups are indexes in the spec.
+    /* The next seven callbacks return information that only the leader has. On other nodes they are
+     * NULL. Where they take a service, capacity, region or backup as a number, that number is an
+     * index in the spec.
      *
-     * `trouble` returns why an open step makes no progress, or "" if no reason is known. */
+     * The first callback, `trouble`, returns why a step of the service's open operation makes no
+     * progress, or "" if no reason is known. */
     const char *(*trouble)(const void *context, const char *service, uint32_t step);
-    /* Gives the last reading of a zone, or of the replica set if `zone` is NULL. */
+    /* Stores in *ret the leader's last reading of the service's DNS zone `zone`. If `zone` is NULL,
+     * it stores the last reading of the service's replica set. */
     void (*target)(const void *context, const char *service, const char *zone,
                    struct target_facts *ret);
-    /* Gives the last reading of a capacity. Returns false if there is none; ret->words says why. */
+    /* Stores in *ret the leader's last reading of a capacity. Returns false if the capacity hasn't
+     * been read yet or the reading failed. The reason is then in ret->words. */
     bool (*copies)(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
                    struct copies_facts *ret);
     /* Returns why the current step of a run isn't done yet, or "" if no reason is known. */
@@ -243,24 +298,27 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
      * service. notify/alarms.c fills them in, and only when the facts are gathered for the HTTP
      * endpoints. */
     uint64_t group_alarms, service_alarms[SERVICE_MAX];
-    /* True if the beginning and the end of every alarm so far have been delivered to every
-     * receiver. */
+    /* True if this node has nothing left to deliver about its alarms: every receiver has been
+     * notified of each alarm that began, and of each alarm that ended. */
     bool alarms_told;
     /* How long each of these four problems must last before its alarm is sent. The values come from
      * this node's configuration. */
     struct {
         uint32_t no_quorum_ms, not_ready_ms, pause_forgotten_ms, primary_elsewhere_ms;
     } page_after;
-    /* Returns whether this alarm has an open incident for the service, or for the group if
-     * `service` is "". The callback is NULL if that isn't known. */
+    /* Returns whether `alarm` has been raised for the service and hasn't ended yet. If `service` is
+     * "", it asks about the alarm for the whole group. The pointer is NULL if these facts don't
+     * include the state of the alarms. */
     bool (*is_paged)(const void *context, enum alarm alarm, const char *service);
     const void *paged_context;
-    /* The leases that this node holds: an array of SERVICE_MAX slots that is not indexed by
-     * service. May be NULL. */
+    /* The leases that this node has. The array has SERVICE_MAX elements, but they aren't in the
+     * order of the spec's services, so search it by the service's name. The pointer may be NULL. */
     const struct lease_facts *leases;
     struct primary_facts primaries[SERVICE_MAX]; /* indexed by service */
     struct waiting_facts waiting[SERVICE_MAX];   /* indexed by service */
-    const struct probe_facts *probes;            /* filled in only for the HTTP endpoints */
+    /* The recent results of this node's checks. They are filled in only when the facts are gathered
+     * for the HTTP endpoints. */
+    const struct probe_facts *probes;
     uint32_t probe_count;
     uint32_t trouble_count;
     /* The receivers to which a message couldn't be delivered. Only the leader knows them. */

@@ -8,8 +8,11 @@
 #include "explain/preview.h"
 
 enum outage_stage {
-    OUTAGE_NONE,       /* the region works, or the service is moving or isn't managed */
-    OUTAGE_UNDECIDED,  /* some nodes see the region down, but the votes don't confirm it */
+    /* No outage is reported. The region works, a move is already taking the service out of it, or
+     * Noctua doesn't manage the service. */
+    OUTAGE_NONE,
+    /* Some nodes see the region down, but too few regions vote it down. */
+    OUTAGE_UNDECIDED,
     OUTAGE_CONFIRMING, /* the confirm window is running */
     OUTAGE_ASKS,       /* the outage is confirmed, and only an approval is missing */
     OUTAGE_BLOCKED     /* the outage is confirmed, but a failing gate blocks the move */
@@ -19,9 +22,13 @@ struct outage {
     enum outage_stage stage;
     uint32_t service, region;
     struct votes votes;
-    uint32_t down_nodes, up_nodes; /* the nodes that see the region down or up, as bits */
-    bool is_alone;                 /* this node has no quorum, so only its own probes count */
-    bool of_errors;                /* the region answers, but too many probes fail */
+    /* Bit masks of the nodes that see the region down, and of those that see it up. */
+    uint32_t down_nodes, up_nodes;
+    /* True if this node has no quorum. It then judges the region by its own probes alone. */
+    bool is_alone;
+    /* True if the outage consists of errors: the region answers, but too many of its probes
+     * fail. */
+    bool of_errors;
     /* The index of the log entry at which the outage began; UINT64_MAX if no committed entry shows
      * the outage yet. */
     uint64_t since_index;
@@ -45,7 +52,8 @@ bool outage_is_declined(const struct facts *facts, const struct outage *outage);
  * down. If the region answers but too many probes fail, it describes these errors instead. */
 void outage_say_down(const struct facts *facts, const struct outage *outage,
                      char text[CONCERN_TEXT_SIZE]);
-/* Appends the failing check, as in " (check api: status 503)", if this node knows of one. */
+/* Appends the name and the error of a check that fails in the outage's region, for example " (check
+ * api: status 503)". Appends nothing if this node knows of no failing check. */
 void outage_say_evidence(const struct facts *facts, const struct outage *outage,
                          char text[CONCERN_TEXT_SIZE]);
 /* Appends why the service doesn't move, such as "alice vetoed moves 5m ago; cooldown holds the move
@@ -59,17 +67,19 @@ bool outage_say_why(const struct facts *facts, const struct outage *outage,
 bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]);
 
-/* Writes the command for a failover to region `to`, if a person could run it now without risking
- * data or moving to a dead region. Otherwise returns false. Unlike outage_find_way_out, this
- * function also suggests the failover if some regions vote that the active region is up. */
+/* Writes the command for a failover to region `to`, and returns true. Returns false instead if that
+ * failover would risk data or lead to a dead region. This function suggests the failover even if
+ * some regions vote that the active region is up, which outage_find_way_out doesn't do. */
 bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
                           char command[CONCERN_TEXT_SIZE]);
 
-/* Returns the group's safety margin for detecting outages: how many more regions could stop voting,
- * while those that remain could still vote an active region down. The result is the smallest margin
- * of all managed services; `automatic_only` leaves out those in mode observe. A node that is still
- * making its first probes counts as able to vote. Returns -1 if too few regions vote already, and
- * INT_MAX if no service is managed. */
+/* Returns how many more regions could stop voting before the group becomes unable to vote an active
+ * region down. For example, the result is 1 if three regions vote and two votes are needed. A node
+ * that is still making its first probes is treated as able to vote.
+ *
+ * The number is computed for each managed service, and the smallest is returned. If
+ * `automatic_only` is true, services in mode observe are ignored. Returns -1 if too few regions
+ * vote already, and INT_MAX if no service is managed. */
 int outage_least_spare_observers(const struct facts *facts, bool automatic_only);
 
 #endif

@@ -22,9 +22,10 @@ json_t *document_status_for_http(const struct facts *facts);
 /* Like document_timed_event, but without the output of runbooks' programs. */
 json_t *document_event_for_http(const struct state *state, uint64_t number);
 
-/* Returns how many bytes of step->detail the reader may see, as a precision for "%.*s". If the
- * reader uses the HTTP port (facts->for_http), the count stops before the output of the step's
- * program. */
+/* Returns how many bytes of the text step->detail may be shown, for use as the precision of "%.*s".
+ * Normally that is the whole text. But the text may end with the output of the step's program,
+ * which must not be served on the HTTP port. So if facts->for_http is true, the length leaves that
+ * output out. */
 int document_shown_length(const struct facts *facts, const struct run_step *step);
 
 #endif

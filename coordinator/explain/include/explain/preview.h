@@ -14,7 +14,9 @@
 #include "explain/facts.h"
 #include "core/command.h"
 
-#define PLAN_HASH_SIZE 7 /* six hexadecimal digits of SHA-256 */
+/* The size of the string that identifies a plan: the first six hexadecimal digits of the plan's
+ * SHA-256 hash, and the terminating NUL. */
+#define PLAN_HASH_SIZE 7
 
 struct move_preview {
     uint32_t service, from, to; /* indexes in the spec; a region may be NONE_INDEX */
@@ -24,10 +26,11 @@ struct move_preview {
     struct plan plan;
     struct gate_reading gates[GATE_COUNT];
     struct mongo_view mongo; /* what the nodes know of the service's replica set */
-    /* If a person has declared members dead, `forced_member` is the member to which the forced
-     * reconfiguration would be sent, as an index in `mongo`. Otherwise it is NONE_INDEX. */
+    /* If a person has declared members dead, the move forces a new config on the replica set. This
+     * field is the index, in the view `mongo`, of the member to which that config would be sent.
+     * Otherwise it is NONE_INDEX. */
     uint32_t forced_member;
-    /* The failing gates, as bits. If no plan could be made, at least one gate fails. */
+    /* A bit mask of the gates that fail. If the preview has no plan, at least one bit is set. */
     uint32_t failing;
     char hash[PLAN_HASH_SIZE];
 };
@@ -36,15 +39,18 @@ struct move_preview {
  * move without naming a destination. Returns NONE_INDEX if no region is fit. */
 uint32_t preview_choose_destination(const struct facts *facts, uint32_t service);
 
-/* Previews an operator's move or adoption of `service` to region `to`. Returns CORE_NO_SERVICE,
- * CORE_NOT_ADOPTED, or CORE_NO_REGION if the service may not run in that region or is there
- * already. After an error there is no plan, and *ret is undefined. A failing gate is no error. */
+/* Previews a move or an adoption that an operator asks for, with region `to` as the destination. A
+ * failing gate isn't an error; it is recorded in *ret.
+ *
+ * Returns CORE_NO_SERVICE if the service doesn't exist, and CORE_NOT_ADOPTED if it must be adopted
+ * first. Returns CORE_NO_REGION if the service may not run in region `to`, or is there already.
+ * After an error, *ret is undefined. */
 enum core_error preview_move(const struct facts *facts, uint32_t service, enum execution_kind kind,
                              uint32_t to, uint32_t skipped_gates, struct move_preview *ret);
 
-/* Like preview_move, for an operation in which a person declares members of the replica set dead,
- * or readmits a member. The caller gets `view` from policy_merge_set_view, and then sets view->dead
- * or view->readmit. */
+/* Works like preview_move, for an operation in which a person declares members of the replica set
+ * dead or readmits a member. The caller names those members in `view`: it gets the view from
+ * policy_merge_set_view, and then sets view->dead or view->readmit. */
 enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
                                     enum execution_kind kind, uint32_t to, uint32_t skipped_gates,
                                     const struct mongo_view *view, struct move_preview *ret);
@@ -54,9 +60,9 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
 void preview_to_command(const struct state *state, const struct move_preview *preview,
                         struct command_move *ret);
 
-/* Fills in the command for the Raft log that starts the move which a runbook asks for. The run's
- * current step must be a failover or a switchover. If the move can't begin now, returns false and
- * writes the reason to `why`. */
+/* The run's current step must be a failover or a switchover. This function builds the Raft log
+ * entry that starts that move, and stores it in *ret. If the move can't begin now, it returns false
+ * and writes the reason to `why`. */
 bool preview_run_move(const struct facts *facts, const struct run *run, struct command_move *ret,
                       char why[REASON_SIZE]);
 
@@ -68,9 +74,10 @@ void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t 
  * ret->to is NONE_INDEX and there is no plan. */
 void preview_automatic(const struct facts *facts, uint32_t service, struct move_preview *ret);
 
-/* Like preview_automatic, with one exception. If the policy finds no destination, but refuses some
- * standby because of its replication lag, previews the failover to that standby and returns true. A
- * person wants to see that lag, and may want to move there all the same. */
+/* Previews the automatic failover that the policy would choose now, like preview_automatic. The
+ * difference shows when the policy finds no destination, and has rejected a standby because of its
+ * replication lag. This function then previews the failover to that standby, and returns true. A
+ * person wants to see the lag, and may decide to move there anyway. */
 bool preview_automatic_or_lagging(const struct facts *facts, uint32_t service,
                                   struct move_preview *ret);
 

@@ -10,18 +10,19 @@
 
 #include "explain/facts.h"
 
-/* A link counts as cut when it has been down for this long. That gives a starting node time to dial
- * every other node (PEERS_BACKOFF_MAX_MS, plus a handshake). */
+/* A link between two nodes is treated as cut only after it has been down for this long. A node that
+ * is starting needs that time to connect to every other node: up to PEERS_BACKOFF_MAX_MS between
+ * two attempts, plus a handshake. */
 #define REACH_CUT_MS 4000
 
-/* Returns the node's report if it is recent, was made under the current spec, and has the fields
- * about what the node can reach. Reports have those fields from feature level 3 on. Otherwise
- * returns NULL. */
+/* Returns the node's last report, if that report can tell what the node reaches. It must be recent,
+ * and must have been made under the current spec. It must also have the fields about reach, which
+ * exist from feature level 3 on. Otherwise the function returns NULL. */
 const struct report *reach_report(const struct facts *facts, uint32_t node);
 
-/* The first function returns the report's entry about a lost link to another node. The second
- * returns its entry about an outside system, such as a zone. Both return NULL if the report has no
- * such entry. */
+/* Both functions search a node's report, and return NULL if they find nothing. reach_find_lost_link
+ * finds what the report says about a broken link to the node `node_id`. reach_find_entry finds what
+ * it says about one outside system, such as a DNS zone. */
 const struct lost_link *reach_find_lost_link(const struct report *report, uint64_t node_id);
 const struct reach_entry *reach_find_entry(const struct report *report, enum reach_kind kind,
                                            uint64_t id);
@@ -30,19 +31,21 @@ const struct reach_entry *reach_find_entry(const struct report *report, enum rea
  * least REACH_CUT_MS. */
 bool reach_link_is_cut(const struct facts *facts, uint32_t a, uint32_t b);
 
-/* Returns true if `route`, an entry of a node's report, says that the node can't reach a system
- * which a move of the service to region `to` would use. */
+/* `route` is the part of a node's report that says whether the node reaches one outside system.
+ * Returns true if the node can't reach that system, and a move of the service to region `to` would
+ * use it. */
 bool reach_entry_hinders(const struct reach_entry *route, uint32_t service, uint32_t to);
 
-/* If a member of the replica set answers other nodes but not `node`, returns the error that `node`
- * gets, such as "timeout". Returns NULL if the member answers `node` too, or answers no node at
- * all. `member` must come from policy_merge_set_view. */
+/* Tests whether `node` has trouble reaching a member of the replica set that other nodes do reach.
+ * If so, returns the error that `node` gets, such as "timeout". Returns NULL if `node` reaches the
+ * member too, or if no node reaches it. `member` must come from policy_merge_set_view. */
 const char *reach_member_trouble(const struct facts *facts, uint32_t node, uint32_t service,
                                  const struct mongo_member *member);
 
-/* Returns true if `node` couldn't promote a member in region `to`, because it can't reach members
- * of the replica set that other nodes do reach. Members in region `lost`, which may be NONE_INDEX,
- * are ignored. `view` must come from policy_merge_set_view. */
+/* Returns true if `node`, as the leader, would be unable to promote a member in region `to`. That
+ * happens if `node` can't reach members of the replica set that the promotion needs, although other
+ * nodes reach them. `lost` is a region whose members are assumed to be dead, or NONE_INDEX. `view`
+ * must come from policy_merge_set_view. */
 bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service, uint32_t lost,
                      uint32_t to, const struct mongo_view *view);
 
@@ -51,9 +54,10 @@ bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
  * cold standby (a region scaled to zero). */
 uint32_t reach_unable_nodes(const struct facts *facts, uint32_t service, uint32_t to);
 
-/* `route` is an entry of a node's report about one outside system. Returns true if the leader must
- * reach that system before users can be served in region `to`. A DNS zone is always needed. The API
- * of a capacity is needed only if `to` is a cold standby. */
+/* `route` is the part of a node's report that says whether the node reaches one outside system.
+ * Returns true if a move to region `to` can't get users served there without that system. That is
+ * always so for a DNS zone. For the API that scales a capacity up, it is so only if `to` is a cold
+ * standby. */
 bool reach_entry_is_needed(const struct state *state, const struct reach_entry *route,
                            uint32_t service, uint32_t to);
 

@@ -14,36 +14,47 @@
 #include "explain/facts.h"
 #include "core/command.h"
 
-/* A set of nodes is a bit mask, in which bit n stands for state->nodes[n]. */
+/* The predicted result of a failover after the death of the active region. The fields that are sets
+ * of nodes are bit masks, in which bit n represents state->nodes[n]. */
 struct rehearsal {
-    uint32_t lost;      /* the active region, whose death is assumed */
-    uint32_t survivors; /* the voting nodes outside region `lost` that are alive now */
-    /* The survivors that have links to enough other survivors for a quorum. Any of these nodes may
-     * be elected leader. */
+    uint32_t lost; /* the active region, whose death is assumed */
+    /* The set of voting nodes that would survive: they are alive now, and aren't in the active
+     * region. */
+    uint32_t survivors;
+    /* The set of surviving nodes that could be elected leader. Each of them has links to enough
+     * other surviving nodes to form a quorum. */
     uint32_t leaders;
     uint32_t quorum; /* how many voters it takes to elect a leader */
 
-    /* The fields from here on describe the failover under an assumed leader: the surviving node
-     * with which the failover would meet the fewest obstacles. */
-    uint32_t heard; /* the assumed leader, and the survivors to which it has links */
-    uint32_t to;    /* the destination; NONE_INDEX if no region is fit */
-    /* True if the assumed leader can't reach a system that it needs to carry the move out, such as
-     * a DNS zone (explain/reach.h). It could then decide the move, but not finish it. */
+    /* The remaining fields depend on which surviving node becomes the leader. The prediction
+     * assumes the best case: the leader with which the fewest problems would stop the failover. */
+
+    /* The set of nodes that the new leader would hear from: itself, and the surviving nodes to
+     * which it has links. */
+    uint32_t heard;
+    /* The failover's destination, or NONE_INDEX if no region could take the service over. */
+    uint32_t to;
+    /* True if the node that is assumed to become the leader can't reach a system that the failover
+     * needs, such as a DNS zone (explain/reach.h). That node could decide on the failover, but
+     * couldn't finish it. */
     bool lacks_reach;
-    /* The gates `verdict` and `confirmed` don't apply, because the region's death is assumed. */
+    /* The result of each gate for the predicted failover. The gates `verdict` and `confirmed` test
+     * whether the active region is down. The prediction assumes that it is, so these two are marked
+     * as not applicable. */
     struct gate_reading gates[GATE_COUNT];
-    uint32_t failing; /* the failing gates, as bits */
-    /* Those gates of `failing` that would fail even if every surviving member of the replica set
-     * were healthy. They fail because of how the members are spread over the regions, so a person
-     * must approve any move out of the active region. */
+    uint32_t failing; /* a bit mask of the gates that would fail */
+    /* A bit mask of the gates that would fail because of how the replica set's members are spread
+     * over the regions. They would fail even if every surviving member were healthy. If there is
+     * such a gate, a person must approve any move out of the active region. */
     uint32_t by_layout;
-    /* The times at which the gates `cooldown` and `flapping` stop blocking a move, on the clock of
-     * the committed state (state->time_ms). A time may lie in the past. It is 0 if nothing has ever
-     * made the gate block. */
+    /* The times at which the gates `cooldown` and `flapping` stop blocking a move, in committed
+     * time (state->time_ms). Each time may lie in the past, and is 0 if its gate has never had a
+     * reason to block. */
     uint64_t cooldown_end_ms, flapping_end_ms;
     struct mongo_view mongo;
-    /* Members that are alive, but that the member to promote can't reach. Bit n stands for member n
-     * of `mongo`. */
+    /* A bit mask of the replica set's members that are alive, but can't be reached by the member
+     * that the failover would promote. Bit n represents member n of the view in the field
+     * `mongo`. */
     uint32_t cut_off_members;
     struct plan plan; /* the failover's plan; empty if a failing gate makes planning impossible */
 };
@@ -53,8 +64,9 @@ struct rehearsal {
  * be adopted. */
 void rehearse(const struct facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret);
 
-/* Returns one word for the first thing that would stop the move: "quorum", the name of a gate other
- * than `mode`, or "reach". Returns NULL if nothing would stop it. */
+/* Returns one word for the first problem that would stop the predicted failover, or NULL if there
+ * is none. The word is "quorum" if no leader could be elected, the name of a failing gate, or
+ * "reach" if the new leader couldn't reach a system that it needs. The gate `mode` is ignored. */
 const char *rehearsal_obstacle(const struct rehearsal *rehearsal);
 
 #endif

@@ -8,7 +8,8 @@
 
 /* Records which step of an open execution is making no progress, and since when. */
 struct waiting_step {
-    uint64_t epoch; /* the execution's epoch; 0 if no step is waiting */
+    /* The epoch of the operation to which the step belongs, or 0 if no step is waiting. */
+    uint64_t epoch;
     uint32_t step;
     uint64_t since_ms; /* CLOCK_BOOTTIME at which this node first saw the step waiting */
 };
@@ -16,7 +17,9 @@ struct waiting_step {
 /* Records since when a move has made no progress, that is, since when course_progress has returned
  * the same value. */
 struct stalled_move {
-    uint64_t progress; /* the last result of course_progress; 0 if no move is being timed */
+    /* The value that course_progress last returned for the service. It is 0 if the service has no
+     * move whose progress is being watched. */
+    uint64_t progress;
     uint64_t since_ms;
 };
 
@@ -26,11 +29,12 @@ struct waiting_steps {
 };
 
 void waiting_steps_note(struct waiting_steps *steps, const struct facts *facts);
-/* Returns how long the service's current step, and its whole move, have made no progress.
+/* Returns for how long the service's current step has been waiting, and for how long its whole move
+ * has made no progress.
  *
- * Both durations are 0 while a restarted node is still catching up with the log. But the node
- * already measures during that time, using the state on its disk. If the move hasn't advanced by
- * the time that the node has caught up, that time is included in the durations. */
+ * A node that has restarted returns 0 for both durations until it has caught up with the log. But
+ * its timers already run meanwhile, based on the state on its disk. So if the move is still at the
+ * same point when the node has caught up, the durations include the time spent catching up. */
 struct waiting_facts waiting_steps_read(const struct waiting_steps *steps,
                                         const struct facts *facts, uint32_t service);
 
