@@ -11,8 +11,9 @@
 
 #define SIZE_TEXT_SIZE 32
 
-/* Whether a backup is late depends on its age when the bucket was listed, not on its age now,
- * because a newer backup may have arrived since the listing. */
+/* To decide whether a backup is late, this function uses the age that the backup had when its
+ * bucket was last listed. The age now would mislead, because a newer backup may have arrived since
+ * the listing. */
 void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
                   struct backup_verdict *ret) {
     assert(service < facts->state->spec.service_count);

@@ -1,6 +1,6 @@
-/* Describes for people how an open move stands, and what happens next (see explain/course.h). This
- * file decides nothing. It uses core/move.h and related headers to predict what state_apply and the
- * executor will do, so it must be updated whenever their rules change. */
+/* Describes for people how far an open move has come, and what happens next (see explain/course.h).
+ * This file decides nothing. It uses core/move.h and related headers to predict what state_apply
+ * and the executor will do, so it must be updated whenever their rules change. */
 #include "explain/course.h"
 
 #include <assert.h>
@@ -36,8 +36,8 @@ static bool has_lease_policy(const struct state *state, uint32_t service) {
 }
 
 /* Returns whether the move is still preparing the destination, so that users aren't affected yet.
- * The old region may fail while a switchover prepares. That needs no special alarm: a failover then
- * replaces the switchover, and the outage raises the usual alarms. */
+ * Such a move isn't reported as stalled. That is safe even if the old region fails in the meantime:
+ * a failover then replaces the switchover, and the outage raises the usual alarms. */
 static bool only_prepares(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -49,9 +49,9 @@ static bool only_prepares(const struct state *state, uint32_t service) {
             !move_has_cut_over(execution) && !move_has_promoted(execution));
 }
 
-/* Only the end of one of the move's steps counts as progress. A new attempt at a step doesn't
- * count. Neither does the end of a step within the runbook `before_switch`, because users wait for
- * the whole runbook. */
+/* The result changes when one of the move's steps ends, which is what "progress" means here.
+ * Retrying a step is no progress. Nor is finishing a single step inside the runbook
+ * `before_switch`, because users must wait for the whole runbook. */
 uint64_t course_progress(const struct state *state, uint32_t service) {
     assert(service < state->spec.service_count);
     const struct execution *execution = &state->services[service].execution;
@@ -134,8 +134,9 @@ struct course_context {
     uint32_t service;
     const struct service *s;
     const struct execution *execution;
-    const char *from, *to;            /* the names of the origin and the destination */
-    char confirm[DURATION_TEXT_SIZE]; /* the service's `confirm`, as text */
+    const char *from, *to; /* the names of the origin and the destination */
+    /* The length of the service's confirm window, formatted for people. */
+    char confirm[DURATION_TEXT_SIZE];
     struct course *course;
 };
 
@@ -151,8 +152,8 @@ static void say_destination_down(const struct course_context *context) {
                 is_cold ? "doesn't pass its checks" : "is down");
 }
 
-/* Appends to course->why who set the override `held`, which is a pause, a veto or maintenance. Also
- * suggests the command that ends the override. */
+/* `held` is a pause, a veto or a maintenance that blocks the move. Appends to course->why who
+ * ordered it, and suggests the command that ends it. */
 static void say_override(const struct course_context *context, const struct override *held) {
     bool of_all = held->service[0] == '\0';
     if (held->kind == OVERRIDE_MAINTENANCE) {
@@ -187,9 +188,10 @@ static const struct override *find_override(const struct course_context *context
     return held;
 }
 
-/* Finds out whether a turn (an undo or a redirection of the move) is due. Sets course->turn_to to
- * the turn's destination, and course->turn_gate to the gate that blocks the turn. Only the leader
- * checks the gates about the replica set, because only it has all nodes' reports. */
+/* Finds out whether Noctua now wants to turn the move, that is, to undo or redirect it. Sets
+ * course->turn_to to the turn's destination, and course->turn_gate to the gate that blocks the
+ * turn. A follower leaves out the gates about the replica set, because it lacks the other nodes'
+ * reports. */
 static void find_turn(const struct course_context *context) {
     struct course *course = context->course;
     struct gate_reading gates[GATE_COUNT];
@@ -235,9 +237,9 @@ static void describe_turn(const struct course_context *context) {
                 turn_region, when);
 }
 
-/* Returns why one of the move's next steps must wait because of the recent health of the old region
- * and of the destination. For example, the destination is down. Returns HOLD_NONE if no step must
- * wait for such a reason.
+/* A step may have to wait because of the recent health of the move's origin and destination, for
+ * example because the destination is down. Returns that reason for the first of the next steps that
+ * must wait, or HOLD_NONE if none must.
  *
  * While a promotion or the runbook `before_switch` is under way, the later steps aren't examined.
  * The destination may be failing its checks only because that promotion or runbook hasn't finished
@@ -445,8 +447,8 @@ static void describe_capacity_wait(const struct course_context *context) {
 }
 
 /* Returns the move's first step that is under way or may start, ignoring the steps that scale
- * capacity. Returns NULL if there is none, for example when all other steps wait for the
- * destination's replicas. */
+ * capacity. Returns NULL if there is none, for example while all other steps wait for copies to
+ * start in the destination. */
 static const struct step *find_working_step(const struct course_context *context) {
     for (uint32_t i = 0; i < context->execution->step_count; i++) {
         const struct step *step = &context->execution->steps[i];

@@ -10,8 +10,9 @@
 #include "explain/preview.h"
 
 /* Returns whether the latch is armed, which means that it decides where the DNS records send users.
- * The answer comes from the leader's last reading of the records. While the records can't be read,
- * it comes from the committed state. */
+ * The answer normally comes from the leader's last reading of the records. That reading may not
+ * show the pairs of failover records that a latch needs, for example because the zone couldn't be
+ * read. The answer then comes from the committed state. */
 static inline bool dns_latch_is_armed(const struct service *service,
                                       const struct latch_facts *latch) {
     return latch->is_armed || (service->armed && !latch->are_pairs);

@@ -39,8 +39,9 @@ static const struct report_opinion *own_opinion(const struct facts *facts, uint3
 }
 
 /* Returns true if this node has seen the region down for UNHEARD_MS, but that opinion still isn't
- * committed to the log. This happens when the leader changes every few seconds. Each new leader is
- * in contact with this node, but commits nothing, so the committed verdict is out of date. */
+ * committed to the log. The committed verdict is then out of date. This can happen when the leader
+ * changes every few seconds: the group seems to have a quorum, but no leader lasts long enough to
+ * commit anything. */
 static bool own_opinion_is_uncommitted(const struct facts *facts, uint32_t service,
                                        uint32_t region) {
     uint32_t node = state_find_node_name(facts->state, facts->node);
@@ -77,8 +78,8 @@ static bool is_voted_down(const struct outage *outage) {
            (!outage->is_alone && votes_verdict(&outage->votes) == OPINION_DOWN);
 }
 
-/* Returns true if the verdict is "down", or if some node sees the region down and no majority
- * contradicts that node. */
+/* Returns whether the region looks down. That is so if the verdict is "down". It is also so if
+ * there is no verdict, and at least one node sees the region down. */
 static bool looks_down(const struct outage *outage) {
     enum opinion_value verdict = outage->is_alone ? OPINION_UNKNOWN : votes_verdict(&outage->votes);
     return verdict == OPINION_DOWN || (verdict == OPINION_UNKNOWN && outage->down_nodes != 0);
@@ -122,13 +123,14 @@ static enum outage_stage outage_stage_of(const struct outage *outage,
     return suspect->note == NOTE_ASKED && !suspect->approved ? OUTAGE_ASKS : OUTAGE_CONFIRMING;
 }
 
-/* Returns the log index at which the outage began. Each node that sees the active region down now
- * has a last log index at which it saw the region alive; the result is the highest of these. If the
- * SUSPECT entry that opened the confirm window is earlier, the result is that entry's index
- * instead. Returns UINT64_MAX if no node sees the region down and no confirm window is open.
+/* Returns the log index at which the outage began. That is the earlier of two indexes:
+ * - the last index at which any of the nodes that now see the active region down saw it alive;
+ * - the index of the SUSPECT entry that opened the confirm window, if a window is open.
+ * Returns UINT64_MAX if no node sees the region down and no window is open.
  *
- * The start of the window alone would be misleading, because one outage can have several windows. A
- * new spec, or a move that was decided but never began, closes the window, and a new one opens. */
+ * The second index alone would be misleading, because one outage can have several windows. A new
+ * spec closes the window, and so does a move that was decided but never began. A new window then
+ * opens. */
 static uint64_t find_outage_start(const struct state *state, const struct service *s) {
     uint64_t index = UINT64_MAX;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -142,9 +144,11 @@ static uint64_t find_outage_start(const struct state *state, const struct servic
 }
 
 /* Returns true if an open move is taking the service out of its active region. That move already
- * deals with the region's outage, so people needn't be told of the outage separately. Returns
- * false, so that they are told, in three cases: the destination has already become the active
- * region, the move waits for a person, or the move is a switchover that is stuck. */
+ * deals with the region's outage, so the outage needs no report of its own.
+ *
+ * In three cases the result is false although a move is open, so that an outage is reported: the
+ * destination has already become the active region, the move waits for a person, or the move is a
+ * switchover that is stuck. */
 static bool move_is_leaving_region(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
@@ -161,9 +165,8 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
     if (!service_is_managed(s) || s->active >= facts->state->spec.region_count) {
         return false;
     }
-    /* Report no outage if an open move is already taking the service out of the region. The
-     * exception is a node without a quorum: the move can't advance then, so the outage is
-     * reported. */
+    /* Report no outage if an open move is already taking the service out of the region. But if this
+     * node has no contact with a quorum, the move can't advance, so do report the outage. */
     if (move_is_leaving_region(facts, service) && !node_is_alone(facts)) {
         return false;
     }
@@ -171,9 +174,9 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
     uint32_t users = move_users_region(s);
     bool records_wait = users != s->active && (execution_is_moving(&s->execution) || s->half_moved);
     if (node_is_alone(facts) && records_wait && !looks_down(ret)) {
-        /* The active region has changed, but the DNS records still send the users to the old
-         * region. Without a quorum nobody can change the records, so check the old region for an
-         * outage instead. */
+        /* A move has changed the active region, but the DNS records still send the users to the old
+         * region. Without a quorum, nobody can change the records. The new active region doesn't
+         * look down, so check whether the old region, where the users are, has an outage. */
         gather_opinions(facts, service, users, ret);
     }
     ret->of_errors = !ret->is_alone && errors_are_the_reason(facts->state, service);
@@ -220,7 +223,8 @@ void outage_say_evidence(const struct facts *facts, const struct outage *outage,
     }
 }
 
-/* The list of reasons why the service doesn't move, while it is being written to `text`. */
+/* Collects the reasons why a service doesn't move. They are written one after another to the member
+ * `text`, separated by semicolons. */
 struct reasons {
     const struct facts *facts;
     const struct outage *outage;
@@ -230,7 +234,8 @@ struct reasons {
     uint32_t count;
 };
 
-/* Starts another reason in the list, and returns the text to append it to. */
+/* Starts another reason in the list, by appending "; " unless it is the first. Returns the buffer
+ * to which the caller must append the reason. */
 static char *next_reason(struct reasons *reasons) {
     concern_say(reasons->text, "%s", reasons->count++ == 0 ? "" : "; ");
     return reasons->text;
@@ -455,10 +460,10 @@ static uint32_t observing_nodes(const struct facts *facts, uint32_t service) {
     return nodes;
 }
 
-/* Returns how many more regions could stop voting, while those that remain could still vote the
- * service's active region down. For example, the result is 1 if three regions vote and two votes
- * are needed. Returns -1 if too few regions vote already. A node that is still making its first
- * probes counts as able to vote. */
+/* Returns how many regions could stop voting before too few are left to find the service's active
+ * region down. For example, the result is 1 if three regions vote and two votes are needed. Returns
+ * -1 if too few regions vote already. A node that is still making its first probes is treated as
+ * able to vote. */
 static int spare_observers(const struct facts *facts, uint32_t service) {
     assert(service < facts->state->spec.service_count);
     const struct state *state = facts->state;

@@ -28,9 +28,12 @@ uint32_t preview_choose_destination(const struct facts *facts, uint32_t service)
 /* Evaluates the gates like policy_read_gates, and returns the failing ones as bits. For an
  * automatic move it makes two adjustments, so that the result agrees with `noctuactl status`.
  *
- * First, the gate `verdict` passes as long as the committed votes say that the region is down, even
- * while the leader waits for fresh reports as evidence. Second, a node that doesn't lead ignores
- * the gate `clock`, and judges the gate `confirmed` by the time that it has measured itself. */
+ * First, the gate `verdict` passes whenever the committed votes say that the region is down. For a
+ * real decision, that gate also needs fresh reports from the nodes.
+ *
+ * Second, a follower lacks the leader's data for two gates. It therefore ignores the gate `clock`.
+ * For the gate `confirmed`, it uses its own measurement of how long the confirm window has been
+ * open. */
 static uint32_t read_gates(const struct facts *facts, uint32_t service, uint32_t to, bool automatic,
                            uint32_t skip, const struct mongo_view *view,
                            struct gate_reading gates[GATE_COUNT]) {
@@ -83,8 +86,8 @@ static void hash_members(const struct move_preview *preview, struct buffer *text
 }
 
 /* Sets preview->hash, a hash over every fact that an operator agrees to by confirming the plan. The
- * values that the move would write to DNS come from the spec, so the log index of the current spec
- * is hashed in their place. */
+ * DNS values that the move would write aren't hashed directly. They come from the spec, so it is
+ * enough to hash the log index of the current spec. */
 static void hash_plan(const struct facts *facts, struct move_preview *preview) {
     const struct state *state = facts->state;
     struct buffer text = {0};
@@ -128,9 +131,9 @@ static void begin_preview(const struct facts *facts, uint32_t service, uint32_t 
 }
 
 /* Gives an adoption an epoch that is higher than the epoch of every fence that the leader has read.
- * A fence can have a higher epoch than the group knows if the nodes' disks were restored from older
- * copies. Such a fence makes the gate `target_ready` fail, so that gate is ignored for an
- * adoption. */
+ * This matters after the nodes' disks were restored from old backups: a fence may then come from a
+ * move that the group no longer knows. Such a fence makes the gate `target_ready` fail, so an
+ * adoption ignores that gate. */
 static void adopt_above_fences(const struct facts *facts, struct move_preview *preview) {
     struct policy_input own_input;
     uint64_t newest = document_policy_input(facts, &own_input)->fence_epochs[preview->service];
@@ -172,9 +175,9 @@ static void read_standby_gates(const struct facts *facts, struct move_preview *r
     }
 }
 
-/* If the service's spec sets `switchover_needs_dns`, fails the gate `target_ready` when DNS
- * couldn't send the users to the destination. Only the leader reads the zones, so the other nodes
- * can't verify this condition in state_apply, and trust the leader. */
+/* Makes the gate `target_ready` fail if the service's spec sets `switchover_needs_dns`, and DNS
+ * couldn't send the users to the destination. Only the leader reads the zones. So the other nodes
+ * can't verify this condition in state_apply, and must trust the leader. */
 static void read_dns_gate(const struct facts *facts, struct move_preview *ret) {
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
     if (gate->result != GATE_PASS ||
@@ -228,8 +231,8 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     store_set_view(facts, view, ret);
     ret->failing = read_gates(facts, service, to, false, skipped_gates, view, ret->gates);
     if (!execution_kind_moves(kind)) {
-        /* An operation that moves nothing only records where the service is, or keeps it there. So
-         * the health of the region and of the replica set doesn't matter. */
+        /* This operation, such as an adoption or a repair, leaves the service where it is. So the
+         * gates about the health of the destination and of the replica set don't apply. */
         ret->gates[GATE_TARGET_HEALTHY].result = GATE_NOT_APPLICABLE;
         ret->failing &= ~GATE_BIT(GATE_TARGET_HEALTHY);
         ignore_set_gates(ret);

@@ -58,10 +58,11 @@ const char *reach_member_trouble(const struct facts *facts, uint32_t node, uint3
         return NULL;
     }
     const struct mongo_facts *own = &report->mongo[service];
-    /* Don't mistake a member that has just died for one that only this node can't reach. Nodes
-     * query a member at different moments, so one node is always the first to get no answer. This
-     * node's failure is therefore reported only if another node got an answer more than `round_ms`
-     * (one round of queries) after this node's last answer. */
+    /* Don't mistake a member that has just died for one that only `node` can't reach. Nodes query a
+     * member at different moments, so one node is always the first to get no answer. Therefore
+     * report a failure only if the member has answered another node clearly later than it last
+     * answered `node`. "Clearly" means by more than `round_ms`, the time for one query and its
+     * report. */
     const struct spec_mongo *spec = &facts->state->spec.services[service].mongo;
     uint64_t round_ms = (uint64_t)spec->interval_ms + spec->timeout_ms + REPORT_INTERVAL_MS;
     const char *seed_trouble = NULL;
@@ -100,9 +101,9 @@ bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
         by_node.voters += member->votes && is_reached;
         by_node.electable += is_electable && is_reached;
     }
-    /* This node couldn't promote a member in two cases. In the first, it reaches no member that
-     * could be promoted, although another node does. In the second, it reaches no majority of the
-     * voting members, although all nodes together do. */
+    /* As the leader, `node` would be unable to promote a member in two cases. In the first, it
+     * reaches no member that could be promoted, although another node does. In the second, it
+     * doesn't reach a majority of the voting members, although all nodes together do. */
     uint32_t need = mongo_vote_majority(voters);
     return (by_any.electable > 0 && by_node.electable == 0) ||
            (by_any.voters >= need && by_node.voters < need);

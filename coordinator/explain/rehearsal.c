@@ -20,17 +20,17 @@ static uint32_t count_bits(uint32_t bits) {
     return (uint32_t)__builtin_popcount(bits);
 }
 
-/* Returns whether the node is alive. Only the leader gets reports; another node knows from the log
- * which nodes have fallen silent. */
+/* Returns whether `node` is alive. The leader judges that by the node's reports. A follower gets no
+ * reports, so it uses the committed state, which records the nodes that have fallen silent. */
 static bool is_heard(const struct facts *facts, uint32_t node) {
     const struct node *committed = &facts->state->nodes[node];
     return facts->policy != NULL ? document_node_is_seen(facts, node)
                                  : committed->boot != 0 && !committed->expired;
 }
 
-/* Returns the living nodes outside region `lost`, as bits. If `joining` is false, these are the
- * Raft voters. If it is true, they are the nodes that are still joining the group, which have no
- * vote in a Raft election, but whose opinions of regions count. */
+/* Returns living nodes outside region `lost`, as bits. If `joining` is false, it returns those that
+ * vote in Raft. If `joining` is true, it returns those that are still joining the group. A joining
+ * node has no vote in Raft, but its opinions of regions are used like any other node's. */
 static uint32_t find_survivors(const struct facts *facts, uint32_t lost, bool joining) {
     const struct state *state = facts->state;
     uint32_t survivors = 0;
@@ -43,7 +43,8 @@ static uint32_t find_survivors(const struct facts *facts, uint32_t lost, bool jo
     return survivors;
 }
 
-/* Returns the survivors whose votes and reports would reach the node `leader`. */
+/* Returns those of the `survivors` whose link to the node `leader` isn't cut, so that their votes
+ * and reports would reach that node. Both sets of nodes are bit masks. */
 static uint32_t heard_by(const struct facts *facts, uint32_t survivors, uint32_t leader) {
     uint32_t heard = survivors;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
@@ -54,12 +55,12 @@ static uint32_t heard_by(const struct facts *facts, uint32_t survivors, uint32_t
     return heard;
 }
 
-/* Builds the policy's input as the node `leader` would have it after the region's death: with that
- * node's clock, and with only the reports and votes of the nodes in `heard`. `leader` is NONE_INDEX
- * if no node survives.
+/* Builds the input that the policy would get after the region's death, if the node `leader` were
+ * elected. The input has that node's clock, and only the reports and votes of the nodes in the bit
+ * mask `heard`. `leader` is NONE_INDEX if no node survives.
  *
- * When this code runs on a follower, the only report available is the follower's own. That report
- * is kept in the input even if the follower isn't in `heard`. */
+ * A follower that runs this function has only one report, its own. It keeps that report in the
+ * input, even if its own bit isn't set in the mask. */
 static void build_leader_input(const struct facts *facts, uint32_t leader, uint32_t heard,
                                struct policy_input *ret) {
     const struct state *state = facts->state;
@@ -79,9 +80,9 @@ static void build_leader_input(const struct facts *facts, uint32_t leader, uint3
     ret->self_id = id;
 }
 
-/* Changes `view`, the picture of the replica set, as if member `index` had died. If that leaves the
- * set without a primary, the view says that the primary has been missing for two election
- * timeouts. */
+/* Changes `view` as if member `index` of the replica set had died. If the set then has no primary,
+ * the view also says that the primary has been missing for two election timeouts. That simulates a
+ * set that has already had time to elect a new one. */
 static void silence_member(struct mongo_view *view, uint32_t index) {
     assert(index < view->facts.member_count);
     struct mongo_member *member = &view->facts.members[index];
@@ -117,9 +118,10 @@ static void view_without_region(const struct facts *facts, const struct policy_i
     }
 }
 
-/* A member of the replica set can be elected only by the voting members that it reaches. This
- * function finds the electable member in region `to` that reaches the most voters. It marks the
- * voters that this member doesn't reach as dead in `view`, and returns them as bits. */
+/* A member of the replica set can get votes only from the voters that it reaches. This function
+ * picks the best candidate in region `to`: the electable member that reaches the most voters. The
+ * voters that this candidate doesn't reach are of no use to it. They are marked as dead in `view`,
+ * and returned as bits. */
 static uint32_t silence_cut_off_voters(struct mongo_view *view, uint32_t to) {
     const struct mongo_facts *set = &view->facts;
     uint32_t voters = 0;
@@ -160,8 +162,9 @@ static void overrule_gate(struct rehearsal *rehearsal, enum gate gate, enum gate
 }
 
 /* Lets the gates `cooldown` and `flapping` pass if their waiting times are over by the nodes' wall
- * clocks. These gates normally use the time in the committed state, which stands still while
- * nothing is logged. In a real outage, the first suspicion would bring that time up to date. */
+ * clocks. These gates normally use the committed time, which doesn't advance while the group is
+ * idle, so they could fail here for no real reason. In a real outage, the suspicion would bring the
+ * committed time up to date. */
 static void let_time_pass(const struct facts *facts, uint32_t service,
                           struct rehearsal *rehearsal) {
     const struct state *state = facts->state;
@@ -180,8 +183,8 @@ static void let_time_pass(const struct facts *facts, uint32_t service,
     }
 }
 
-/* Fills in the part of the rehearsal that depends on which node leads. `leader` is NONE_INDEX if no
- * node survives. */
+/* Simulates the failover on the assumption that the node `leader` is elected, and fills in the
+ * members of *ret that depend on this choice. `leader` is NONE_INDEX if no node survives. */
 static void rehearse_under(const struct facts *facts, uint32_t service, uint32_t to,
                            uint32_t leader, struct rehearsal *ret) {
     const struct state *state = facts->state;
@@ -197,8 +200,9 @@ static void rehearse_under(const struct facts *facts, uint32_t service, uint32_t
     overrule_gate(ret, GATE_VERDICT, GATE_NOT_APPLICABLE);
     overrule_gate(ret, GATE_CONFIRMED, GATE_NOT_APPLICABLE);
     if (facts->policy == NULL || ret->leaders == 0) {
-        /* The gate `clock` compares the clocks of a majority of the nodes. Here they aren't
-         * available: this node doesn't lead, or no quorum would survive. */
+        /* Ignore the gate `clock`, because it needs the clocks of a majority of the nodes. Either
+         * this node is a follower, which doesn't know the other clocks, or no quorum would
+         * survive. */
         overrule_gate(ret, GATE_CLOCK, GATE_NOT_APPLICABLE);
     }
     let_time_pass(facts, service, ret);

@@ -67,9 +67,9 @@ struct waiting_facts waiting_steps_read(const struct waiting_steps *steps,
         return ret;
     }
     if (waiting->epoch != 0 && waiting->epoch == state->services[service].execution.epoch) {
-        /* If the waiting step has changed since the last call of waiting_steps_note, the new step
-         * has only just begun to wait. Report 1 ms for it, because 0 would mean that no step waits,
-         * and would end the alarm. */
+        /* waiting_steps_note periodically records which step waits, and since when. If a different
+         * step waits now, that step has only just begun to wait. Report 1 ms for it, because 0
+         * would mean that no step waits, and would end the alarm about a stuck step. */
         bool is_same = waiting->step == find_waiting(state, service);
         ret.for_ms = is_same ? facts->now_ms - waiting->since_ms : 1;
     }

@@ -18,8 +18,9 @@
 #include "base/clock.h"
 #include "program/program.h"
 
-/* How long init waits for other processes after the daemon has ended. Sending an alarm may take 10
- * s, and a runbook's program gets 10 s to exit before it is killed. */
+/* How long this init process waits for the remaining processes after the daemon has ended. They may
+ * need 10 s: sending an alarm can take that long, and a runbook's program gets that long to exit
+ * before it is killed. */
 #define LINGER_MS 12000
 #define CHECK_EVERY_US 50000
 
@@ -30,8 +31,9 @@ static int supervise_daemon(pid_t daemon, const sigset_t *signals) {
         siginfo_t info;
         int status = 0;
         int number = sigwaitinfo(signals, &info);
-        /* Don't forward a terminal's Ctrl-C. The daemon receives that signal directly, and a second
-         * signal would cut its shutdown short. */
+        /* Forward the signal to the daemon, unless the kernel sent it, as for Ctrl-C in a terminal.
+         * The daemon receives such a signal directly, and a second copy would cut its shutdown
+         * short. */
         if (number > 0 && number != SIGCHLD && info.si_code != SI_KERNEL) {
             (void)kill(daemon, number);
         }

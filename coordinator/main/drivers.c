@@ -93,8 +93,8 @@ static void prepare_capacity(struct noctuad *node, const struct spec *spec, uint
     }
 }
 
-/* Every node fetches the credentials for the spec's targets, not only the leader. So a node that
- * becomes the leader in the middle of an outage doesn't have to ask STS or EKS for them then. */
+/* This runs on every node, not only on the leader. A node that becomes the leader during an outage
+ * then has its credentials already, and needn't ask STS or EKS for them. */
 void node_prepare_drivers(struct noctuad *node) {
     const struct spec *spec = &node->state->spec;
     for (uint32_t s = 0; s < spec->service_count; s++) {

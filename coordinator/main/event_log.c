@@ -55,6 +55,7 @@ void node_begin_event_log(struct noctuad *node) {
     struct replica_status status;
     replica_read_status(node->replica, &status);
     node->replay_end_log_index = status.last_log_index;
-    /* Don't log the events that the state already has, which came with the snapshot. */
+    /* At startup, the state already has the events that were loaded from the snapshot. Mark them as
+     * logged, so that they aren't written to the node's log again. */
     node->logged_event_count = node->state->event_count;
 }

@@ -93,8 +93,9 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
         const struct inspection *found =
             inspector_find(node->inspector, spec->name, spec->zones[z].id);
         ret->are_pairs = ret->are_pairs && found != NULL && found->are_pairs;
-        /* The latch works through a Route 53 health check that watches its S3 object. If the zone's
-         * records use another health check, the latch can't move traffic. */
+        /* Writing the latch moves traffic by changing the result of one Route 53 health check,
+         * whose ID is reading->move_id. If the zone's records use a different health check, writing
+         * the latch has no effect on them. */
         bool follows = found != NULL && (reading == NULL || reading->checks_ms == 0 ||
                                          text_equal(found->check_id, reading->move_id));
         ret->is_armed = ret->is_armed && follows && found->is_armed;
@@ -208,10 +209,12 @@ void node_facts(void *context, struct facts *ret) {
 void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret) {
     struct noctuad *node = context;
     gather_facts(node, on_disk, ret);
-    /* This node's report, and the primaries that it has observed, refer to services by their
-     * indexes in the spec that the node has applied. `on_disk` may have a newer spec, in which
-     * those indexes mean other services. So if the specs differ, use a report that is made for
-     * `on_disk`. The observed primaries are never used here: each is marked as unknown. */
+    /* `on_disk` may have a newer spec than the applied state, so a service's index may differ
+     * between the two. This node's report uses the indexes of the applied spec. So if the specs
+     * differ, replace the report with one that is made for `on_disk`.
+     *
+     * The primaries that this node has observed are stored by the same indexes. The loop below
+     * therefore always marks each replica set's primary as unknown. */
     if (ret->own_report != NULL &&
         (node->observer.is_from_disk || ret->own_report->spec_index != on_disk->spec_index)) {
         ret->own_report = observer_report_by_disk(&node->observer, on_disk, &node->report);

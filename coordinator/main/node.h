@@ -40,20 +40,28 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     const char *config_path;
     const struct clock *clock;
     const struct entropy *entropy;
-    /* The least time between two renderings of the HTTP answers for /status and /metrics. */
+    /* The answers of the HTTP port for /status and /metrics are rebuilt at most once in this
+     * time. */
     uint64_t documents_every_ms;
-    uint32_t feature_level; /* the highest feature level of this version */
+    /* The highest feature level that this version of noctuad supports. */
+    uint32_t feature_level;
 
     /* The process. */
     uint64_t began_ms;
-    bool ending;   /* a signal came, so the node gives up any leadership */
-    bool stopping; /* the modules are closing, and nothing new may begin */
+    /* True once SIGTERM or SIGINT has arrived. The node then gives up the leadership, if it has it,
+     * and does no more of a leader's work. */
+    bool ending;
+    /* True in the last stage of the shutdown, while the modules close. No new work may begin
+     * then. */
+    bool stopping;
     uv_signal_t terminate, interrupt, hangup;
 
     /* The modules that work on every node. */
     struct tls_identity *identity;
     struct replica *replica;
-    const struct state *state; /* replica_state(), which changes in place */
+    /* The state that results from the log entries applied so far. `replica` owns it, and updates it
+     * in place, so the pointer stays the same. */
+    const struct state *state;
     /* This node's ID in the group, and its boot number, which rises with each start of the
      * daemon. */
     uint64_t id, boot;
@@ -76,8 +84,9 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     struct messages messages;
     struct handover handover;
 
-    /* The pollers, which read outside systems periodically. The array `pollers` lists all of them,
-     * and also the poller of CloudWatch checks that `observer` holds. */
+    /* The next members are the pollers, which read outside systems periodically. The array
+     * `pollers` points to each of them. It also points to one more poller, which reads CloudWatch
+     * checks and is part of the member `observer`. */
     struct inspector *inspector;
     struct capacity_watch *capacity_watch;
     struct latch_watch *latch_watch;
@@ -89,11 +98,15 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
 
     /* round.c */
     uv_timer_t observe_timer, report_timer, publish_timer, prepare_timer, tell_timer;
-    uv_async_t lease_polled, page_opened; /* signalled by the HTTP port's thread */
+    /* The HTTP port's thread wakes the main loop through these handles. It signals `lease_polled`
+     * when an application asks for a lease that must be requested from the leader. It signals
+     * `page_opened` when a browser opens the web page. */
+    uv_async_t lease_polled, page_opened;
 
     /* report.c */
     struct report report; /* the last report that was built */
-    /* Since when the link to each of config.peers has been down; 0 while it is up. */
+    /* For each peer in the configuration, the time at which this node's link to that peer went
+     * down. The value is 0 while the link is up. */
     uint64_t link_lost_ms[NODE_MAX];
 
     /* facts.c */
@@ -103,8 +116,9 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     bool was_caught_up;
 
     /* event_log.c */
-    /* The index of the last entry that the Raft log had at startup. It is set to 0 once that entry
-     * has been applied. */
+    /* The index of the last entry that the Raft log had at startup. Applying the entries up to that
+     * index only repeats what an earlier process did. The member is set to 0 once they have all
+     * been applied. */
     uint64_t replay_end_log_index;
     /* How many events of the group's history this process, or an earlier one, has written to the
      * node's log. */
@@ -117,7 +131,8 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     /* shutdown.c */
     uv_timer_t drain_timer;
     uint64_t drain_end_ms;
-    int open_module_count; /* modules that have yet to close */
+    /* During the shutdown, the number of modules that haven't finished closing. */
+    int open_module_count;
 };
 
 /* --- wiring.c --- */
@@ -136,8 +151,9 @@ void node_begin_pollers(struct noctuad *node);
 void node_begin_rounds(struct noctuad *node);
 /* Starts or stops all the work that only a leader does. */
 void node_lead(struct noctuad *node, bool leads, uint64_t term);
-/* These functions schedule an extra run of act_and_report and of publish (round.c), respectively.
- * Several calls in one iteration of the event loop cause only one run. */
+/* node_report_soon schedules an extra call of act_and_report in round.c, which sends this node's
+ * report. node_publish_soon schedules an extra update of the HTTP port's answers. Several requests
+ * in one iteration of the event loop are served together. */
 void node_report_soon(struct noctuad *node);
 void node_publish_soon(struct noctuad *node);
 
@@ -149,8 +165,8 @@ void node_on_leadership(void *context, bool leads, uint64_t term);
 void node_on_report(void *context, const struct report *report);
 void node_on_leader_report(void *context, const struct report *report);
 void node_on_lease(void *context, const struct lease_answer *answer);
-/* The callback of the handle `lease_polled`. The HTTP port's thread signals that handle when a
- * client polls a lease that this node should request from the leader. */
+/* Runs on the main loop when the HTTP port's thread signals node->lease_polled. That happens when
+ * an application asks the HTTP port for a lease which this node must request from the leader. */
 void node_on_lease_polled(uv_async_t *async);
 
 /* --- report.c --- */
@@ -170,8 +186,9 @@ void node_facts(void *context, struct facts *ret);
 /* Like node_facts, but for the state `on_disk`, which was built from the whole log on this node's
  * disk and may include uncommitted entries. */
 void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret);
-/* Reads the service's latch afresh for `noctuactl dns prepare`, and passes the result to
- * `callback`. This is the member `look_at_latch` of struct operator_calls. */
+/* Reads the service's latch now, for `noctuactl dns prepare`, and passes the result to `callback`.
+ * The operators' server calls this function through the pointer `look_at_latch` in struct
+ * operator_calls. */
 void node_read_latch(void *context, uint32_t service, operator_latch_cb callback,
                      void *callback_context);
 
@@ -192,9 +209,10 @@ void node_log_applied(struct noctuad *node, uint64_t index, const struct command
 /* Makes the data directory, for a new group if `bootstrap` is set, else for joining a group. */
 enum error_code node_make_directory(const struct noctuad *node, bool bootstrap,
                                     struct error *error);
-/* Does what the configuration's key `first_start` says: if the data directory is empty, it may make
- * one for a new group or for joining a group. Returns when the node may open its data directory.
- * The errors are those of replica/first_start.h. */
+/* Prepares the data directory before the node starts. If the directory is empty, the
+ * configuration's key `first_start` decides whether to initialize it, either for a new group or for
+ * joining a group. The function blocks until the node may open the directory. replica/first_start.h
+ * lists the errors. */
 enum error_code node_first_start(const struct noctuad *node, struct error *error);
 
 /* --- reload.c --- */

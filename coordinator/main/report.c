@@ -12,9 +12,9 @@
 #include "base/text.h"
 #include "yaml/control.h"
 
-/* Adds to the report this node's links to other nodes that are down. If another node is missing
- * from the configuration's key `peers`, the link to it counts as down since this process
- * started. */
+/* Adds to the report a list of the other nodes to which this node has no working link, and for how
+ * long each link has been down. A node may be in the group but missing from the key `peers` of this
+ * node's configuration. Its link is then reported as down since this process started. */
 static void report_links(struct noctuad *node, const struct replica_status *status,
                          struct report *report) {
     const struct state *state = node->state;
@@ -54,15 +54,17 @@ static void begin_report(struct noctuad *node, const struct replica_status *stat
     const struct state *state = node->state;
     uint64_t sequence = report->sequence + 1;
     if (report->spec_index != state->spec_index) {
-        report_clear(report); /* the new spec may have fewer services */
+        /* The spec has changed, and may have fewer services. Clear the report, so that it keeps no
+         * data of services that are gone. */
+        report_clear(report);
     }
     report->node_id = status->id;
     report->boot = status->boot;
     report->sequence = sequence;
-    /* Computing the digest of a large state takes milliseconds, so add it only if no log entry was
-     * applied since the last report. While entries follow each other quickly, as in a move, a
-     * digest would be of little use anyway: the leader can compare two nodes' digests only if they
-     * are of the same log index. */
+    /* The digest is a hash of the state, with which the leader checks that the nodes' states are
+     * equal. Computing it takes milliseconds for a large state, so add it only if no log entry was
+     * applied since the last report. Little is lost by that: the leader can only compare digests of
+     * the same log index, and those are rare while entries follow each other quickly. */
     if (report->applied_index == state->applied_index) {
         replica_digest(node->replica, &report->digest_index, report->digest);
     }
@@ -121,13 +123,14 @@ void node_spread_reach_failures(struct noctuad *node) {
 struct lease_request {
     struct noctuad *node;
     uint64_t from, boot, number;
-    /* `services` has one bit for each service, by its index in the spec that spec_index names. */
+    /* `services` says which services' leases are requested: bit n stands for service n of the spec.
+     * `spec_index` is the log index of that spec. */
     uint64_t services, spec_index;
 };
 
-/* Called with the result of replica_barrier, which checks that this node was still the leader after
- * the request for leases arrived. If it was, this function grants the leases. If nothing is
- * granted, the requesting node asks again. */
+/* Grants the leases that a node has requested. Only a leader may do that, so node_grant_leases
+ * first has Raft confirm that this node still leads (replica_barrier). `error` is the result of
+ * that confirmation. If nothing is granted, the requesting node asks again. */
 static void on_lease_barrier(void *context, enum error_code error) {
     const struct lease_request request = *(struct lease_request *)context;
     struct noctuad *node = request.node;

@@ -16,8 +16,8 @@
 #include "base/text.h"
 
 #define PUBLISH_EVERY_MS 1000
-/* The HTTP port shows a change only once its log entry is on this node's disk. Until then, publish
- * tries again at this interval. */
+/* The HTTP port may show a change only once its log entry is on this node's disk. While the entry
+ * isn't there yet, the function `publish` retries at this interval. */
 #define PUBLISH_AGAIN_MS 10
 #define PREPARE_EVERY_MS 60000
 #define TELL_EVERY_MS 500
@@ -39,16 +39,16 @@ void node_begin_pollers(struct noctuad *node) {
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED, .first_ms = 2000}},
         /* Reads what name servers answer, and the Route 53 health checks of the DNS records. */
         {POLLER(node->dns_watch), {.where = POLL_ON_LEADER, .pace = POLL_TICKING, .tick_ms = 500}},
-        /* The CloudWatch alarms that the spec uses as checks. */
+        /* Reads the states of the CloudWatch alarms that the spec uses as checks. */
         {POLLER(node->observer.cloudwatch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED}},
-        /* These two test whether this node can reach the spec's targets, and the receivers of
-         * notifications. They run only from feature level 3 on, because below that level a node's
-         * report can't carry the results. */
+        /* The next two pollers test whether this node can reach outside systems: the first the
+         * spec's targets, the second the receivers of alarms and messages. They run only from
+         * feature level 3 on, because below that level a node's report can't carry the results. */
         {POLLER(node->reach_watch),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .least_feature_level = 3}},
         {POLLER(node->receiver_reach),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .least_feature_level = 3}},
-        /* The newest backups in S3. */
+        /* Lists the S3 buckets of the backups, to find the newest ones. */
         {POLLER(node->backup_watch), {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT}},
     };
     _Static_assert(ARRAY_LENGTH(table) == NODE_POLLER_COUNT, "node->pollers holds every row");
@@ -68,16 +68,20 @@ static void run_pollers_without_timer(struct noctuad *node) {
 
 /* --- the leader --- */
 
-/* Wakes the leader's four workers, in the order below. Each worker derives its work from the
- * committed state, so no worker calls another. A worker proposes a log entry with its result, and
- * applying that entry calls this function again. A worker that has to wait (for `confirm`, a target
- * or a back-off) has its own timer. On a follower, all workers are idle. */
+/* Wakes the four modules that do the leader's work, in the order below. On a follower, they do
+ * nothing.
+ *
+ * The modules never call each other. Each finds its work in the committed state, and proposes a log
+ * entry with its result. Applying that entry calls this function again, which lets the next module
+ * go on. A module that has to wait, for example for the end of a confirm window, sets its own
+ * timer. */
 static void lead(struct noctuad *node) {
     /* 1. Judge: commit opinions, suspect a region, decide a move (core/verdict/policy.c). */
     leader_poke(node->leader);
     /* 2. Move: take the next step of each open execution (core/pending.c, executor/steps.c). */
     executor_poke(node->executor);
-    /* 3. Check: read the targets that a move or a spec has changed (executor/inspector.c). */
+    /* 3. Check: tell the pollers that an entry was applied. If a move or a new spec has changed a
+     * target, that target is then read again (executor/inspector.c). */
     for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
         poller_on_applied(node->pollers[i]);
     }
@@ -145,9 +149,10 @@ static void tell_people(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
     struct facts facts;
     node_facts(node, &facts);
-    /* If this node has not caught up with a leader since it started, its applied state is only its
-     * last snapshot. That snapshot may name an active region that the service has since left. So
-     * judge alarms by a state that is built from the whole log on this node's disk. */
+    /* After a restart, node->state is only this node's last snapshot, until the node has caught up
+     * with a leader. The snapshot may name an active region that the service has since left. So if
+     * catching up takes long, decide on alarms with a newer state, which is built from the whole
+     * log on this node's disk. */
     if (!facts.was_caught_up && facts.now_ms - node->began_ms >= ALARMS_HEARS_LEADER_MS) {
         restart_shown_facts(node->publisher.restart, &facts);
         if (facts.leader_id == 0 && facts.state != node->state) {
@@ -228,11 +233,12 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     operator_server_on_applied(node->server);
     lead(node);
     if (command->kind == COMMAND_LEADER) {
-        /* A new leader has no report from this node yet. */
+        /* The entry LEADER announces a new leader, which has no report from this node yet. */
         node_report_soon(node);
     }
     if (command->kind == COMMAND_TICK && observer_has_open_window(&node->observer)) {
-        /* A failover can be decided only on reports that are newer than the last TICK entry. */
+        /* A confirm window is open. The leader may decide the failover only with reports that were
+         * made after the last TICK entry, so send a new report. */
         node_report_soon(node);
     }
     if (command->kind == COMMAND_SWITCH && lease_asks_renew(&node->lease_asks, true)) {
@@ -240,7 +246,8 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     }
     if (command->kind == COMMAND_SPEC && result == CORE_OK) {
         prepare_drivers_soon(node);
-        node_report_soon(node); /* the leader ignores reports about an older spec */
+        /* The leader ignores reports that were made under an older spec, so send a new one. */
+        node_report_soon(node);
     }
     node_publish_soon(node);
 }
@@ -279,8 +286,8 @@ void node_on_report(void *context, const struct report *report) {
     }
 }
 
-/* The leader sends its report to the followers when it fails to reach a target. This node then
- * tests whether it can reach that target. */
+/* Runs on a follower that has received the leader's own report. The leader sends that report when
+ * it can't reach a target. The follower then tests whether it can reach the target itself. */
 void node_on_leader_report(void *context, const struct report *report) {
     struct noctuad *node = context;
     if (!node->stopping) {

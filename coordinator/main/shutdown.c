@@ -25,7 +25,9 @@ static void on_module_closed(void *context) {
     }
 }
 
-/* Counts a module that has yet to call on_module_closed. Returns the context for that call. */
+/* Adds one to the number of modules that are still closing. The module must call on_module_closed
+ * when it is done. Returns `node`, which the caller passes to the module as the context for that
+ * callback. */
 static struct noctuad *count_open_module(struct noctuad *node) {
     node->open_module_count++;
     return node;

@@ -12,7 +12,9 @@
 
 #include "base/log.h"
 
-#define END_MAX_S 9 /* Docker kills a container after 10 s */
+/* The longest time that a shutdown may take. It is below 10 s, after which Docker kills the
+ * container. */
+#define END_MAX_S 9
 #define LAST_LINE_S 1
 
 static void (*loop_handler)(int number);
@@ -26,9 +28,9 @@ static void on_end_signal(int number) {
     loop_handler(number);
 }
 
-/* Logs that the deadline has passed, and exits. Logging isn't safe in a signal handler, because the
- * interrupted code may hold the log's lock. In that case a second SIGALRM, which has no handler any
- * more, ends the process without the log line. */
+/* Handles SIGALRM: logs that the shutdown's deadline has passed, and exits. Logging may hang here,
+ * because the interrupted code may have locked the log. So the function first schedules a second
+ * SIGALRM. That signal has no handler any more, and kills the process if it is still there. */
 static void on_deadline(int number) { /* NOLINT(bugprone-signal-handler,cert-sig30-c) */
     (void)number;
     (void)alarm(LAST_LINE_S);
@@ -45,7 +47,9 @@ void shutdown_set_deadline(void) {
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
         struct sigaction now;
         if (sigaction(signals[i], NULL, &now) == 0 && now.sa_handler != SIG_DFL) {
-            loop_handler = now.sa_handler; /* libuv has one handler for all signals */
+            /* Keep libuv's handler, so that on_end_signal can call it. One variable is enough,
+             * because libuv uses the same handler for all signals. */
+            loop_handler = now.sa_handler;
             now.sa_handler = on_end_signal;
             (void)sigaction(signals[i], &now, NULL);
         }

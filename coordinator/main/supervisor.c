@@ -38,8 +38,9 @@ void supervisor_notify(const char *state) {
     struct timespec now;
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     uint64_t now_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-    /* systemd needs MONOTONIC_USEC in a message that says RELOADING=1 (Type=notify-reload). It
-     * ignores the field in other messages, so it is always sent. */
+    /* systemd needs the field MONOTONIC_USEC in a message that says RELOADING=1
+     * (Type=notify-reload). In other messages systemd ignores the field, so it does no harm to add
+     * it to all of them. */
     (void)snprintf(text, sizeof text, "%s\nMONOTONIC_USEC=%" PRIu64 "\n", state, now_us);
     (void)sendto(fd, text, strlen(text), MSG_NOSIGNAL, (const struct sockaddr *)&address,
                  (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length));

@@ -476,9 +476,10 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
 }
 
 static enum error_code join_group(struct noctuad *node, struct error *error) {
-    /* A group of one node applies its whole log inside replica_start, before node_begin_event_log
-     * has set replay_end_log_index. Until then, use UINT64_MAX, so that event_log.c marks the
-     * events of all those entries as replayed (already logged by an earlier process). */
+    /* event_log.c treats the entries up to replay_end_log_index as replayed, which means that an
+     * earlier process has already logged their events. node_begin_event_log sets that index later.
+     * But in a group of one node, replica_start applies the whole log at once. So set the index to
+     * UINT64_MAX for now, which marks all those entries as replayed. */
     node->replay_end_log_index = UINT64_MAX;
     return replica_start(node->replica, error);
 }

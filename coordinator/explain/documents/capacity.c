@@ -14,8 +14,8 @@
 #include "core/capacity.h"
 
 /* For this long after a move, Noctua warns if an autoscaler runs fewer copies than the move asked
- * for. Later, scaling down is taken as a normal reaction to low load, and gets no warning. That
- * requires that the autoscaler's maximum still allows the number of copies that the move asked
+ * for. After this time, Noctua assumes that the autoscaler is only reacting to low load, and stops
+ * warning. But it keeps warning if the autoscaler's maximum is below the number that the move asked
  * for. */
 #define FLOOR_WATCHED_MS (UINT64_C(24) * 3600 * 1000)
 
@@ -130,10 +130,9 @@ struct copies_line document_copies_line(const struct facts *facts, uint32_t serv
     return line;
 }
 
-/* Whether the last move sent users to a cold standby (a region that was scaled to zero copies), and
- * that region hasn't come up yet. It counts as having come up once a majority of the nodes has seen
- * it alive after the move was decided. If it came up and failed later, the result is false, because
- * that is an ordinary outage. */
+/* Returns whether the last move sent users to a cold standby that hasn't come up yet. The region
+ * has come up once a majority of the nodes has seen it alive after the move was decided. If it came
+ * up and failed later, the result is false, because that is an ordinary outage. */
 static bool has_not_warmed_up(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -148,8 +147,9 @@ static bool has_not_warmed_up(const struct state *state, uint32_t service) {
     return witnesses * 2 <= state->node_count && !votes_say_alive(state, service, s->active);
 }
 
-/* Returns the step of the open or last execution that raises this capacity in the active region, or
- * NONE_INDEX if there is no such step. */
+/* Returns the index of the step that scales this capacity up in the active region. The step is
+ * looked for in the service's open or last execution. Returns NONE_INDEX if there is no such
+ * step. */
 static uint32_t find_raising_step(const struct state *state, uint32_t service, uint32_t capacity) {
     const struct service *s = &state->services[service];
     for (uint32_t i = 0; i < s->execution.step_count && s->execution.to == s->active; i++) {
@@ -160,9 +160,9 @@ static uint32_t find_raising_step(const struct state *state, uint32_t service, u
     return NONE_INDEX;
 }
 
-/* Whether the move to the active region asked for more copies than have ever become ready there. If
- * the spec has been changed to want fewer copies since, only that many need to be ready. If the
- * result is true, `why` gets the reason. */
+/* Returns whether the active region has never had as many ready copies as the move to it asked for.
+ * If so, writes the reason to `why`. If the spec has since been changed to want fewer copies, the
+ * ready copies are compared with that lower number. */
 static bool raise_is_unmet(const struct facts *facts, uint32_t service, uint32_t capacity,
                            const struct raise *raise, char why[REASON_SIZE]) {
     const struct service *s = &facts->state->services[service];
@@ -185,11 +185,12 @@ static bool raise_is_unmet(const struct facts *facts, uint32_t service, uint32_t
     return true;
 }
 
-/* Whether somebody has lowered the number of copies in the active region since the move raised it.
- * If so, `why` says who. Only a reading that was taken after the move had raised the copies counts.
- * Unless the spec gives `replicas`, a move asks for the old region's peak number of copies plus
- * 10 %. Losing only those extra 10 % isn't reported, because the next deployment of the service
- * normally takes them away. */
+/* Returns whether somebody has scaled the active region down since a move scaled it up. If so,
+ * writes who did it to `why`. Readings from before the move scaled the region up are ignored.
+ *
+ * Unless the spec sets `replicas`, a move asks for the old region's peak number of copies plus
+ * 10 %. The result is false if only those extra 10 % are gone, because the next deployment of the
+ * service normally removes them. */
 static bool raise_was_set_back(const struct facts *facts, uint32_t service, uint32_t capacity,
                                const struct raise *raise, char why[REASON_SIZE]) {
     const struct state *state = facts->state;
@@ -264,8 +265,8 @@ bool document_append_restart_warnings(const struct facts *facts, const struct ru
         }
         uint32_t capacity = spec_find_capacity(&state->spec.services[service], step->text);
         struct copies_facts copies = document_read_copies(facts, service, capacity, region);
-        /* If the region is a standby, the runbook will only run there after a move. So count with
-         * the number of copies to which that move will have scaled the region up. */
+        /* If the region is a standby, the runbook will only run there after a move. So assume the
+         * number of copies to which that move will have scaled the region up. */
         uint32_t raised = region == state->services[service].active
                               ? 0
                               : capacity_wanted(state, service, capacity);

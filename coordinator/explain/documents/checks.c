@@ -15,10 +15,12 @@
  * it hasn't applied the spec yet, or hasn't finished the first probes of the spec's checks. */
 #define SPEC_IS_NEW_MS 10000
 
-/* The result codes of probes (see probe/result.h) which mean that the node can't make the check
- * until a person fixes something, each with an explanation for that person. */
+/* Some result codes of probes (see probe/result.h) mean that the node can't carry out the check
+ * until a person fixes something. This table lists those codes, each with an explanation for that
+ * person. */
 static const struct reason {
-    /* If the code is about a file, `words` is printed after that file's name. */
+    /* `words` is the explanation of `code`. If the code is about a file, the explanation is printed
+     * after the file's name, as in "ca.pem isn't there". */
     const char *code, *words;
 } reasons[] = {
     {"ca_missing", "isn't there (`ca`)"},
@@ -106,10 +108,9 @@ bool document_node_is_probing(const struct facts *facts, uint32_t node, uint32_t
     if (opinion == NULL) {
         return false;
     }
-    /* Even if the node's opinion is still unknown, it will soon be known if two conditions hold.
-     * First, the check's last probe gave a real result, whether success or failure. Second, the
-     * node reaches enough of its `control` hosts (hosts that it contacts to test its own
-     * network), or has none configured. */
+    /* A node whose opinion is still "unknown" will soon have a real opinion if two conditions are
+     * met. First, the check's last probe succeeded or failed, rather than being impossible to make.
+     * Second, the node reaches enough of its control hosts, or has none configured. */
     bool counts = opinion->failing_ms > 0 || text_equal(opinion->worst_code, "ok");
     const struct report *report = document_node_report(facts, node);
     bool is_cut_off = report->control_reachable < control_need(report->control_total);
@@ -125,9 +126,9 @@ static const char *file_of_code(const struct spec_check *check, const char *code
                                              : "";
 }
 
-/* Returns why the node can't make the check, according to the node's report. The report has a
- * result for each region, and the first result that is listed in `reasons` is used. Returns NULL if
- * no result is listed there. */
+/* Returns why the node can't carry out the check. The node's report has a result code for each
+ * region. The function looks these codes up in the table `reasons`, and returns the first row that
+ * matches. Returns NULL if none matches. */
 static const struct reason *find_reason_of_node(const struct facts *facts, uint32_t node,
                                                 uint32_t service, const char *check) {
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
@@ -142,8 +143,8 @@ static const struct reason *find_reason_of_node(const struct facts *facts, uint3
     return NULL;
 }
 
-/* Appends a sentence for each reason why nodes can't make the check, since different nodes may have
- * different reasons. */
+/* Appends sentences that say which nodes can't carry out the check, and why. Nodes may have
+ * different reasons, so each reason gets its own sentence. */
 static void append_unmade_sentences(const struct facts *facts, uint32_t service,
                                     const struct spec_check *check, json_t *sentences) {
     for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
@@ -184,11 +185,10 @@ static uint32_t percent_of(const struct report_opinion *opinion, bool of_day) {
     return of_day ? opinion->errors_day_percent : opinion->errors_percent;
 }
 
-/* Returns the opinion of the node that reports the median share of failed probes in the region. So
- * a majority of the reporting nodes sees at least that share. The median is used because one node
- * with a bad network says nothing about the region. If `of_day` is true, the nodes' worst shares of
- * the last 24 hours are compared instead of their current shares. Returns NULL if no node
- * reports. */
+/* Sorts the nodes by the share of their probes of the region that fail, and returns the opinion of
+ * the median node. A majority of the reporting nodes sees at least that share, so a single node
+ * with a bad network can't make the region look bad. If `of_day` is true, the nodes are sorted by
+ * their worst share of the last 24 hours instead. Returns NULL if no node reports. */
 static const struct report_opinion *find_median(const struct facts *facts, uint32_t service,
                                                 uint32_t region, bool of_day) {
     const struct report_opinion *sorted[NODE_MAX];

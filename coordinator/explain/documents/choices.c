@@ -20,9 +20,14 @@ struct stuck {
     const struct spec_service *spec;
     uint32_t service;
     struct mongo_view view;
-    uint32_t silent; /* the members that don't answer, as bits of their positions in `view` */
-    struct mongo_verdict votes; /* how many voters the set has and needs, and how many answer */
-    json_t *choices;            /* NULL if the caller only wants to examine the set */
+    /* The members that don't answer. Bit n stands for member n of `view`. */
+    uint32_t silent;
+    /* The set's numbers of voters: how many it has, how many make a majority, and how many
+     * answer. */
+    struct mongo_verdict votes;
+    /* The JSON array to which the lines of advice are appended. It is NULL if the caller only
+     * examines the set, and wants no advice. */
+    json_t *choices;
 };
 
 static bool majority_is_lost(const struct stuck *stuck) {
@@ -48,7 +53,8 @@ static void init_stuck(struct stuck *stuck, const struct facts *facts, uint32_t 
     }
 }
 
-/* Appends the choice whose command is in the buffer, and frees the buffer's memory. */
+/* Appends to `choices` a line of advice that consists of `words` and the command in the buffer
+ * `command`. Then frees the buffer's memory. */
 static void end_offer(json_t *choices, const char *words, struct buffer *command) {
     if (command->failed) {
         document_memory_lack();
@@ -85,8 +91,9 @@ static void append_failover(const struct state *state, uint32_t service, uint32_
  * region. */
 struct reading {
     struct mongo_verdict verdict;
-    /* The gates that fail, as bits. The gate mongo_election is never included: it only gives the
-     * set time to elect a primary, so it passes by itself after a while. */
+    /* The gates that fail, as bits. The gate `mongo_election` is left out even if it fails. That
+     * gate only gives the replica set time to elect a primary, so it passes by itself after a
+     * while. */
     uint32_t failing;
     uint64_t early_ms; /* how much longer the gate `mongo_election` will block the move */
 };
@@ -108,7 +115,7 @@ static void read_region_gates(const struct stuck *stuck, uint32_t region, struct
     ret->failing &= ~GATE_BIT(GATE_MONGO_ELECTION);
 }
 
-/* Returns those of the gates that can't be skipped. */
+/* Takes a bit mask of gates, and returns only those that a person can't skip with --skip. */
 static uint32_t unskippable_gates(uint32_t gates) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         gates &= gate_is_skippable((enum gate)gate) ? ~GATE_BIT(gate) : UINT32_MAX;
@@ -174,7 +181,8 @@ static void say_nobody_to_promote(const struct stuck *stuck, uint32_t region) {
     document_append(stuck->choices, document_take_line(&line));
 }
 
-/* Appends the choice for one region: a failover command, or the reason why there is none. */
+/* Appends the advice about moving the service to `region`: either a failover command, or the reason
+ * why no failover to that region is possible. */
 static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
     const struct state *state = stuck->facts->state;
     bool lost = majority_is_lost(stuck);
@@ -375,8 +383,9 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
         append_failover(state, service, to, &stuck.view.facts, stuck.silent, way_out.failing,
                         &line);
     }
-    /* Give the failover command only if all of it fits into one line with the text, because a
-     * truncated command is useless. Otherwise point to `noctuactl explain`. */
+    /* `text` says that the replica set has no majority. Offer the failover command only if the
+     * text, the question and the whole command fit into `size` bytes together, because a truncated
+     * command is useless. Otherwise point to `noctuactl explain`. */
     bool fits =
         to != NONE_INDEX && !line.failed && strlen(text) + sizeof question + line.size_bytes < size;
     if (fits) {

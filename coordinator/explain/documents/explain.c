@@ -22,22 +22,32 @@
 struct story {
     const struct facts *facts;
     uint32_t service;
-    const struct move_preview *asked; /* the move that a person asks about, or NULL */
-    struct move_preview automatic;    /* the failover that Noctua would choose by itself now */
-    const struct move_preview *move;  /* `asked` if there is such a move, else `automatic` */
+    /* The move that the person asks about, or NULL if the question names no move. */
+    const struct move_preview *asked;
+    /* The failover that Noctua would choose by itself now. */
+    struct move_preview automatic;
+    /* Points to one of the two previews above: to *asked if that pointer isn't NULL, and otherwise
+     * to the member `automatic`. */
+    const struct move_preview *move;
     struct outage outage;
-    bool is_down; /* the active region is down, or looks down */
-    /* True if no standby is fit for an automatic failover, but one is refused because of its
-     * replication lag. `automatic` then previews the failover to that standby. */
+    /* True if the active region is down or looks down, as outage_judge decides. */
+    bool is_down;
+    /* True if Noctua would choose no standby for a failover, and at least one standby is refused
+     * because its replication lag is too high. The member `automatic` then previews the failover to
+     * that standby. */
     bool lags;
     /* The newest event that ended a suspicion or a move of the service, or NULL. */
     const struct event *last;
-    bool of_execution; /* true if the open or last execution is being explained */
+    /* True if the output explains the service's open or last execution, rather than a move that
+     * hasn't been made. */
+    bool of_execution;
     /* In mode `observe`, Noctua only records the moves that it would have made. If such a move is
      * being explained, this is its record. Otherwise it is NULL. */
     const struct move *would_have;
-    const struct gate_reading *gates; /* the gates of the move that is being explained */
-    uint32_t failing;                 /* the bits of the failing gates among `gates` */
+    /* The results of all gates for the move that is being explained. */
+    const struct gate_reading *gates;
+    /* Has a bit for each gate that fails in the array above. */
+    uint32_t failing;
 };
 
 /* Returns the newest event that ended a suspicion or a move of the service, or NULL if no such
@@ -86,9 +96,10 @@ static void init_story(struct story *story, const struct facts *facts, uint32_t 
     story->last = find_last_ending(facts->state, s->name);
     bool ended_last = story->last != NULL && story->last->kind != EVENT_UNSUSPECT;
     story->is_down = outage_judge(facts, service, &story->outage);
-    /* During an outage, explain the outage rather than the last execution. The exception is when a
-     * move was decided during this same outage, but lapsed: it ended before any request was sent.
-     * That lapsed move is then explained. */
+    /* Decide whether to explain the last execution. During an outage, the outage is normally
+     * explained instead. But a move may have been decided during this outage, and then have lapsed,
+     * which means that it ended before any request was sent. In that case, explain the lapsed
+     * move. */
     bool has_lapsed = ended_last && story->last->kind == EVENT_LAPSED &&
                       story->last->index > story->outage.since_index;
     bool has_errors = service_is_managed(s) && errors_are_seen(facts->state, service, s->active);
@@ -226,9 +237,9 @@ static json_t *headline(const struct story *story) {
                            document_region_name(state, s->active));
 }
 
-/* If Noctua wants to undo or redirect the open move, but is held back by the mode, a veto or
- * maintenance, offers the command that lets Noctua go ahead. If a pause holds it back, nothing is
- * offered here, because choices_of_open offers `noctuactl resume` anyway. */
+/* Noctua may want to undo or redirect the open move, but be blocked by the service's mode, a veto
+ * or maintenance. This function then adds to `choices` the command that lets Noctua go ahead. It
+ * adds nothing for a pause, because choices_of_open already offers `noctuactl resume`. */
 static void offer_turn(const struct story *story, const struct course *course, json_t *choices) {
     bool undoes = course->turn_to == story->facts->state->services[story->service].active;
     if (course->turn_gate == GATE_MODE || course->turn_gate == GATE_VETOED ||
@@ -294,8 +305,9 @@ static bool offer_failover(const struct story *story, uint32_t to, const char *w
     return true;
 }
 
-/* Offers a failover to the region that the person asked about, or that automation would choose. If
- * that isn't possible, offers every region that can take the service. */
+/* Adds a failover command to `choices`. Its destination is the region that the person asked about,
+ * or else the region that Noctua would choose. If that failover isn't possible, adds a command for
+ * each region to which a failover is possible. */
 static void offer_failovers(const struct story *story, json_t *choices) {
     const struct spec_service *spec = &story->facts->state->spec.services[story->service];
     if (story->move->to != NONE_INDEX && offer_failover(story, story->move->to, "", choices)) {
@@ -331,8 +343,8 @@ static void choices_of_half_moved(const struct story *story, json_t *choices) {
     }
 }
 
-/* Whether waiting can help: without any action by a person, Noctua may still move the service, or
- * go on to ask for approval of the move. */
+/* Returns whether "wait" is useful advice. It is useful if Noctua may still move the service, or
+ * ask for approval of the move, without a person doing anything first. */
 static bool is_worth_waiting(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
@@ -344,8 +356,8 @@ static bool is_worth_waiting(const struct story *story) {
            story->outage.stage != OUTAGE_ASKS;
 }
 
-/* The choices while the confirm window is open: wait, veto the move, end a veto or a pause, and
- * approve or reject the move. */
+/* Adds to `choices` what a person can do while the confirm window is open: wait, veto the move, end
+ * a veto or a pause, and approve or reject the move. */
 static void choices_of_window(const struct story *story, json_t *choices) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
@@ -436,8 +448,9 @@ static json_t *choices_of(const struct story *story) {
     return choices;
 }
 
-/* Appends the log index `index` to the JSON array `evidence`, and stores it in *last. Does nothing
- * if `index` is 0, if it isn't greater than *last, or if the array is full. */
+/* Appends a log index to the JSON array `evidence`, keeping the array in ascending order. *last is
+ * the index that was appended last, and is updated. Does nothing if `index` is 0 or not greater
+ * than *last, or if the array is full. */
 static void append_evidence(json_t *evidence, uint64_t index, uint64_t *last) {
     if (index != 0 && index > *last && json_array_size(evidence) < EVIDENCE_MAX) {
         document_append(evidence, document_number(index));

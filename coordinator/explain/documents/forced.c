@@ -100,8 +100,8 @@ static void end_sentence(json_t *sentences, struct buffer *text) {
     document_append(sentences, document_take_line(text));
 }
 
-/* Returns the members that aren't declared dead and have a vote now, but would lose that vote in
- * the forced reconfiguration. The result has a bit for each member's position in `view`. */
+/* A forced reconfiguration may also take the vote from members that aren't declared dead. Returns
+ * those members as a bit mask, in which bit n stands for member n of `view`. */
 static uint32_t find_losing_votes(const struct mongo_view *view) {
     uint32_t bits = 0;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {

@@ -176,9 +176,10 @@ static uint64_t event_took_ms(const struct state *state, const struct event *eve
     return UINT64_MAX;
 }
 
-/* `row` is the JSON for the event of a move's end. If Noctua gave that move up (ended, undid or
- * redirected it), replaces the row's text with one that says so. The usual text may only say
- * "half-moved", which would make a person try to fix what Noctua's next move is already fixing. */
+/* `row` is the JSON for the event of a move's end. Noctua may have given that move up: it ended,
+ * undid or redirected the move. In that case, this function replaces the row's text with one that
+ * says so. The usual text might only say "half-moved", and a person would then try to fix what
+ * Noctua's next move is already fixing. */
 static void add_ending(const struct state *state, const struct event *event, json_t *row) {
     const struct ending ending = ending_of_epoch(state, event->service, event->epoch);
     char words[CONCERN_TEXT_SIZE] = "";

@@ -8,12 +8,14 @@
 
 #define LOSS_TEXT_SIZE 160
 #define WRITES_TEXT_SIZE (TEXT_ABOUT_SIZE + 16)
-/* An estimate of lost writes is based on a reading of the replica set. While the set has a primary,
- * the age of that reading is only shown if it is at least this old. */
+/* An estimate of lost writes is based on a reading of the replica set, and the text may show that
+ * reading's age, as in "(51s old)". While the set has a primary, an age below this limit is left
+ * out. */
 #define OLD_MS 10000
 
-/* Rounds a duration up to the smallest unit that document_duration prints for it. document_duration
- * itself rounds down, which would make an upper bound on lost writes look smaller than it is. */
+/* Rounds a duration up to the precision with which document_duration prints it, for example 1234 ms
+ * to 1300 ms. document_duration itself rounds down, which would make an upper bound on lost writes
+ * look smaller than it is. */
 static uint64_t rounded_up(uint64_t ms) {
     uint64_t unit = ms < 1000 ? 1 : ms < 10000 ? 100 : ms < UINT64_C(7200) * 1000 ? 1000 : 60000;
     return ms % unit == 0 ? ms : ms + unit - ms % unit;

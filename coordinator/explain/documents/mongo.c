@@ -74,7 +74,8 @@ bool document_is_left_out(const struct mongo_facts *set, const char *host) {
 
 bool document_would_impose(const struct left_out *left_out, const struct mongo_view *view) {
     if (view->primary == NONE_INDEX) {
-        /* Without a primary, the set accepts no writes that the member's return could roll back. */
+        /* The danger of the member's return is that it makes the set roll back writes. A set
+         * without a primary accepts no writes, so report no danger. */
         return false;
     }
     const struct mongo_member *primary = &view->facts.members[view->primary];
@@ -82,8 +83,8 @@ bool document_would_impose(const struct left_out *left_out, const struct mongo_v
 }
 
 /* Returns the hosts that a forced reconfiguration left out of the replica set, and that haven't
- * been readmitted. If `imposing` is true, returns only the hosts whose old config would replace the
- * set's current config if they came back. */
+ * been readmitted. If `imposing` is true, returns only the dangerous ones: if such a host came
+ * back, MongoDB could prefer its old config to the current one, and so undo the reconfiguration. */
 static json_t *left_out_hosts(const struct service *service, const struct mongo_view *view,
                               bool imposing) {
     json_t *hosts = json_array();
@@ -132,9 +133,9 @@ static json_t *member_row(const struct state *state, const struct mongo_view *vi
     return row;
 }
 
-/* Used while no node has read the replica set's config, so that its members aren't known. Fills
- * `view` instead with the hosts that one node has tried to reach, and with the reasons why they
- * didn't answer. */
+/* Fills `view` while the replica set's members are unknown, because no node has read the set's
+ * config yet. In place of the members, the view gets the hosts that one node has tried to reach,
+ * each with the reason why it didn't answer. */
 static void fill_view_with_seeds(const struct facts *facts, uint32_t service,
                                  struct mongo_view *view) {
     for (uint32_t n = 0; n < facts->state->node_count && view->facts.member_count == 0; n++) {
@@ -182,9 +183,10 @@ struct failing_writes document_failing_writes(const struct facts *facts, uint32_
             failing = (struct failing_writes){failing.node_count + 1, trouble};
         }
     }
-    /* Report the failures only if no node's test write (`write_check`) has succeeded lately. A node
-     * that is able to write succeeds at least once in `round_ms`, and then needs up to
-     * REPORT_INTERVAL_MS to report it. So "lately" is the sum of these two times. */
+    /* Report the failures only if no node's test write (`write_check`) has succeeded lately. A
+     * healthy node makes a test write at least once in the time `round_ms`. Its report of the
+     * success may take another REPORT_INTERVAL_MS. So the last success must be older than the sum
+     * of both times. */
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     uint64_t round_ms = (uint64_t)MONGO_CANARY_MS + mongo->interval_ms + mongo->timeout_ms;
     return view->facts.write_age_ms > round_ms + REPORT_INTERVAL_MS

@@ -79,10 +79,11 @@ static const char *node_role(const struct facts *facts, uint32_t node) {
                                                : "follower";
 }
 
-/* Returns how out of date the local node's knowledge of `node` is, in milliseconds. That is 0 while
- * the reports of `node` arrive on time, and otherwise the time since its last report. It is JSON
- * null if the local node has no report from `node`. If `node` is the local node, returns the time
- * since its last contact with the leader, or 0 if it leads. */
+/* Returns, in milliseconds, how out of date the information in the row of `node` is:
+ * - For the node that runs this code, it is the time since its last contact with the leader, or 0
+ *   if it is the leader.
+ * - For another node, it is the time since that node's last report, or 0 while its reports arrive
+ *   on time. It is JSON null if no report from that node is available here. */
 static json_t *behind_ms(const struct facts *facts, uint32_t node, const struct report *report) {
     const struct policy_input *policy = facts->policy;
     if (text_equal(facts->state->nodes[node].name, facts->node)) {
@@ -100,7 +101,8 @@ static json_t *node_row(const struct facts *facts, uint32_t node) {
     const struct state *state = facts->state;
     const struct report *report = document_node_report(facts, node);
     const struct policy_input *policy = facts->policy;
-    /* For a silent node, the leader still shows some values of its last report. */
+    /* `report` is NULL if the node has fallen silent. The leader still has that node's last report,
+     * and shows some values from it, such as the version. */
     const struct report *last = report == NULL && policy != NULL ? policy->reports[node] : report;
     const struct link_facts *link = &facts->links[node];
     bool is_self = text_equal(state->nodes[node].name, facts->node);

@@ -284,10 +284,10 @@ bool document_is_moving(const struct service *service) {
 bool document_waits_for_approval(const struct facts *facts, uint32_t service,
                                  const struct move_preview *preview) {
     const struct suspect *suspect = &facts->state->services[service].suspect;
-    /* The gates `verdict` and `confirmed` need fresh reports from the nodes, and only the leader
-     * receives those. So these two gates may fail on a follower. They may also fail on the leader
-     * for a moment after each TICK (a log entry that every node must answer with a new report).
-     * Ignore both gates once the log records that the leader has asked for approval. */
+    /* Once the log records that the leader has asked for approval, ignore the gates `verdict` and
+     * `confirmed`, because they can fail for harmless reasons. Both need fresh reports from the
+     * nodes. A follower never receives those reports. The leader lacks them for a moment after each
+     * TICK entry, until the nodes have reported again. */
     uint32_t renewed =
         suspect->note == NOTE_ASKED ? GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) : 0;
     return suspect->open && facts->state->spec.services[service].mode == MODE_ADVISE &&
@@ -305,7 +305,7 @@ uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
     return elapsed_ms(confirming_ms, window_ms);
 }
 
-/* Writes an amount in the gate's unit, which is a duration or a count. */
+/* Formats `amount`, a gate's value or limit, as a duration or as a count, depending on the gate. */
 static void unit_text(enum gate gate, uint64_t amount, char text[GATE_TEXT_SIZE]) {
     char duration[DURATION_TEXT_SIZE];
     if (amount == UINT64_MAX) {
@@ -317,8 +317,9 @@ static void unit_text(enum gate gate, uint64_t amount, char text[GATE_TEXT_SIZE]
     }
 }
 
-/* Writes a gate's amount, followed by an age and `word` if the age is known. For example, "94s (51s
- * old)" is a replication lag of 94 s that was measured 51 s ago. */
+/* Formats `amount`, a gate's value or limit. If `age_ms` is known, appends it in parentheses,
+ * followed by the suffix `word`. For example, with the suffix " old", "94s (51s old)" is a
+ * replication lag of 94 s that was measured 51 s ago. */
 static void aged_text(enum gate gate, uint64_t amount, uint64_t age_ms, const char *word,
                       char text[GATE_TEXT_SIZE]) {
     char value[GATE_TEXT_SIZE];
@@ -333,7 +334,8 @@ static void aged_text(enum gate gate, uint64_t amount, uint64_t age_ms, const ch
                    GATE_TEXT_SIZE / 3, age, word);
 }
 
-/* Returns the words that stand for a gate's value, or NULL if the value is shown as an amount. */
+/* Some gates show their value as words, such as "on" or "halted". Returns those words, or NULL if
+ * the gate shows a number or a duration. */
 static const char *gate_value_words(enum gate gate, uint64_t value, bool passes) {
     switch (gate) {
     case GATE_MODE:
@@ -431,8 +433,8 @@ json_t *document_gates(const struct gate_reading gates[GATE_COUNT]) {
             document_gate_value(gate, &gates[gate], value);
             document_gate_limit(gate, &gates[gate], limit);
         } else if (gate_is_of_set(gate) && gate != GATE_REPLICATION_LAG) {
-            /* Omit a gate about the replica set if it doesn't apply. Only `replication_lag` is
-             * always listed. */
+            /* This gate is about the replica set, and doesn't apply, so it gets no row. The
+             * exception is `replication_lag`, which has a row even when it doesn't apply. */
             continue;
         }
         json_t *row = json_object();
@@ -469,7 +471,7 @@ json_t *document_gate_words(uint32_t bits) {
     return words;
 }
 
-/* Names the target of a step that works on the replica set. */
+/* Returns the name that people see as the target of a step that works on the replica set. */
 static json_t *replica_set_target(const struct spec_service *spec, enum step_kind kind,
                                   const struct mongo_view *view, uint32_t to) {
     struct mongo_verdict verdict;

@@ -22,9 +22,12 @@ static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
 
 /* --- outages --- */
 
-/* Lets a caller visit all outages, by counting `n` up from 0 until the result is NULL. First comes
- * one record for each service, with that service's open outage. If the service has no open outage,
- * the `service` name in its record is empty. The outages that have ended follow, newest first. */
+/* Returns outage number `n`. A caller visits all outages by counting `n` up from 0 until the result
+ * is NULL.
+ *
+ * The first results are the services' open outages, one record for each service. For a service
+ * without an open outage, the record's member `service` is "". After them come the outages that
+ * have ended, newest first. */
 static const struct outage_record *outage_at(const struct state *state, uint64_t n) {
     if (n < state->spec.service_count) {
         return &state->services[n].outage;
@@ -71,13 +74,16 @@ static json_t *outage_row(const struct facts *facts, const struct outage_record 
 struct worst {
     uint64_t ms;
     bool has_any;
-    bool has_unknown; /* some duration isn't known, and may be longer than `ms` */
+    /* True if one of the durations is unknown. The real maximum may then be greater than the member
+     * `ms`. */
+    bool has_unknown;
 };
 
 struct figures {
     uint64_t from_ms; /* the wall-clock time at which the reported period begins */
     uint64_t count, down_ms;
-    /* The number and the total duration of the outages whose end is known. */
+    /* The number and the total duration of the outages whose end is known. These durations are the
+     * times to repair. */
     uint64_t repair_count, repair_ms;
     struct worst rto, database_rto, rpo;
 };
@@ -88,10 +94,10 @@ static void note_worst(struct worst *worst, uint64_t ms) {
     worst->ms = ms == UNKNOWN ? worst->ms : later_of(worst->ms, ms);
 }
 
-/* Returns the time since which the ledger (the state's ring buffer of outages) holds every outage
- * of the service. Returns 0 if the ledger doesn't record the service's outages yet. Once the ring
- * buffer has wrapped around, the result is no earlier than the end of the oldest outage that is
- * still kept. */
+/* Returns the time from which the state's record of the service's outages is complete. Returns 0 if
+ * the recording hasn't begun yet. The outages are kept in a ring buffer. Once that buffer has
+ * overwritten an outage, the record is complete only from the end of the oldest outage that it
+ * still has. */
 static uint64_t ledger_start_wall_ms(const struct state *state, uint32_t service) {
     uint64_t ms = state->services[service].watched_wall_ms;
     if (ms != 0 && state->outage_count > OUTAGE_MAX) {
@@ -100,9 +106,10 @@ static uint64_t ledger_start_wall_ms(const struct state *state, uint32_t service
     return ms;
 }
 
-/* Adds an outage to the service's statistics in `figures`. If the outage began before the reported
- * period (figures->from_ms), only the part within the period counts as downtime. The recovery and
- * repair times still use the outage's whole duration. */
+/* Adds an outage to the service's statistics in `figures`. An outage may have begun before the
+ * reported period (figures->from_ms). Only its part within the period is then added to the
+ * downtime. But its whole duration is used for the longest recovery time (rto) and for the time to
+ * repair. */
 static void add_outage(const struct facts *facts, const struct outage_record *outage,
                        struct figures *figures) {
     uint64_t end_ms = outage_end_ms(facts, outage);
@@ -189,8 +196,9 @@ static void fill_runs(const struct state *state, uint32_t service, uint64_t want
     const struct service *s = &state->services[service];
     struct run_tally backups = {0}, drills = {0};
     uint64_t first_day = wanted_ms / DAY_MS;
-    /* If the ring buffer of days has wrapped around, skip its oldest day, whose entries may be
-     * partly overwritten. */
+    /* state->run_days is a ring buffer with one entry per service and day, which counts that day's
+     * backups and drills. If the buffer has wrapped around, some entries of its oldest day may be
+     * overwritten, so leave that day out. */
     if (state->run_day_count > RUN_DAY_MAX) {
         first_day =
             later_of(first_day, state->run_days[state->run_day_count % RUN_DAY_MAX].day + 1);

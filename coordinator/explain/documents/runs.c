@@ -22,8 +22,8 @@ const struct node *document_unsure_node(const struct facts *facts, const struct 
     return is_over ? NULL : run_silent_node(facts->state, run);
 }
 
-/* Returns why the step's program can't be started on some or all of the nodes that the step allows,
- * or NULL if nothing is wrong. */
+/* A runbook's step may run its program on certain nodes. Returns a warning if some or all of those
+ * nodes can't start the program. Returns NULL if nothing is wrong. */
 static json_t *program_warning(const struct facts *facts, const struct run *run, uint32_t step) {
     assert(step < run->step_count);
     const struct state *state = facts->state;

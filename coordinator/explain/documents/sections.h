@@ -22,9 +22,9 @@ json_t *document_worst_check(const struct facts *facts, uint32_t service, uint32
 void document_append_unmade_checks(const struct facts *facts, uint32_t service, bool with_set,
                                    json_t *sentences);
 
-/* Returns the reported opinion that names the region's worst check: the check that has been failing
- * longest on any node, or else one that some node can't make. Returns NULL if there is no such
- * check. */
+/* Finds the region's worst check, and returns the opinion, from a node's report, that names it. The
+ * worst check is the one that has been failing longest on any node. If no check fails, it is a
+ * check that some node can't carry out at all. Returns NULL if there is neither. */
 const struct report_opinion *document_worst_opinion(const struct facts *facts, uint32_t service,
                                                     uint32_t region);
 
@@ -38,36 +38,42 @@ bool document_node_is_probing(const struct facts *facts, uint32_t node, uint32_t
  * that the nodes report. */
 json_t *document_errors(const struct facts *facts, uint32_t service);
 
-/* Appends "us-east-1 fails 38% of its probes (check api: status 503)". */
+/* Appends to `text` how many of the region's probes fail, for example "us-east-1 fails 38% of its
+ * probes (check api: status 503)". */
 void document_say_errors(const struct facts *facts, uint32_t service, uint32_t region,
                          char text[CONCERN_TEXT_SIZE]);
 
 /* --- capacity.c: how many copies (pods, tasks or instances) run, and how many a move needs --- */
 
 /* Returns the leader's last reading of how many copies of this capacity run in the region. A
- * follower has no readings: there `known` is false, and `words` says why. */
+ * follower has no readings. On a follower, the result's member `known` is therefore false, and its
+ * member `words` has a text that says why. */
 struct copies_facts document_read_copies(const struct facts *facts, uint32_t service,
                                          uint32_t capacity, uint32_t region);
 /* Returns the number of copies that the region is currently set to run, whether they are ready or
  * not. The result is a JSON string such as "3", or "?" if the leader hasn't read that number. */
 json_t *document_copies_now(const struct facts *facts, uint32_t service, uint32_t capacity,
                             uint32_t region);
-/* Returns, as a JSON string, the number of copies that a step of a plan will set. That is the
- * spec's `standby` if `kind` is STEP_LOWER, and otherwise the number that a move wants. */
+/* Returns, as a JSON string, the number of copies that a step of a plan will set. A step of the
+ * kind STEP_LOWER scales a standby down to the number in the spec's key `standby`. For any other
+ * kind, the result is the number of copies that a move wants in its destination. */
 json_t *document_copies_then(const struct facts *facts, uint32_t service, enum step_kind kind,
                              uint32_t capacity);
 
-/* Returns a JSON array with an object for each capacity of the service. The object says how many
- * copies a move wants, and how many are asked for and ready in each region. */
+/* Returns a JSON array with an object for each capacity of the service. The object has the number
+ * of copies that a move would want in its destination. For each region, it also has how many copies
+ * the region is set to run, and how many of them are ready. */
 json_t *document_capacities(const struct facts *facts, uint32_t service);
 
-/* The line that `noctuactl ready` prints about one capacity in one region, such as "would serve
- * with 3 of today's 12" (copies). */
+/* The line that `noctuactl ready` prints about the copies of one capacity in one region, such as
+ * "would serve with 3 of today's 12". */
 struct copies_line {
     json_t *value;
-    char limit[16]; /* the number of copies that a move wants */
-    /* True if the copies could be read, and nothing is known that would keep a move from raising
-     * them. */
+    /* The number of copies that a move wants, as text. `noctuactl ready` shows it as the line's
+     * limit. */
+    char limit[16];
+    /* True if the leader could read the region's number of copies, and found no obstacle to scaling
+     * it up. */
     bool would_be_enough;
 };
 struct copies_line document_copies_line(const struct facts *facts, uint32_t service,
@@ -99,9 +105,9 @@ uint32_t document_members_by_region(const struct state *state, const struct mong
  * each region a command to paste, and the writes that may be lost. Otherwise returns false, and
  * appends nothing.
  *
- * A set that has lost its majority is always such an obstacle. The caller passes false for
- * `is_calm` if a move is wanted now. The set is then also an obstacle if the destination of `move`
- * has no member that is up to date enough to be promoted. */
+ * A set that has lost its majority always keeps the service from moving. A second case is only
+ * considered if `is_calm` is false, which means that a move is wanted now. In that case the
+ * destination of `move` has no member that is up to date enough to be promoted. */
 bool document_append_set_choices(const struct facts *facts, const struct move_preview *move,
                                  bool is_calm, json_t *choices);
 
@@ -126,9 +132,9 @@ void document_summarize(const struct facts *facts, json_t *status);
  * service's concerns as a JSON array of lines of text. */
 json_t *document_summarize_service(const struct facts *facts, uint32_t service, json_t *object);
 
-/* Returns a sentence that says whether enough regions vote for a failover to start by itself, and
- * how many more may stop voting. Returns NULL if Noctua manages no service, or if the group has no
- * quorum. */
+/* Returns a sentence that says whether enough regions are able to vote, so that a failover could
+ * start automatically. It also says how many of those regions could drop out before too few are
+ * left. Returns NULL if Noctua manages no service, or if the group has no quorum. */
 json_t *document_outlook(const struct facts *facts);
 
 #endif

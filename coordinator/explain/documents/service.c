@@ -157,8 +157,10 @@ static json_t *half_moved_sentence(const struct state *state, uint32_t service) 
     bool leased = state->spec.services[service].policy.lease_ms > 0;
     const char *lease = leased && s->promoted_away ? " No region has the lease until then." : "";
     const char *to = document_region_name(state, execution->to);
-    /* If the last execution's two regions are equal, it isn't the unfinished move, but a later
-     * readmission or repair. The direction of that move is then no longer known. */
+    /* The last execution is usually the move that left the service half-moved. But if its origin
+     * and destination are equal, it is a later operation, such as a readmission or repair. The
+     * direction of the unfinished move is then no longer known, so the text can't say how to
+     * reverse it. */
     if (execution->to == execution->from) {
         return document_format(
             "Half-moved by an earlier epoch: continue with --to %s, or with another region.%s", to,
@@ -298,7 +300,7 @@ static json_t *step_row(const struct facts *facts, uint32_t service, uint32_t i)
     return row;
 }
 
-/* The members that a person declared dead for this move. */
+/* Returns the hosts of the members that a person declared dead for this move, as a JSON array. */
 static json_t *declared_dead(const struct mongo_view *view) {
     json_t *hosts = json_array();
     for (uint32_t i = 0; i < view->facts.member_count; i++) {

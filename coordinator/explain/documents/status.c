@@ -83,15 +83,16 @@ const char *document_service_state(const struct facts *facts, uint32_t service) 
 
 /* What would happen to a service if its active region died now. */
 struct next {
-    json_t *words; /* the prediction as text for people; NULL while the service moves */
+    /* The prediction as a text for people. It is NULL while the service moves. */
+    json_t *words;
     /* The prediction as a code: "move" (Noctua would move the service), "ask" (it would ask for
      * approval), "wait" (it is already waiting for approval) or "stay". */
     const char *action;
-    /* Why the service would stay, if `action` is "stay": a gate's name, or a code such as
-     * "no_quorum". */
+    /* If the member `action` is "stay", this says why the service wouldn't move. It is a gate's
+     * name, or a code such as "no_quorum". */
     const char *obstacle;
-    /* The time until Noctua would move or ask, rounded to whole seconds. UINT64_MAX if `action` is
-     * neither "move" nor "ask". */
+    /* The time until Noctua would move the service or ask for approval, rounded to whole seconds.
+     * It is UINT64_MAX if Noctua would do neither. */
     uint64_t in_ms;
 };
 
@@ -176,7 +177,8 @@ static struct next if_active_died(const struct facts *facts, uint32_t service, u
                     spec->mode != MODE_AUTO);
 }
 
-/* Sets the key `if_active_died` for people, and the key `next` with the same facts for programs. */
+/* Stores the prediction in the service's row of `status` in two forms: as a text for people under
+ * the key `if_active_died`, and as codes for programs under the key `next`. */
 static void set_next(json_t *row, struct next next) {
     json_t *codes = json_object();
     document_set(codes, "action", document_text(next.action));
@@ -192,9 +194,9 @@ static uint32_t likely_destination(const struct facts *facts, uint32_t service) 
 }
 
 /* Returns the name of the step that the execution is working on. Steps that scale capacity run in
- * parallel with the other steps, and the other steps are preferred. So a scaling step is only named
- * while the move is preparing (a switchover that waits for its copies before it does anything
- * else), or when no other step is left. */
+ * parallel with the other steps, so there may be a choice. Normally the first unfinished step that
+ * doesn't scale is named. A scaling step is named in two cases: no other step is left, or the move
+ * is a switchover that waits for its copies before it does anything else. */
 static const char *current_step(const struct execution *execution) {
     bool preparing = execution_is_preparing(execution);
     const char *first = "";
@@ -264,9 +266,10 @@ static bool records_lag(const struct service *s) {
     return lag && execution_is_open(&s->execution) && s->execution.to == s->active;
 }
 
-/* Whether the leader's last reading of one of the service's zones shows that records may point to
- * this region. If a zone's records point to something that isn't a region of the spec, the result
- * is true for every region in which the service may run. */
+/* Returns whether the DNS records in one of the service's zones may wrongly point to `region`,
+ * according to the leader's last reading. A record may also have a value that belongs to no region
+ * of the spec. It could then lead anywhere, so the result is true for every region in which the
+ * service may run. */
 static bool zone_may_point_to(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct spec *spec = &facts->state->spec;
     for (uint32_t z = 0; facts->target != NULL && z < spec->services[service].zone_count; z++) {

@@ -9,14 +9,17 @@
 #include "concerns/rows.h"
 #include "explain/outage.h"
 
-#define NAMED_MAX 3 /* the sentence names at most this many services */
+/* The summary at the top of `status` names at most this many services that need attention. */
+#define NAMED_MAX 3
 
 struct summary {
     const struct facts *facts;
     json_t *rows;
     bool has_first;
-    struct concern first;        /* the most important concern so far */
-    bool is_urgent[SERVICE_MAX]; /* for each service, whether it has a concern of level NOW */
+    struct concern first; /* the most important concern so far */
+    /* For each service, whether it has a concern that needs attention at once (level
+     * CONCERN_NOW). */
+    bool is_urgent[SERVICE_MAX];
 };
 
 /* Ranks a concern by its importance. The sentence of the concern with the highest rank becomes the
@@ -41,8 +44,9 @@ static void note_concern(struct summary *summary, const struct concern *concern)
     }
 }
 
-/* Returns the parts of the concern's sentence, for readers that show its command separately.
- * `before` is put in front of the statement. */
+/* Splits the concern's sentence into the JSON object {statement, purpose, command}, so that a
+ * client can display the advised command apart from the rest. The text `before` is put in front of
+ * the statement. */
 static json_t *sentence_parts(const char *before, const struct concern *concern) {
     bool has_command = concern->purpose != NULL;
     json_t *parts = json_object();
@@ -119,7 +123,8 @@ static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT
     }
 }
 
-/* Writes the summary for a group without any concern into the sentence of `calm`. */
+/* Writes the summary that `status` shows when there is no concern at all. The text goes into
+ * calm->sentence. */
 static void say_calm(const struct state *state, struct concern *calm) {
     uint32_t managed = 0;
     uint32_t last = 0;

@@ -47,9 +47,9 @@ static const struct move *find_earlier_move(const struct state *state, const str
     return NULL;
 }
 
-/* For each step of `execution`, stores how long the step of the same name took in the earlier
- * `move`, or UINT64_MAX if that isn't known. Returns false if the move's first event is no longer
- * kept. */
+/* Finds out how long each step of `execution` took in the earlier `move`, matching the steps by
+ * name. Stores the durations in ret_ms, with UINT64_MAX for an unknown one. Returns false if the
+ * history no longer has the earlier move's first event. */
 static bool time_earlier_steps(const struct state *state, const struct execution *execution,
                                const struct move *move, uint64_t ret_ms[STEP_MAX]) {
     uint64_t done_wall_ms[STEP_MAX] = {0};
@@ -71,9 +71,10 @@ static bool time_earlier_steps(const struct state *state, const struct execution
             if (event->kind == EVENT_STEP_DONE) {
                 done_wall_ms[i] = event->wall_ms;
             } else if (done_wall_ms[i] >= event->wall_ms) {
-                /* This is an earlier event of a step whose end is known. The outer loop visits
-                 * events from newest to oldest, so the last value stored here is measured from the
-                 * step's first event. That is the step's whole duration. */
+                /* Store the time from this event to the end of its step. The outer loop visits the
+                 * events from newest to oldest, so older events of the step overwrite the value.
+                 * What remains is the time from the step's first event to its end, which is the
+                 * step's duration. */
                 ret_ms[i] = done_wall_ms[i] - event->wall_ms;
             }
         }
@@ -199,8 +200,9 @@ static bool is_in_timeline(const struct event *event, const char *service) {
     }
 }
 
-/* The event of an operation's end doesn't say which kind of operation ended, or how long it took.
- * This adds those facts from the history of moves. */
+/* `row` is the JSON for the event of an operation's end. The event doesn't say which kind of
+ * operation ended, or how long it took. This function looks those facts up in the history of moves,
+ * and adds them to the row. */
 static void add_operation(const struct state *state, const struct event *event, json_t *row) {
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[i];

@@ -23,10 +23,11 @@ json_t *document_status_for_http(const struct facts *facts) {
     return document_status(&shown);
 }
 
-/* Whether the event's `detail` may contain the output of a runbook's program. An event about a run
- * doesn't say which step its detail came from, so the function assumes that it came from a program.
- * The detail is only known to be safe if it exactly equals the text or the detail of a step of the
- * run that runs no program. */
+/* Returns whether event->detail may contain the output of a runbook's program, which could be
+ * secret. An event about a run doesn't say from which step its detail came. So the function
+ * compares the detail with the texts and details of those steps of the run that start no program.
+ * If one of them is exactly equal, the detail is safe. Otherwise it is assumed to come from a
+ * program. */
 static bool may_quote_output(const struct state *state, const struct event *event) {
     if (event->kind != EVENT_RUN_ASKS && event->kind != EVENT_RUN_ENDED) {
         return false;

@@ -1,5 +1,6 @@
-/* Helpers with which web_page.c takes from the JSON output of commands only what the web page may
- * show. The HTTP port asks for no certificate, so anybody who reaches it can read the result. */
+/* Helpers for web_page.c, which builds the web page's data from the JSON output of noctuactl's
+ * commands. They leave out whatever the page must not show. That matters because the HTTP port asks
+ * for no certificate, so anybody who reaches it can read the data. */
 #ifndef EXPLAIN_DOCUMENTS_WITHHELD_H
 #define EXPLAIN_DOCUMENTS_WITHHELD_H
 

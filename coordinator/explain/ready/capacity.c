@@ -1,7 +1,7 @@
-/* Adds the rows about capacity to the output of `noctuactl ready`: how many replicas users would
- * find in the standby, by the leader's last readings (documents/sections.h). A move goes on even if
- * replicas are missing, so these rows normally only warn. A row fails only if a cold standby (a
- * region scaled to zero) couldn't be scaled up, because it would then serve nobody. */
+/* Adds the rows about capacity to the output of `noctuactl ready`. They say how many copies users
+ * would find in the standby, according to the leader's last readings (documents/sections.h). A move
+ * goes on even if copies are missing, so these rows normally only warn. A row fails only if a cold
+ * standby couldn't be scaled up, because it would then serve nobody. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -9,10 +9,10 @@
 #include "documents/sections.h"
 #include "ready.h"
 
-/* With `replicas: match` in the spec, a move sizes the destination by the peak: the highest number
- * of replicas that were lately ready in the active region. Adds a warning if the peak was never
- * recorded, or if it may be out of date because the leader can't read the active region's
- * capacity. */
+/* With `replicas: match` in the spec, the number of copies that a move starts depends on the
+ * "peak". That is the highest number of copies that were lately ready in the active region. Adds a
+ * warning if the peak was never recorded. Also warns if the leader can't read the active region's
+ * capacity, because the peak may then be out of date. */
 static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
     const struct state *state = ready->facts->state;
     const char *active = document_region_name(state, ready->rehearsal->lost);
@@ -36,8 +36,9 @@ static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
     }
 }
 
-/* Returns true if the destination is a cold standby (a region scaled to zero) that runs no replica
- * of this capacity, and the leader's last reading shows that scaling it up would fail. */
+/* Returns true if this capacity would have no copies in the destination even after the move. That
+ * is so if the destination is a cold standby without a ready copy, and the leader's last reading
+ * shows that scaling it up would fail. */
 static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
     const struct state *state = ready->facts->state;
     uint32_t to = ready->rehearsal->to;

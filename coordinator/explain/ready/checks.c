@@ -34,8 +34,9 @@ static const struct report_checks *reported_checks(const struct ready *ready, ui
     return report == NULL ? NULL : &report->opinions[ready->service][region].checks;
 }
 
-/* Adds a warning to the output of `noctuactl ready` that names the nodes which leave this check out
- * of their opinion of `region` for the reason `silence`. Adds nothing if no node does. */
+/* Adds a warning to the output of `noctuactl ready` about nodes that get no usable result from this
+ * check, and so leave it out of their opinion of `region`. The warning names only the nodes whose
+ * reason is the one in the parameter `silence`. Adds nothing if there is no such node. */
 static void add_silent_source(struct ready *ready, uint32_t check_index, uint32_t region,
                               enum source_silence silence) {
     const struct state *state = ready->facts->state;

@@ -16,7 +16,9 @@ static json_t *value_with_end(const struct facts *facts, const char *value, uint
     char at[CLOCK_TEXT_SIZE];
     char left[DURATION_TEXT_SIZE];
     if (end_ms >= TIME_MAX_MS) {
-        return document_text(value); /* the end is unknown until the next TICK log entry */
+        /* The time at which the gate will pass isn't known until the next TICK entry, so show only
+         * the value. */
+        return document_text(value);
     }
     return document_format("%s, until %s (in %s)", value, document_clock_or_date(facts, end_ms, at),
                            document_duration(elapsed_ms(facts->wall_ms, end_ms), left));
@@ -26,9 +28,10 @@ static bool is_alive(enum opinion_value value) {
     return value == OPINION_UP || value == OPINION_DEGRADED;
 }
 
-/* Appends "; n3 sees us-west-2 down (check web: status)" or "; n3 can't judge us-west-2" for
- * surviving nodes whose opinion of `region` doesn't help the move. A node that has no opinion is
- * always listed. A node that sees the region down is listed only if `must_be_alive` is true. */
+/* Appends a phrase for each surviving node whose opinion of `region` would hinder the move. A node
+ * without an opinion always hinders it: "; n3 can't judge us-west-2". If `must_be_alive` is true,
+ * as for the destination, so does a node that sees the region down: "; n3 sees us-west-2 down
+ * (check web: status)". */
 static void append_dissent(const struct ready *ready, uint32_t region, bool must_be_alive,
                            struct buffer *line) {
     const struct state *state = ready->facts->state;
@@ -52,9 +55,9 @@ static void append_dissent(const struct ready *ready, uint32_t region, bool must
     }
 }
 
-/* Appends "; no survivor gets an answer from db-x1:27017", or a similar text, for each voting
- * member of the replica set that would be unavailable although it is outside the region whose death
- * is assumed. */
+/* Appends a phrase such as "; no survivor gets an answer from db-x1:27017" for certain voting
+ * members of the replica set. These members are outside the active region, but would still be
+ * unavailable after that region's death. */
 static void append_silent_voters(const struct rehearsal *rehearsal, struct buffer *line) {
     const struct mongo_facts *set = &rehearsal->mongo.facts;
     for (uint32_t i = 0; i < set->member_count; i++) {
@@ -103,7 +106,8 @@ static json_t *value_without_region(const struct ready *ready, enum gate gate, c
 }
 
 /* Returns the text that `noctuactl ready` shows for a gate, assuming that the active region has
- * died. Returns NULL if the gate's plain `value` says enough. */
+ * died. The parameter `value` is the gate's usual text. Returns NULL if that usual text should be
+ * shown unchanged. */
 static json_t *rehearsed_value(const struct ready *ready, enum gate gate, const char *value) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     const struct gate_reading *reading = &rehearsal->gates[gate];
@@ -132,17 +136,18 @@ static json_t *rehearsed_value(const struct ready *ready, enum gate gate, const 
 }
 
 /* Adds the row for one gate to the output of `noctuactl ready`. The row normally shows the gate as
- * it would be after the active region's death. `today` is the preview of an operator's failover
- * now, with that region alive. If the gate already fails in `today`, the row shows that failure
- * instead, because it blocks an operator's move as well. */
+ * it would be after the active region's death. But the gate may fail already, with that region
+ * alive. The row then shows the present failure, because it also blocks a move that an operator
+ * orders. The parameter `today` is the preview of such a move. */
 static void add_gate(struct ready *ready, const struct move_preview *today, enum gate gate) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     bool fails_today = (today->failing & GATE_BIT(gate)) != 0;
     const struct gate_reading *reading =
         fails_today ? &today->gates[gate] : &rehearsal->gates[gate];
-    /* If these gates would fail after the region's death, their rows only warn. `cooldown` and
-     * `flapping` pass again by themselves after a while. The gates in `by_layout` fail because of
-     * how the replica set's members are spread over the regions, which is the operator's choice. */
+    /* For some gates, a failure after the region's death is only a warning. Two of them are
+     * `cooldown` and `flapping`, which pass again by themselves after a while. The others, in
+     * rehearsal->by_layout, fail because of how the replica set's members are spread over the
+     * regions. That layout is the operator's choice. */
     const uint32_t only_warn =
         GATE_BIT(GATE_COOLDOWN) | GATE_BIT(GATE_FLAPPING) | rehearsal->by_layout;
     char value[GATE_TEXT_SIZE];
@@ -173,8 +178,8 @@ static void add_quorum(struct ready *ready) {
 }
 
 /* Returns how many more services may become active in a region before it reaches its `max_active`,
- * or UINT32_MAX if it has no such limit. The numbers come from the gate `target_ready`, which
- * enforces that limit; the argument is this gate's result for a move to the region. */
+ * or UINT32_MAX if it has no such limit. The gate `target_ready` enforces that limit. The argument
+ * is that gate's result for a move to the region, and has the numbers that are needed here. */
 static uint32_t room_in_region(const struct gate_reading *target_ready) {
     return target_ready->limit == UINT64_MAX ? UINT32_MAX
            : target_ready->result == GATE_FAIL
@@ -182,9 +187,9 @@ static uint32_t room_in_region(const struct gate_reading *target_ready) {
                : (uint32_t)(target_ready->limit + 1 - target_ready->value);
 }
 
-/* Warns if the standbys have no room for all the services that would leave the active region when
- * it dies. A region takes at most `max_active` services. The other services move at the same time
- * as this one, and may fill the standbys first. */
+/* When the active region dies, all its services move at the same time, and a standby accepts at
+ * most `max_active` services. So other services may fill the standbys before this one moves. Warns
+ * if the standbys don't have room for all of them. */
 static void add_room(struct ready *ready) {
     const struct state *state = ready->facts->state;
     const struct rehearsal *rehearsal = ready->rehearsal;
@@ -219,10 +224,10 @@ static void add_room(struct ready *ready) {
     }
 }
 
-/* The simulated failover assumes that a member of the replica set survives if its region is
- * unknown, although it may really be in the active region. Warns if the move depends on such a
- * member. A member's region comes from its tags; arbiters can't have tags, so they get no
- * warning. */
+/* Warns if the failover depends on a member of the replica set whose region is unknown. The
+ * simulated failover assumes that such a member survives, but it may really be in the active
+ * region. Noctua learns a member's region from its MongoDB tags. Arbiters can't have tags, so there
+ * is no warning about them. */
 static void add_voters_without_region(struct ready *ready) {
     const struct state *state = ready->facts->state;
     const struct rehearsal *rehearsal = ready->rehearsal;
@@ -289,7 +294,8 @@ static void add_maintenance(struct ready *ready) {
 void ready_add_rehearsal(struct ready *ready, const struct move_preview *today) {
     add_quorum(ready);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if (gate != GATE_MODE) { /* ready.c adds the mode as the output's last row */
+        /* Skip the gate `mode`, because ready.c adds its row at the end of the output. */
+        if (gate != GATE_MODE) {
             add_gate(ready, today, (enum gate)gate);
         }
     }

@@ -20,9 +20,10 @@ static void add_reach_failure(struct ready *ready, const char *what, uint32_t no
     ready_add(ready, what, document_take_line(&line), "every node", result);
 }
 
-/* Returns whether `noctuactl ready` should fail or only warn, given that `nodes` can't reach
- * something which a leader needs to finish the move. It fails if one of these nodes could be
- * elected leader, and even the best suited surviving node couldn't finish the move. */
+/* `nodes` is a bit mask of nodes that can't reach a system which a leader needs to finish the move.
+ * Returns whether their row in `noctuactl ready` fails or only warns. It fails if both of these are
+ * true: one of these nodes could be elected leader, and even the best suited surviving node
+ * couldn't finish the move. */
 static enum ready_result result_if_needed(const struct ready *ready, uint32_t nodes) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     return rehearsal->lacks_reach && (nodes & rehearsal->leaders) != 0 ? READY_FAIL : READY_WARNING;
@@ -42,8 +43,9 @@ static void add_cut_links(struct ready *ready) {
     }
 }
 
-/* Returns the nodes, as bits, that fail to reach the outside system that `route` is about, with the
- * same cause as in `route`. Returns 0 if the move wouldn't use that system. */
+/* `route` records one node's failure to reach an outside system. Returns all nodes, as bits, that
+ * fail to reach the same system for the same cause. Returns 0 if the move wouldn't use that
+ * system. */
 static uint32_t find_nodes_failing_alike(const struct ready *ready,
                                          const struct reach_entry *route) {
     uint32_t nodes = 0;

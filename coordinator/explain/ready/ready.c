@@ -156,8 +156,8 @@ static void add_runbooks(struct ready *ready) {
         struct run run = {.number = 0};
         (void)TEXT_COPY(run.service, spec->name);
         (void)TEXT_COPY(run.runbook, spec->runbooks[i].name);
-        /* Fill in the run without values for the runbook's inputs. They aren't needed here, because
-         * they never decide which program runs. */
+        /* Build a run of the runbook, only to examine its steps. No values are given for the
+         * runbook's inputs, because inputs never decide which program a step runs. */
         (void)run_fill(&run, &spec->runbooks[i], NULL, 0);
         /* If this is the service's `before_switch` runbook, judge it as the next failover would run
          * it. */
@@ -168,8 +168,9 @@ static void add_runbooks(struct ready *ready) {
             (void)TEXT_COPY(run.from, document_region_name(ready->facts->state, s->active));
         }
         document_append_program_warnings(ready->facts, &run, programs);
-        /* Regions usually restart their replicas in the same way, and would give the same warnings.
-         * So the destination is checked only if the active region gives no warning. */
+        /* Check whether the runbook's `restart` steps could run, first in the active region. The
+         * destination is checked only if that gives no warning. Regions usually restart their
+         * copies in the same way, so the warnings would be duplicates. */
         if (!document_append_restart_warnings(ready->facts, &run, ready->rehearsal->lost,
                                               restarts)) {
             (void)document_append_restart_warnings(ready->facts, &run, ready->rehearsal->to,
@@ -197,17 +198,19 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
     return preview_move(facts, service, EXECUTION_FAILOVER, to, 0, ret);
 }
 
-/* The numbers of failing rows in the output of `noctuactl ready`. `rehearsal` counts the rows about
- * the quorum and the gates, `latch` counts the rows about the latch, and `all` counts every failing
- * row. */
+/* The numbers of failing rows in the output of `noctuactl ready`. The member `rehearsal` covers the
+ * rows about the quorum and the gates, and the member `latch` the rows about the latch. The last
+ * member is the total. */
 struct failures {
     uint32_t rehearsal, latch, all;
 };
 
 /* Returns the sentence that sums up the output of `noctuactl ready`. If a row fails, the sentence
- * says which of four cases applies: only the latch isn't ready; no move is possible now; no move
- * would be possible after the active region's death; or a person could move the service, but Noctua
- * wouldn't by itself. */
+ * says which of these cases applies:
+ * - The service can be moved, and only its latch isn't ready.
+ * - No move is possible now.
+ * - No move would be possible after the active region's death.
+ * - A person could move the service, but Noctua wouldn't do so by itself. */
 static json_t *summarize_rows(const struct ready *ready, const struct move_preview *today,
                               struct failures failures) {
     const struct state *state = ready->facts->state;

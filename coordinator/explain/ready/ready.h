@@ -10,8 +10,8 @@
 
 enum ready_result {
     READY_PASS,
-    /* The move would work, but more slowly, with fewer replicas, without a message, or only with a
-     * person's help. */
+    /* The move would work, but with a drawback: it would be slower, start fewer copies, fail to
+     * send a message, or need a person's help. */
     READY_WARNING,
     READY_FAIL,
 };
@@ -20,7 +20,8 @@ enum ready_result {
 struct ready {
     const struct facts *facts;
     uint32_t service;
-    /* The simulated failover; it always has a destination here. */
+    /* The simulated failover after the active region's death. Its destination, rehearsal->to, is
+     * never NONE_INDEX here. */
     const struct rehearsal *rehearsal;
     json_t *rows;
     uint32_t failures; /* the number of failing rows */
@@ -47,8 +48,9 @@ static inline enum ready_result ready_warn_unless(bool good) {
     return good ? READY_PASS : READY_WARNING;
 }
 
-/* Each of these functions adds the rows for one subject to the output of `noctuactl ready`. `today`
- * is the preview of an operator's failover as things stand now, with the active region alive. */
+/* Each of these functions adds the rows for one subject to the output of `noctuactl ready`. The
+ * parameter `today` is the preview of a failover that an operator would order now, while the active
+ * region is still alive. */
 void ready_add_rehearsal(struct ready *ready, const struct move_preview *today);
 void ready_add_targets(struct ready *ready);
 void ready_add_reach(struct ready *ready);

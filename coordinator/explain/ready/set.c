@@ -188,9 +188,9 @@ static void add_priorities(struct ready *ready, const struct mongo_facts *set) {
     }
 }
 
-/* Warns if the moves of another service also promote members of this service's replica set.
- * Validating the spec can't always detect that, because the spec has only the hosts in `uri`, while
- * the running nodes know all members. */
+/* Warns if another service uses the same replica set as this one, and its moves also promote
+ * members there. Validating the spec can't always detect that. The spec names only the hosts in
+ * each service's `uri`, whereas the running nodes know all members. */
 static void add_shared_set(struct ready *ready) {
     const struct state *state = ready->facts->state;
     for (uint32_t other = 0; other < state->spec.service_count; other++) {
@@ -206,8 +206,9 @@ static void add_shared_set(struct ready *ready) {
     }
 }
 
-/* With `steer: none` in the spec (Noctua promotes no member), the check of the replica set doesn't
- * notice the death of a region. Warns if the service has no other check that would notice it. */
+/* Warns if none of the service's checks would notice the death of a region. This concerns services
+ * with `steer: none` in the spec, for which Noctua promotes no member. The check of the replica set
+ * then doesn't show whether a region is up, so the service needs another check. */
 static void add_missing_own_check(struct ready *ready) {
     if (spec_has_own_check(&ready->facts->state->spec.services[ready->service])) {
         return;

@@ -45,9 +45,9 @@ void ready_add_targets(struct ready *ready) {
 }
 
 /* Adds the row that says whether the latch is armed, which means that it decides where the DNS
- * records send users. The latch must be armed only while the service is in its home region. When
- * the service is elsewhere, a move or a repair has pointed the records to the active region alone,
- * so the row passes although the latch isn't armed. */
+ * records send users. An armed latch is required only while the service is in its home region.
+ * Elsewhere the row always passes, because a move or a repair has then pointed the records to the
+ * active region alone, and the latch is expected to be unarmed. */
 static void add_latch_records(struct ready *ready, const struct latch_facts *latch) {
     const struct state *state = ready->facts->state;
     const struct service *s = &state->services[ready->service];
@@ -116,7 +116,9 @@ void ready_add_latch(struct ready *ready) {
     add_latch_records(ready, &latch);
 }
 
-/* Warns of Route 53 weighted or failover record sets that a move would leave wrong. */
+/* Warns of Route 53 weighted or failover record sets that would still be wrong after a move. An
+ * example is a weighted set that isn't in the spec: a move never changes it, so it keeps its share
+ * of the traffic. */
 static void add_record_sets(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
