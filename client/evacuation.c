@@ -56,8 +56,8 @@ static const char *offered_move(const json_t *explained) {
     const json_t *choices = json_object_get(explained, "choice_parts");
     for (size_t i = 0; i < json_array_size(choices); i++) {
         const char *command = field_text(json_array_get(choices, i), "command");
-        if (text_starts_with(command, "noctuactl failover ") ||
-            text_starts_with(command, "noctuactl adopt ")) {
+        const char *verb = command + strcspn(command, " "); /* behind the program's name */
+        if (text_starts_with(verb, " failover ") || text_starts_with(verb, " adopt ")) {
             return command;
         }
     }

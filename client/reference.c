@@ -117,12 +117,15 @@ static void print_markdown(void) {
         (void)printf("- `--%s%s%s`: %s\n", option->name, option->value == NULL ? "" : "=",
                      option->value == NULL ? "" : option->value, option->help);
     }
-    (void)printf("\n## Output and exit status\n\nWith `-o json`, standard output is only JSON; "
-                 "sentences and questions go to "
-                 "standard error. A command prints one document. A move that asks prints its plan "
-                 "first, and a move with `--wait` adds a line for each event, as `watch` does. "
-                 "`status -w` prints a document at each refresh. `help`, `completion` and "
-                 "`reference` always print their text.\n");
+    (void)printf(
+        "\n## Output and exit status\n\nWith `-o json`, standard output is only JSON; "
+        "sentences and questions go to "
+        "standard error. A command prints one document. A move that asks prints its plan "
+        "first, and a move with `--wait` adds a line for each event, as `watch` does. "
+        "`status -w` prints a document at each refresh. `help`, `completion` and "
+        "`reference` always print their text. Sentences may be reworded, so scripts should read "
+        "the keys beside them: `next` (`action`, `obstacle`, `in_ms`) for `if_active_died`, and "
+        "`summary_parts`, `sentence_parts` and `choice_parts` for commands.\n");
     (void)printf("\nExit status: %s\n", client_exit_statuses);
     (void)printf(
         "\nA command that only reads exits 1 if its output can't be written. A command that "

@@ -55,7 +55,7 @@ struct mongo_op {
         database_look_cb on_look;
     };
     void *context;
-    /* For OP_SEND. */
+    /* For OP_SEND. OP_ACT uses `deadline_ms` too. */
     bool expects_fence, writes_fence, has_states;
     char fence_before[DRIVER_FENCE_MAX], fence_after[DRIVER_FENCE_MAX];
     struct driver_blob *before, *after;

@@ -1,9 +1,9 @@
 /* The committed state, which is the same on every node that has applied the same log. Only
  * state_apply (core/command.h) changes it; all other modules read it.
  *
- * Times are committed time, which TICK entries advance, unless their name contains "wall". A wall
- * time comes from the clock of the leader that proposed the entry. It is meant for people, and no
- * decision about a move depends on it. */
+ * Times are committed time, which TICK entries advance, unless their comment says otherwise or
+ * their name contains "wall". A wall time comes from the clock of the leader that proposed the
+ * entry. It is meant for people, and no decision about a move depends on it. */
 #ifndef CORE_STATE_H
 #define CORE_STATE_H
 
