@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/allocate.h"
 #include "base/text.h"
 #include "views.h"
 #include "commands.h"
@@ -178,11 +177,10 @@ static struct evacuee *find(const struct evacuation *evacuation, const char *nam
 
 static struct evacuee *add_row(struct evacuation *evacuation, const json_t *row) {
     const char *name = field_text(row, "name");
-    struct evacuee *grown = allocate_zeroed((evacuation->count + 1) * sizeof *grown);
-    for (uint32_t i = 0; i < evacuation->count; i++) {
-        grown[i] = evacuation->evacuees[i];
+    struct evacuee *grown = realloc(evacuation->evacuees, (evacuation->count + 1) * sizeof *grown);
+    if (grown == NULL) {
+        abort(); /* no memory: see base/allocate.h */
     }
-    free(evacuation->evacuees);
     evacuation->evacuees = grown;
     uint32_t place = evacuation->count++;
     struct evacuee *evacuee = &grown[place];

@@ -285,9 +285,9 @@ static void on_read_for_intent(void *context, const struct error *read_error,
         return;
     }
     enum step_cause cause = error.code == ERROR_NOT_FOUND ? STEP_CAUSE_NO_TARGET : STEP_CAUSE_OTHER;
-    enum error_code code = error.code != ERROR_OK ? error.code
-                                                  : prepare_intent(task, service, &target, reading,
-                                                                   &fields, &cause, &error);
+    enum error_code code = read_error != NULL ? error.code
+                                              : prepare_intent(task, service, &target, reading,
+                                                               &fields, &cause, &error);
     if (code == ERROR_NO_MEMORY) {
         task_end_in_trouble(task, error.message);
         return;

@@ -105,10 +105,10 @@ enum latch_stage latch_find_stage(const struct latch_findings *found, const char
                        "traffic",
                        move->successes);
     } else if (words[0] == '\0' && !are_nearly_all(move->reports, found->checks.proof.reports)) {
-        /* Too few of Route 53's checkers have reported on the latch's health check named `move`, so
-         * the setup must wait. Until that check has data, Route 53 treats it as unhealthy (because
-         * it is inverted), and answers with the secondary record of each failover pair. If the
-         * setup pointed those records to the standby now, users would go there at once. */
+        /* Too few of Route 53's checkers have reported on the health check that searches for the
+         * keyword, so `noctuactl dns prepare` must wait. Until that health check has data, Route 53
+         * answers with the secondary records. If those pointed to the standby already, users would
+         * go there at once. */
         (void)snprintf(words, REASON_SIZE,
                        "%" PRIu32 " of %" PRIu32 " checkers have looked for the word so far",
                        move->reports, found->checks.proof.reports);

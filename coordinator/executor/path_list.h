@@ -51,7 +51,8 @@ void path_list_free(struct target_path *list);
 /* Returns NULL if no path has this ID. */
 struct target_path *path_list_find(struct target_path *list, uint64_t id);
 
-/* Returns the ID of the path to a target. The target must not be a replica set. */
+/* Returns the ID of the network path from this node to a target. The target must not be a replica
+ * set. */
 uint64_t path_id_of(enum target_kind kind, const struct driver_target *target);
 uint64_t path_id_of_capacity(enum target_kind kind, const struct capacity_target *target);
 /* Several targets may share a network path, and one of them is used to test it. Fills *ret with the

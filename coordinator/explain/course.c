@@ -237,13 +237,13 @@ static void describe_turn(const struct course_context *context) {
                 turn_region, when);
 }
 
-/* A step may have to wait because of the recent health of the move's origin and destination, for
- * example because the destination is down. Returns that reason for the first of the next steps that
- * must wait, or HOLD_NONE if none must.
+/* Looks through the move's steps that are still to come, and finds the first step that must wait
+ * because of the regions' recent health, for example because the destination is down. Returns why
+ * that step waits, or HOLD_NONE if no step does.
  *
- * While a promotion or the runbook `before_switch` is under way, the later steps aren't examined.
- * The destination may be failing its checks only because that promotion or runbook hasn't finished
- * yet. */
+ * While a promotion or the runbook `before_switch` is under way, the steps behind it aren't
+ * examined. The destination may be failing its checks only because that promotion or runbook hasn't
+ * finished yet. */
 static enum move_hold find_hold(const struct course_context *context) {
     const struct execution *execution = context->execution;
     bool is_at_work = false;

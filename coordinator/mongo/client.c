@@ -420,6 +420,7 @@ void mongo_link_destroy(struct mongo_link *link) {
     struct mongo_client *client = link->client;
     struct pool *pool = client->pool;
     for (struct job *job = SLIST_FIRST(&client->unanswered); job != NULL;) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): give_up unlinks the job that it frees */
         if (job->link == link) {
             give_up(client, job, MONGO_RESULT_CANCELLED, "the asker gave up");
             job = SLIST_FIRST(&client->unanswered); /* the callback may have changed the list */

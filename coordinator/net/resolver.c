@@ -326,7 +326,7 @@ static bool start_lookup(struct resolver_host *host) {
 }
 
 bool resolver_wait(struct resolver_host *host, struct resolver_wait *wait) {
-    assert(wait->host == NULL);
+    assert(host != NULL && wait->host == NULL);
     if (host->job == NULL && !start_lookup(host)) {
         return false;
     }

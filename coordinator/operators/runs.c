@@ -157,7 +157,7 @@ void operator_run_begin(struct operator_request *request, const struct facts *fa
         return;
     }
     const struct spec_service *spec = &state->spec.services[service];
-    struct run run;
+    struct run run = {0};
     if (!make_run(request, spec, &spec->runbooks[runbook], &run)) {
         return;
     }

@@ -380,6 +380,12 @@ DEAD_DESTINATION = {
         world=(24, 100),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
+    "edited-records-leave": Mutant(
+        "while the destination is down, `dns` takes records away from a region to which somebody has pointed them",
+        [SENT, TAKEN],
+        [("coordinator/executor/attempt.c", "!move_keeps_users_in(state, service, region)", "true")],
+        world=(210694, 150),
+    ),
     "records-pass-debts": Mutant(
         "the records of a failover don't wait for debts at zones",
         ["steps in their order (15)", "nothing of an older epoch (13, 16)"],

@@ -22,7 +22,8 @@ struct scaler_request {
     struct buffer body;
 };
 
-/* The combined answers to an operation's read requests. */
+/* What the driver knows of a target's copies. It may need several requests to AWS to fill this in.
+ */
 struct scaler_reading {
     uint32_t desired, ready; /* how many copies are requested, and how many can serve */
     /* The minimum and maximum number of copies that the autoscaler allows. If there is no

@@ -231,10 +231,10 @@ static bool service_matches(const struct history_query *query, const char *servi
            text_equal(query->service, service);
 }
 
-/* Appends a provisional row with the result "done" for an operation that has finished its own
- * steps, but is still open. For example, a repair may stay open to finish scaling up the copies
- * that an earlier move asked for. The row is only appended if the query asks for that operation's
- * epoch.
+/* An operation, such as a repair, may take over the unfinished `scale` steps of an earlier move. It
+ * then stays open until those steps end, although it has done what it was ordered to do. This
+ * function appends a provisional row with the result "done" for such an operation, if the query
+ * asks for the operation's epoch.
  *
  * A command with `--wait` needs this row, because it takes its exit status from the history. The
  * operation's real row only appears there when the operation ends. */

@@ -3,6 +3,7 @@
 #include "reader.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "yaml/alias_zone.h"
@@ -66,7 +67,7 @@ static bool region_of_target(const char *target, char region[NAME_SIZE]) {
     if (length <= strlen(suffix) || !text_equal(target + length - strlen(suffix), suffix)) {
         return false;
     }
-    memcpy(head, target, length - strlen(suffix));
+    (void)snprintf(head, sizeof head, "%.*s", (int)(length - strlen(suffix)), target);
     char *dot = strrchr(head, '.');
     if (dot != NULL && text_equal(dot, ".elb")) {
         *dot = '\0';

@@ -66,11 +66,12 @@ static const struct value_row *find_row(const struct value_table *table, const c
     return NULL;
 }
 
-/* Returns the first key directly below a prefix such as "listen.", or NULL if there is none. */
-static const char *first_key_below(const struct value_table *table, const char *prefix) {
+/* Returns the first row whose key begins with `prefix`, such as "listen.", or NULL. */
+static const struct value_row *first_row_below(const struct value_table *table,
+                                               const char *prefix) {
     for (uint32_t i = 0; i < table->count; i++) {
         if (text_starts_with(table->rows[i].key, prefix)) {
-            return table->rows[i].key + strlen(prefix);
+            return &table->rows[i];
         }
     }
     return NULL;
@@ -145,7 +146,7 @@ static bool read_group(const struct value_table *table, const char *prefix,
     }
     if (mapping->kind != YAML_MAPPING && prefix[0] != '\0') {
         find_error(findings, mapping, "%s: keys and values are wanted here, as in %s: ...",
-                   mapping->key->text, first_key_below(table, prefix));
+                   mapping->key->text, first_row_below(table, prefix)->key + strlen(prefix));
         return false;
     }
     if (mapping->kind != YAML_MAPPING) {
@@ -161,7 +162,7 @@ static bool read_group(const struct value_table *table, const char *prefix,
         const struct value_row *row = fits ? find_row(table, path) : NULL;
         if (row != NULL) {
             read_value(row, node, into, findings);
-        } else if (TEXT_APPEND(path, ".") && first_key_below(table, path) != NULL) {
+        } else if (TEXT_APPEND(path, ".") && first_row_below(table, path) != NULL) {
             fine = read_group(table, path, node, into, findings) && fine;
         } else {
             tell_unknown_key(table, prefix, node, findings);

@@ -16,7 +16,7 @@ struct ending {
     enum server_mode mode;
     const char *answer;
     const char *match;
-    uint16_t low, high; /* the expected statuses; 0 for the default */
+    uint32_t low, high; /* the expected statuses; 0 for the default */
     enum probe_result_code code;
     uint32_t http_status;
 };
