@@ -208,7 +208,8 @@ static bool is_blocked_by_set(const struct suspect *suspect) {
 static bool is_gate_closed(const struct look *look) {
     const struct service *service = look->service;
     const struct execution *execution = &service->execution;
-    bool is_on_its_way = execution_is_open(execution) && execution->to != service->active;
+    bool is_on_its_way = execution_is_open(execution) && execution_kind_moves(execution->kind) &&
+                         execution->to != service->active;
     bool is_held_by_pace = !is_on_its_way &&
                            truth_down_us(look->sim, look->s, service->active) > 0 &&
                            (judged_is_cooling(look->sim->judged, look->state, look->s) ||
