@@ -155,7 +155,7 @@ QUESTION = {
         "a person's move to a sick region waits",
         IDLE + [COSTS],
         [(MOVE, "return execution->automatic && standing_is_alive(origin) &&", "return standing_is_alive(origin) &&")],
-        world=(65, 100),
+        world=(268, 150),
         options=("--with", "setbacks,warm,errors,lease,repair"),
     ),
     "sick-holds-rescue": Mutant(
@@ -207,7 +207,7 @@ QUESTION = {
         [SENT, ASKED],
         [(MOVE, "return (users == execution->to ? origin : standing_of(state, service, users)) ==",
           "return true || standing_of(state, service, users) ==")],
-        world=(31, 100),
+        world=(202, 150),
         options=("--with", "setbacks,warm,errors,lease,before-switch,third-region"),
     ),
     "both-down-switch": Mutant(
@@ -281,7 +281,7 @@ QUESTION = {
           "        move_stage_of(kind) != MOVE_PREPARES &&\n"
           "        !standing_is_alive(standing_of(state, service, execution->to))) {\n"
           "        return HOLD_DOWN;\n    }\n    if (!execution->has_stages) {\n        return old_move_hold_of")],
-        world=(64, 100),
+        world=(30, 150),
         options=("--with", "setbacks"),
     ),
     "alarm-without-reason": Mutant(
@@ -408,7 +408,7 @@ DEAD_DESTINATION = {
         "a move that has moved users and is still open starts no `cooldown`",
         ["cooldown (9)"],
         [(RECENT, " && may_start_cooldown(&s->execution)) {", " && false) {")],
-        world=(31, 100),
+        world=(26, 150),
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
 }
@@ -452,7 +452,7 @@ TURNS = {
         "a move is undone or redirected under a veto",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_VETOED"),
-        world=(54, 100),
+        world=(70, 150),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
     "turn-under-pause": Mutant(

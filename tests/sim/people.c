@@ -390,12 +390,15 @@ struct news {
     struct sim *sim;
     enum people_wish wish;
     uint32_t service;
+    bool is_of_last_failure;
 };
 
 static void on_news(void *context) {
     struct news news = *(struct news *)context;
     free(context);
-    if (people_may_wish(news.sim, news.wish)) {
+    /* With slow checks a reaction may come minutes late. It must not meet the last failure. */
+    bool is_outdated = news.sim->last_failure.is_near && !news.is_of_last_failure;
+    if (!is_outdated && people_may_wish(news.sim, news.wish)) {
         people_act_as(news.sim, news.wish, news.service, false);
     }
 }
@@ -406,7 +409,7 @@ static void act_between(struct sim *sim, enum people_wish wish, uint32_t service
     if (news == NULL) {
         abort();
     }
-    *news = (struct news){sim, wish, service};
+    *news = (struct news){sim, wish, service, sim->last_failure.is_near};
     sim_at(sim, sim->now_us + chance_between(&sim->chance, least_us, most_us), on_news, news);
 }
 

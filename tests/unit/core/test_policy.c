@@ -82,6 +82,24 @@ TEST(test_expires_silent_nodes_once, ADOPTED) {
     assert_non_null(proposed(group, COMMAND_OPINION));
 }
 
+/* An old reading would look like clocks that were set back. A region that has just gone down would
+ * be dated by it, and would count as dead too early. */
+TEST(test_a_tick_leaves_out_the_clock_of_a_silent_node, ADOPTED) {
+    struct group *group = *state;
+    assert_int_equal(group_override(group, OVERRIDE_VETO, "", 3600000), CORE_OK);
+    const struct command *command = NULL;
+    for (int second = 1; second <= 60 && command == NULL; second++) {
+        (void)group_policy(group);
+        group_second(group);
+        group_report(group, WITHOUT_EAST, all_up);
+        command = second * 1000 > REPORT_EXPIRE_MS ? proposed(group, COMMAND_TICK) : NULL;
+    }
+    assert_non_null(command);
+    assert_int_equal(command->tick.clock_ms[0], 0);
+    assert_int_equal(command->tick.clock_ms[1], group->wall_ms);
+    assert_int_equal(command->tick.clock_ms[2], group->wall_ms);
+}
+
 TEST(test_full_output) {
     struct spec *spec = spec_example();
     char name[8] = "svc-00";
