@@ -318,6 +318,10 @@ static uint64_t time_seen_ms(struct task *task, uint32_t service) {
     return is_seen ? executor_now(task->executor) - wait->since_ms : led_ms;
 }
 
+/* The TICK that dates a move may come a little after the move's first step. A difference above this
+ * limit is taken as the sign of a wrong clock. */
+#define WRONG_CLOCK_MS 60000
+
 /* Returns how long the step `capacity` has waited for replicas. The function measures this in two
  * ways, and returns the longer result.
  *
@@ -349,11 +353,12 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     uint64_t from_ms = task_step(task, service)->started_wall_ms;
     uint64_t now_ms = clock_wall_ms(executor->options.clock);
     if (execution->start_ms > from_ms) {
-        if (state->tick_index < execution->decide_index) {
+        if (state->tick_index < execution->decide_index ||
+            execution->start_ms - from_ms > WRONG_CLOCK_MS) {
             /* The step's recorded start is earlier than the start of its move, so a node with a
-             * wrong clock recorded it. Normally the move's start is used instead. But that time is
-             * out of date until a TICK entry follows the decision to move, and none has followed
-             * yet. So return only the time that this node has measured itself. */
+             * wrong clock recorded it. The move's start is no substitute: it is out of date until a
+             * TICK entry follows the decision, and a clock that is far behind may have held it
+             * back even then. So return only the time that this node has measured itself. */
             return own_ms;
         }
         from_ms = execution->start_ms;

@@ -487,7 +487,7 @@ TURNS = {
         "a person's failover gives way to an automatic one",
         [TURNED, "an execution is never lost (16)"],
         [(MOVE, "               !is_failover_by_person(execution);", "true;")],
-        world=(101, 100),
+        world=(643, 150),
         options=("--with", "latch"),
     ),
     "switchover-redirected": Mutant(
@@ -495,7 +495,7 @@ TURNS = {
         [TURNED],
         [(MOVE, "    if (!execution->automatic) {\n        return would_be_half_moved",
           "    if (!execution->automatic && !would_be_half_moved(s)) {\n        return would_be_half_moved")],
-        world=(27, 100),
+        world=(2, 150),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
     "turn-unpaged": Mutant(

@@ -134,6 +134,22 @@ TEST(test_a_clock_that_was_behind_does_not_shorten_a_failovers_wait, SCALED) {
     assert_int_equal(scene->proposal_count, 0);
 }
 
+/* The first TICK of the move needs the wrong clock for its majority, so committed time stands. */
+TEST(test_a_clock_that_held_committed_time_back_does_not_shorten_the_wait, SCALED) {
+    struct scene *scene = *state;
+    assert_int_equal(group_tick(&scene->group), CORE_OK);
+    scene->group.wall_ms -= 3600000;
+    scene_move(scene, 0);
+    begin(scene);
+    assert_int_equal(group_tick(&scene->group), CORE_OK);
+    change_leader(scene);
+    scene->group.wall_ms += 7200000;
+    assert_int_equal(group_tick(&scene->group), CORE_OK);
+    scene_pass_ms(scene, 1000);
+    scene_turn(scene);
+    assert_int_equal(scene->proposal_count, 0);
+}
+
 /* The same in a switchover, where the wrong clock is even behind committed time. */
 TEST(test_a_clock_that_was_behind_does_not_shorten_a_switchovers_wait, SCALED) {
     struct scene *scene = *state;
