@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <netdb.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,6 +11,7 @@
 #include "base/text.h"
 #include "yaml/mongo_uri.h"
 #include "yaml/secret.h"
+#include "library.h"
 #include "mongo/reply.h"
 #include "net/pem.h"
 
@@ -20,15 +20,6 @@
 #define CODE_UNAUTHORIZED 13
 #define CODE_AUTHENTICATION_FAILED 18
 #define CODE_SHUTDOWN_IN_PROGRESS 91
-
-static pthread_once_t library_once = PTHREAD_ONCE_INIT;
-
-/* libmongoc is never cleaned up, because a thread may still hang in it when the process ends. Its
- * log is switched off: each failure also comes back as an error, which the caller logs once. */
-static void begin_library(void) {
-    mongoc_init();
-    mongoc_log_set_handler(NULL, NULL);
-}
 
 void mongo_lane_disconnect(struct mongo_lane *lane) {
     mongoc_client_destroy(lane->client);
@@ -472,7 +463,7 @@ static void ask_hello(struct mongo_lane *lane, const char *database, const bson_
 
 void mongo_lane_ask(struct mongo_lane *lane, const char *database, const bson_t *command,
                     enum mongo_manner manner, uint32_t timeout_ms, struct mongo_outcome *ret) {
-    (void)pthread_once(&library_once, begin_library);
+    mongo_library_start();
     if (manner == MONGO_REPEATABLE &&
         (bson_has_field(command, "hello") || bson_has_field(command, "isMaster"))) {
         ask_hello(lane, database, command, ret);
@@ -531,7 +522,7 @@ static mongoc_client_t *resolve(const struct mongo_uri *from, struct mongo_outco
 void mongo_lane_look_up(struct mongo_lane *lane, struct mongo_outcome *ret) {
     struct mongo_uri from;
     mongoc_client_t *client = NULL;
-    (void)pthread_once(&library_once, begin_library);
+    mongo_library_start();
     if (mongo_uri_parse(lane->target.uri, &from) != NULL) {
         fail(ret, MONGO_RESULT_INTERNAL, "the uri can't be read");
         return;

@@ -5,6 +5,7 @@ mongo_dep = declare_dependency(
     'client.c',
     'field.c',
     'lane.c',
+    'library.c',
     'replica_set.c',
     'reply.c',
     'result.c',

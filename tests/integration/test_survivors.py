@@ -50,10 +50,13 @@ def test_nobody_reads_the_log_of_the_witness(group, world):
     witness = group.nodes["n3"]
     assert witness.terminate() == 0
     reading, writing = full_pipe()
-    process = subprocess.Popen(witness.process.arguments, stdin=subprocess.DEVNULL, stdout=writing,
+    # A killed process with the same pid has left libmongoc's counters behind. The library warns of that before main().
+    after_a_crash = ["sh", "-c", ': >"/dev/shm/mongoc-$$" && exec "$@"', "sh"]
+    process = subprocess.Popen([*after_a_crash, *witness.process.arguments], stdin=subprocess.DEVNULL, stdout=writing,
                                stderr=writing, env=witness.process.environment)
     try:
         noctua.wait_until(witness.is_ready, 20, "the witness is back")
+        assert not any(os.path.exists(f"/dev/shm/mongoc-{pid}") for pid in (process.pid, group.nodes["n2"].process.pid))
         noctua.wait_until(lambda: group.ctl("transfer-leader", "n2", check=False).returncode == 0, 20, "n2 leads")
         world.region(EAST, "refuse")
         group.wait_for_active(WEST)
