@@ -29,7 +29,13 @@ __attribute__((constructor)) static void remove_counters(void) {
     (void)shm_unlink(name);
 }
 
+/* Some builds of the library have no constructor, and create their counters only here. */
+static void start(void) {
+    mongoc_init();
+    remove_counters();
+}
+
 void mongo_library_start(void) {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
-    (void)pthread_once(&once, mongoc_init);
+    (void)pthread_once(&once, start);
 }
