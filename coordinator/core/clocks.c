@@ -11,8 +11,10 @@ static uint64_t apart_ms(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms - b_ms : b_ms - a_ms;
 }
 
-void clocks_estimate(const struct state *state, const struct policy_input *input,
-                     uint64_t now_ms[NODE_MAX]) {
+/* Estimates what each node's clock shows now, by adding a report's age to the time in the report. A
+ * node that hasn't reported gets 0. */
+static void estimate_clocks(const struct state *state, const struct policy_input *input,
+                            uint64_t now_ms[NODE_MAX]) {
     for (uint32_t n = 0; n < state->node_count; n++) {
         now_ms[n] = 0;
         if (state->nodes[n].id == input->self_id) {
@@ -70,7 +72,7 @@ void clocks_read(const struct state *state, const struct policy_input *input, st
     uint64_t now_ms[NODE_MAX];
     struct clock_agreement around;
     memset(ret, 0, sizeof *ret);
-    clocks_estimate(state, input, now_ms);
+    estimate_clocks(state, input, now_ms);
     uint32_t reference = find_reference_clock(now_ms, state->node_count, &around);
     ret->spread_ms = around.spread_ms;
     ret->agree = around.spread_ms <= CLOCK_SPREAD_MAX_MS;

@@ -134,9 +134,17 @@ static void propose_tick(struct policy_round *r) {
         return;
     }
     command->tick.count = r->state->node_count;
-    /* The bare time of an old report would look like a clock that was set back. A region that has
-     * just gone down would then count as dead too early. */
-    clocks_estimate(r->state, r->input, command->tick.clock_ms);
+    for (uint32_t n = 0; n < r->state->node_count; n++) {
+        const struct report *report = r->input->reports[n];
+        if (r->state->nodes[n].id == r->input->self_id) {
+            command->tick.clock_ms[n] = r->input->wall_ms;
+        } else if (report != NULL &&
+                   r->input->now_ms - r->input->received_ms[n] <= REPORT_EXPIRE_MS) {
+            /* An older report is left out, because its time would look like a clock that was set
+             * back. A region that has just gone down would then count as dead too early. */
+            command->tick.clock_ms[n] = report->wall_ms;
+        }
+    }
 }
 
 static uint32_t longest_interval_ms(const struct spec_service *spec) {

@@ -82,9 +82,9 @@ TEST(test_expires_silent_nodes_once, ADOPTED) {
     assert_non_null(proposed(group, COMMAND_OPINION));
 }
 
-/* An old reading would look like a clock that was set back, and without the reading one slow clock
- * would be enough. A region that has just gone down would then count as dead too early. */
-TEST(test_a_tick_estimates_the_clock_of_a_silent_node, ADOPTED) {
+/* An old reading would look like clocks that were set back. A region that has just gone down would
+ * be dated by it, and would count as dead too early. */
+TEST(test_a_tick_leaves_out_the_clock_of_a_silent_node, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 3600000), CORE_OK);
     const struct command *command = NULL;
@@ -95,7 +95,7 @@ TEST(test_a_tick_estimates_the_clock_of_a_silent_node, ADOPTED) {
         command = second * 1000 > REPORT_EXPIRE_MS ? proposed(group, COMMAND_TICK) : NULL;
     }
     assert_non_null(command);
-    assert_int_equal(command->tick.clock_ms[0], group->wall_ms);
+    assert_int_equal(command->tick.clock_ms[0], 0);
     assert_int_equal(command->tick.clock_ms[1], group->wall_ms);
     assert_int_equal(command->tick.clock_ms[2], group->wall_ms);
 }

@@ -24,11 +24,6 @@ struct clocks {
     } nodes[NODE_MAX];   /* indexed like state->nodes */
 };
 
-/* Estimates what each node's clock shows now, by adding a report's age to the time in the report. A
- * node that hasn't reported gets 0. */
-void clocks_estimate(const struct state *state, const struct policy_input *input,
-                     uint64_t now_ms[NODE_MAX]);
-
 void clocks_read(const struct state *state, const struct policy_input *input, struct clocks *ret);
 
 /* Whether a majority agrees on the time, and the node's clock is known to be far from that time.
