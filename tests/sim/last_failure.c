@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "explain/report.h"
 #include "core/debts.h"
 #include "core/pending.h"
 #include "last_failure_look.h"
@@ -104,6 +105,7 @@ static uint64_t switch_within_us(const struct sim *sim, uint32_t s, const struct
 struct demand {
     enum { AWAITS_DECISION, AWAITS_SWITCH, AWAITS_USERS, AWAITS_END, AWAITS_NOTHING } phase;
     uint64_t since_us, end_us;
+    uint64_t epoch; /* of the move, once it has switched */
     bool is_redirected, is_overtaken;
 };
 
@@ -135,6 +137,11 @@ static bool is_through(const struct sim *sim, const struct state *state, uint32_
     return latch_is_dead;
 }
 
+static bool is_done_in_history(const struct state *state, const char *service, uint64_t epoch) {
+    const struct move *move = document_find_move(state, service, epoch);
+    return move != NULL && move->result == RESULT_DONE;
+}
+
 static bool has_come(const struct sim *sim, const struct demand *demand, const struct state *state,
                      uint32_t s, const struct standing *before) {
     const struct service *service = &state->services[s];
@@ -148,7 +155,8 @@ static bool has_come(const struct sim *sim, const struct demand *demand, const s
         return sim->last_failure.by_latch == 0 || service->active != LATCH_REGION ||
                users_follow(sim, service->name);
     case AWAITS_END:
-        return is_through(sim, state, s);
+        /* Without a cooldown, the next move may begin between two looks. */
+        return is_through(sim, state, s) || is_done_in_history(state, service->name, demand->epoch);
     case AWAITS_NOTHING:
         break;
     }
@@ -292,6 +300,9 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
             struct demand *demand = &demands[s];
             if (demand->phase == AWAITS_NOTHING) {
                 continue;
+            }
+            if (demand->phase == AWAITS_SWITCH) {
+                demand->epoch = state->services[s].execution.epoch;
             }
             if (has_come(sim, demand, state, s, &before->services[s])) {
                 await_next(sim, demand, s, &before->services[s]);
