@@ -118,8 +118,12 @@ void judge_proposed(struct sim_node *node, const void *bytes, size_t size_bytes)
     for (uint32_t b = 0; b < entry.command_count; b++) {
         const struct command_batch *batch = &entry.commands[b];
         for (uint32_t i = 0; i < batch->count; i++) {
-            if (batch->commands[i]->kind == COMMAND_DECIDE) {
-                judge_decide(node, replica_state(replica), batch->commands[i]);
+            const struct command *command = batch->commands[i];
+            if (command->kind == COMMAND_DECIDE || command->kind == COMMAND_TURN) {
+                node->sim->judged->services[command->decide.service].decided_us = node->sim->now_us;
+            }
+            if (command->kind == COMMAND_DECIDE) {
+                judge_decide(node, replica_state(replica), command);
             }
         }
     }

@@ -153,6 +153,7 @@ struct judged_service {
     uint64_t repairs_us[4]; /* when its last automatic repairs began, newest first; 0: fewer did */
     uint64_t suspect_index, suspect_us; /* the last suspicion, and when it was applied first */
     uint64_t decide_leader_term;
+    uint64_t decided_us; /* when a leader last proposed a DECIDE or a TURN */
     uint64_t last_epoch;
     uint64_t switched_epoch;            /* newest one that has switched, all debts settled before */
     struct fence latch_debts[DEBT_MAX]; /* the open debts at the latch */

@@ -93,7 +93,10 @@ void judge_set_decision(struct sim *sim, const struct state *state, uint32_t s) 
                            ? "nobody"
                            : execution->mongo.facts.members[verdict.member].host;
     uint64_t back_us = spec->max_lag_age_ms * SIM_MS + DECIDING_US;
-    uint64_t since_us = sim->now_us > back_us ? sim->now_us - back_us : 0;
+    /* A later leader may commit the decision long after it was made, but never carries it out. */
+    uint64_t decided_us = sim->judged->services[s].decided_us;
+    decided_us = decided_us != 0 ? decided_us : sim->now_us;
+    uint64_t since_us = decided_us > back_us ? decided_us - back_us : 0;
     uint64_t lag_us = set_least_lag_us(sim->set, host, since_us);
     if (lag_us > spec->max_lag_ms * SIM_MS + LAG_SLACK_US) {
         sim_broken(sim, "no promotion beyond the lag limit (6)", "%s lagged by %.1f s", host,
