@@ -12,15 +12,21 @@
 #include <unistd.h>
 
 #include <mongoc/mongoc.h>
+#include <openssl/crypto.h>
 
-/* The library's log isn't needed: each failure also comes back as an error, which we log once. */
-static void switch_log_off(void) {
+/* The library's log isn't needed: each failure also comes back as an error, which we log once.
+ *
+ * The library's constructor also starts OpenSSL, which would then free its locks when the process
+ * ends, while a thread of client.c may still use them. Only OpenSSL's first caller can prevent
+ * that. */
+static void prepare_libraries(void) {
     mongoc_log_set_handler(NULL, NULL);
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 }
 
 /* The functions in .preinit_array run before the constructors of all shared libraries. */
-__attribute__((used,
-               section(".preinit_array"))) static void (*before_libraries)(void) = switch_log_off;
+__attribute__((used, section(".preinit_array"))) static void (*before_libraries)(void) =
+    prepare_libraries;
 
 /* This runs after the library's constructor. The library keeps the memory that it has mapped. */
 __attribute__((constructor)) static void remove_counters(void) {

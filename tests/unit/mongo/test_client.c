@@ -9,6 +9,7 @@
 
 #include "test.h"
 #include "../../support/unit_helpers.h"
+#include <openssl/crypto.h>
 #include <openssl/pem.h>
 
 #include "base/text.h"
@@ -93,6 +94,15 @@ static int teardown(void **state) {
     }
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     return uv_loop_close(&loop);
+}
+
+static void fail_at_exit(void) {
+    (void)fputs("OpenSSL is cleaned up at exit, while threads may still use it\n", stderr);
+    _exit(1);
+}
+
+TEST(openssl_is_not_cleaned_up_at_exit) {
+    assert_int_equal(OPENSSL_atexit(fail_at_exit), 1);
 }
 
 TEST(a_refused_connection_is_told_at_once, setup, teardown) {
