@@ -5,6 +5,7 @@ import json
 import re
 import runpy
 import shlex
+import subprocess
 from pathlib import Path
 
 import noctua
@@ -187,7 +188,7 @@ def test_the_product_still_writes_the_phrases_that_the_port_shows():
         return [re.sub(r'"\s+"', "", string.strip())[1:-1] for string in found if string]
 
     def is_written(phrase):
-        first, *others = (words.strip(" :,;()") for words in re.split(r"[#~!@*^]", phrase))
+        first, *others = (words.strip(" :,;()") for words in re.split(r"[#~!@&*^]", phrase))
         start = r"(?:^|%[-.*\d]*\w+|[:;])[ :,;()]*"
         return all(words in source for words in others) and re.search(start + re.escape(first), source, re.M)
 
@@ -195,3 +196,10 @@ def test_the_product_still_writes_the_phrases_that_the_port_shows():
     table = (noctua.ROOT / "coordinator/explain/documents/own_words.def").read_text()
     phrases = strings(table.split("/* How libcurl")[0])
     assert len(phrases) > 100 and [phrase for phrase in phrases if not is_written(phrase)] == []
+
+    libraries = subprocess.run(["ldd", noctua.NOCTUAD], capture_output=True, text=True, check=True).stdout
+    libcurl = Path(re.search(r"libcurl\S* => (\S+)", libraries)[1]).read_bytes().decode("latin-1")
+    always, _, sometimes = table.split("/* How libcurl")[1].partition("/* Each version of libcurl")
+    for phrase in strings(f"/*{always}"):
+        assert phrase in libcurl or f"%s {phrase.partition(' ')[2]} after" in libcurl, phrase
+    assert any(phrase in libcurl for phrase in strings(f"/*{sometimes}"))

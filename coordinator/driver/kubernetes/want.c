@@ -132,9 +132,11 @@ static void find_obstacle(const json_t *object, const char *written, struct driv
      * have already had minutes to start. */
     bool is_starting = number_in(object, "status", "replicas") > copies->ready;
     copies->is_stuck = obstacle != NULL && (obstacle == standstill || !is_starting);
-    const char *reason = json_member_text(obstacle, "reason"); /* a code, such as FailedCreate */
+    /* The HTTP port shows the first word, so that must be a code, such as FailedCreate. */
+    const char *code = json_member_text(obstacle, "reason");
+    code = code[0] != '\0' ? code : json_member_text(obstacle, "type");
     char words[sizeof copies->obstacle];
-    (void)snprintf(words, sizeof words, "%s%s%s", reason, reason[0] == '\0' ? "" : ": ",
+    (void)snprintf(words, sizeof words, "%s%s%s", code, code[0] == '\0' ? "" : ": ",
                    json_member_text(obstacle, "message"));
     driver_copy_words(copies->obstacle, sizeof copies->obstacle, words);
 }

@@ -9,7 +9,7 @@
 #define DIGITS "0123456789"
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define LETTERS CAPITALS "abcdefghijklmnopqrstuvwxyz"
-#define PLACEHOLDERS "#~!@*^"
+#define PLACEHOLDERS "#~!@&*^"
 #define LEFT_OUT "..."
 /* Messages cut long names, but never to fewer characters than this. */
 #define CUT_NAME_MIN 40
@@ -57,8 +57,16 @@ static bool is_name_of_service(const struct state *state, uint32_t service, cons
     for (uint32_t i = 0; i < spec->capacity_count; i++) {
         is = is || is_same(spec->capacity[i].name, word, length);
     }
-    for (uint32_t i = 0; i < MONGO_MEMBER_MAX; i++) {
-        is = is || is_same(state->services[service].roster.hosts[i], word, length);
+    return is;
+}
+
+static bool is_member(const struct reading *reading, size_t length) {
+    const struct state *state = reading->state;
+    bool is = false;
+    for (uint32_t i = 0; reading->service < state->spec.service_count && i < MONGO_MEMBER_MAX;
+         i++) {
+        is =
+            is || is_same(state->services[reading->service].roster.hosts[i], reading->rest, length);
     }
     return is;
 }
@@ -101,7 +109,9 @@ static size_t placeholder_length(const struct reading *reading, char placeholder
                    ? length
                    : 0;
     case '@':
-        return length > 0 && is_name(reading, length) ? length : 0;
+        return is_name(reading, length) ? length : 0;
+    case '&':
+        return is_member(reading, length) ? length : 0;
     default:
         return length;
     }
@@ -147,7 +157,8 @@ static bool read_phrase(struct reading *reading, const char *pattern) {
             if (length == 0) {
                 return false;
             }
-            is_shown = kind != '^' && (kind != '*' || is_name(reading, length));
+            is_shown = kind != '^' &&
+                       (kind != '*' || is_name(reading, length) || is_member(reading, length));
         }
         take(reading, length, is_shown);
     }

@@ -231,13 +231,13 @@ TEST(copies_are_counted) {
                         "12:00:00") "," CONDITION("ReplicaFailure", "True", "exceeded quota: q",
                                                   "12:00:00") "]"),
          NULL,
-         {3, 2, NONE_INDEX, true, "exceeded quota: q", "argocd-controller"},
-         "3 asked for, 2 ready: exceeded quota: q"},
+         {3, 2, NONE_INDEX, true, "ReplicaFailure: exceeded quota: q", "argocd-controller"},
+         "3 asked for, 2 ready: ReplicaFailure: exceeded quota: q"},
         {DEPLOYMENT(MANAGERS, "\"replicas\":3",
                     "\"observedGeneration\":3,\"conditions\":[" CONDITION(
                         "Progressing", "False", "has timed\\nout", "11:10:00") "]"),
          NULL,
-         {3, 0, NONE_INDEX, true, "has timed out", "argocd-controller"},
+         {3, 0, NONE_INDEX, true, "Progressing: has timed out", "argocd-controller"},
          "has timed out"},
         /* ... of one pod, while two others start */
         {DEPLOYMENT(
@@ -245,8 +245,8 @@ TEST(copies_are_counted) {
              "\"observedGeneration\":3,\"replicas\":4,\"availableReplicas\":2,"
              "\"conditions\":[" CONDITION("ReplicaFailure", "True", "quota", "12:00:00") "]"),
          NULL,
-         {5, 2, NONE_INDEX, false, "quota", ""},
-         "5 asked for, 2 ready: quota"},
+         {5, 2, NONE_INDEX, false, "ReplicaFailure: quota", ""},
+         "5 asked for, 2 ready: ReplicaFailure: quota"},
         /* an autoscaler never sets 0 */
         {DEPLOYMENT(MANAGERS, "\"replicas\":0", ""),
          SCALER(",\"managedFields\":[" WRITTEN("noctua", "f:minReplicas", "09:00:00") "]",

@@ -47,6 +47,7 @@ TEST(test_messages_keep_own_words_and_the_code, SHOWN) {
         {"refused (403): " MARK, "refused (403) [see C]"},
         {"eks/a in us-west-2 answers 503: " MARK, "... in us-west-2 answers 503 [see C]"},
         {"m:1: " MARK " (4711) failed (13): give a role", "m:1: ... (13) [see C]"},
+        {"m:1: Hunter2: no", "m:1 [see C]"},
         {"name server a:53: it answers SERVFAIL for zone Z1: see the server's log",
          "name server ...: it answers SERVFAIL for zone Z1 [see C]"},
         {"nocturnal.com A leads to us-west-2 (" MARK ") at " MARK,
