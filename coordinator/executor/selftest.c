@@ -469,20 +469,22 @@ static void read_zone(struct selftest *test) {
                 on_read, test);
 }
 
-/* While a service moves, the test sends nothing. It gives up its checks, and cleans up if the move
- * ends in time. */
+/* While a service moves, the test sends nothing. It gives up its checks and ends its report, and
+ * cleans up after the move. */
 static void poll_test(struct poller *poller) {
     struct selftest *test = (struct selftest *)poller;
     if (!test->is_running) {
         return;
     }
     bool yields = any_service_moves(poller_state(poller));
-    bool is_late = poller_now_ms(poller) - test->check_began_ms >= SELFTEST_LIMIT_MS;
-    if (yields && test->check == SELFTEST_CLEANUP && !is_late) {
+    if (yields && test->check == SELFTEST_CLEANUP) {
+        result_of(test, SELFTEST_CLEANUP)->finding = SELFTEST_POSTPONED;
+        test->reports[0].is_over = true;
+        test->check_began_ms = poller_now_ms(poller);
         poller_continue_in(poller, RETRY_MS);
     } else if (yields) {
         end_check(test, SELFTEST_YIELDED, "");
-    } else if (is_late) {
+    } else if (poller_now_ms(poller) - test->check_began_ms >= SELFTEST_LIMIT_MS) {
         end_check(test, SELFTEST_LATE, test->has_sent ? test->sent.message : "");
     } else if (test->check == SELFTEST_SERVERS) {
         check_servers(test);

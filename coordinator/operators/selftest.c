@@ -41,6 +41,7 @@ static const struct {
     [SELFTEST_PRIVATE] = {"private", "not measured in a private zone: set inspect.name_server"},
     [SELFTEST_REPLY_LOST] = {"reply_lost", "not measured, because the change's reply was lost"},
     [SELFTEST_SILENT] = {"silent", "a name server gives no answer: check it, and port 53"},
+    [SELFTEST_POSTPONED] = {"postponed", "the records are deleted after the move"},
     [SELFTEST_LATE] = {"late", "not done within 2 minutes"},
     [SELFTEST_NO_DOMAIN] = {"no_domain", "the zone lacks the test's domain; nothing was created"},
     [SELFTEST_NO_ANSWER] = {"no_answer", "the zone gives no usable answer"},
@@ -234,6 +235,12 @@ static json_t *list_notes(const struct selftest_plan *plan, const struct selftes
     }
     if (may_lack_rights) {
         document_append(notes, describe_rights(&plan->zone));
+    }
+    if (report->results[SELFTEST_CLEANUP].finding == SELFTEST_POSTPONED) {
+        document_append(notes, document_format("The leader deletes the records at %s and below "
+                                               "when no service moves. After a change of leader, "
+                                               "the next selftest does",
+                                               plan->zone.fence_name));
     }
     if (is_foreign || report->results[SELFTEST_CLEANUP].finding >= SELFTEST_FIRST_FAILURE) {
         document_append(notes, document_format("Records may remain at %s and below. %s",

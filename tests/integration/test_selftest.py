@@ -182,14 +182,14 @@ def test_a_move_goes_first(tmp_path, world):
             world.release(of_test)
             refused = group.ctl("selftest", ZONE, "--yes", check=False)
             assert refused.returncode == 3 and "while a service moves" in refused.stderr
-            world.release(of_move)
-            output = client.communicate(timeout=60)[0]
-        assert unusual(output) == {"fenced change": "yielded"}
+            output, notes = client.communicate(timeout=60)
+        assert unusual(output) == {"fenced change": "yielded", "cleanup": "postponed"} and "when no service" in notes
+        world.release(of_move)
         change, = (row for row in json.loads(output)["checks"] if row["code"] == "yielded")
         assert change["took_ms"] < 15000, "the move waited for the request's timeout"
         assert group.wait_for_end()["result"] == "done"
+        noctua.wait_until(lambda: MARK not in json.dumps(world.sets()), 30, "the test's records are gone")
         assert [comment == MARK for comment in world.comments()[1:]] == [True, True, True, False, True, True]
-        assert MARK not in json.dumps(world.sets())
 
 
 @pytest.mark.parametrize("kind", AUTHORITIES)

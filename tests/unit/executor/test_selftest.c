@@ -247,13 +247,22 @@ static unsigned turn_until_created(void) {
     return test.requests;
 }
 
-TEST(test_nothing_is_sent_during_a_move_however_long, PLAYED) {
+TEST(test_the_cleanup_waits_for_a_move_however_long, PLAYED) {
     const struct selftest_report *report = begin(*state, NONE);
+    struct execution *execution = &test.scene->group.state->services[0].execution;
+    const struct execution idle = *execution;
     unsigned requests = turn_until_created();
     scene_move(*state, 0);
     turn_until_over(report);
+    scene_pass_ms(*state, 2 * SELFTEST_LIMIT_MS);
+    turn();
     assert_int_equal(test.requests, requests);
-    assert_int_equal(report->results[SELFTEST_CLEANUP].finding, SELFTEST_YIELDED);
+    *execution = idle;
+    for (unsigned turns = 0; turns < 10; turns++) {
+        turn();
+    }
+    assert_string_equal(test.fence, "");
+    assert_string_equal(test.record, "");
     end();
 }
 

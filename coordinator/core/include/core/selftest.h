@@ -48,6 +48,7 @@ enum selftest_finding {
     SELFTEST_REPLY_LOST,
     SELFTEST_FIRST_WARNING = SELFTEST_REPLY_LOST,
     SELFTEST_SILENT,
+    SELFTEST_POSTPONED, /* the cleanup follows when no service moves */
     /* The remaining findings are failures. */
     SELFTEST_LATE,
     SELFTEST_FIRST_FAILURE = SELFTEST_LATE,
