@@ -19,8 +19,7 @@
 
 /* --- what the program gets --- */
 
-/* A program inherits only the variables of these three lists, because others may hold secrets. It
- * always gets those of the first. */
+/* A program inherits only the variables of these three lists, because others may hold secrets. */
 static const char *const basics[] = {"PATH",   "HOME", "USER", "LOGNAME", "SHELL",
                                      "TMPDIR", "LANG", "TZ",   "LC_ALL"};
 /* ECS, Pod Identity and IRSA give a process its role through these. AWS_REGION is left out, because
@@ -87,7 +86,7 @@ static bool make_environment(const struct program_request *request, struct envir
         fits = fits && length > 0 && length < VARIABLE_SIZE;
         ret->all[ret->count++] = ret->own[i];
     }
-    inherit(ret, basics, ARRAY_LENGTH(basics), NULL);
+    inherit(ret, basics, ARRAY_LENGTH(basics), request->secret_variables);
     inherit(ret, of_the_role, ARRAY_LENGTH(of_the_role), request->secret_variables);
     if (find_variable("AWS_WEB_IDENTITY_TOKEN_FILE") != NULL) {
         /* Without a region, the AWS CLI would take IRSA's token to the STS of us-east-1. */

@@ -144,7 +144,8 @@ def test_a_program_gets_the_role_and_no_secret(tmp_path, world):
     of_check, of_receiver, of_node = secrets = "AWS_CONTAINER_AUTHORIZATION_TOKEN", "HTTPS_PROXY", "HTTP_PROXY"
 
     def prepare(group):
-        group.environment.update(role, **proxy, TZ="UTC", **dict.fromkeys(secrets, world.service_url("us-east-1")))
+        group.environment.update(role, **proxy, **dict.fromkeys(secrets, world.service_url("us-east-1")))
+        group.environment.update(TZ="UTC", LANG="C")
         for node in group.nodes.values():
             (node.directory / "bin").mkdir()
             more = f"programs_use_proxy: true\nheartbeat: {{url: 'env:{of_node}'}}" if node.name == "n2" else ""
@@ -162,4 +163,4 @@ def test_a_program_gets_the_role_and_no_secret(tmp_path, world):
     for name, expected in ("n1", role), ("n2", {**role, **proxy}):
         got = dict(line.split("=", 1) for line in (tmp_path / f"{name}.env").read_text().splitlines())
         assert {key: got[key] for key in got if key.startswith("AWS_") or key in (*proxy, *secrets)} == expected
-        assert got["TZ"] == "UTC", "released versions pass it, whatever the spec says"
+        assert "TZ" not in got and got["LANG"] == "C"
