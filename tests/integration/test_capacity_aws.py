@@ -153,7 +153,7 @@ def test_ready_warns_of_a_lower_vcpu_quota(tmp_path):
     quotas = {("us-east-1", "fargate"): (4000, 6), ("us-west-2", "fargate"): (None, 6), ("us-east-1", "ec2"): (64, 5)}
     with scaled(tmp_path, quotas, inspect="200ms") as (aws, group):
         warning, = noctua.wait_until(lambda: group.warnings("vcpu quota api"), 30, "`ready` warns")
-        assert "6 vCPUs in us-west-2 and 4000 in us-east-1" in warning and "Fargate On-Demand" in warning
+        assert "6 on-demand vCPUs in us-west-2 and 4000 in us-east-1" in warning and "Fargate On-Demand" in warning
         noctua.wait_until(lambda: len(aws.quota_calls) == 5, 30, "every quota is asked for")
         assert not group.warnings("vcpu quota web"), "the standby's quota may not be read"
         applied, default = (aws.quota_calls["us-west-2", "fargate", f"Get{which}ServiceQuota"]

@@ -134,8 +134,8 @@ static void add_vcpu_quota(struct ready *ready, uint32_t capacity, const char *w
         text_equal(active.vcpu_quota_name, standby.vcpu_quota_name) &&
         standby.vcpu_quota < active.vcpu_quota) {
         ready_warn(ready, what, "as in the active region",
-                   "AWS allows %" PRIu32 " vCPUs in %s and %" PRIu32 " in %s, so some copies may "
-                   "fail to start. Raise \"%s\" in Service Quotas",
+                   "AWS allows %" PRIu32 " on-demand vCPUs in %s and %" PRIu32 " in %s, so copies "
+                   "that need them may fail to start. Raise \"%s\" in Service Quotas",
                    standby.vcpu_quota, document_region_name(state, to), active.vcpu_quota,
                    document_region_name(state, from), standby.vcpu_quota_name);
     }
