@@ -176,7 +176,7 @@ def test_each_fault_is_named_and_pages_nobody(group, world, fronts, receiver):
         "split": [],
     }
     with concurrent.futures.ThreadPoolExecutor(len(faults)) as pool:
-        list(pool.map(lambda name: group.ctl("adopt", name, "--yes", "--to", EAST, "--wait", "30"), faults))
+        list(pool.map(lambda name: group.adopt(name, "--to", EAST), faults))
     for name, patterns in faults.items():
         wanted = [f"^public url warning: .*{pattern}.*, as seen by n1, n2, n3. " for pattern in patterns]
         wait_for_doubts(group, wanted, name, "public url")

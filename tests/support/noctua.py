@@ -592,8 +592,9 @@ services:
         path.write_text(text or self.spec_text(**settings))
         return self.ctl("spec", "apply", path)
 
-    def adopt(self, name="nocturnal"):
-        done = self.ctl("adopt", name, "--yes", "--wait", "30")
+    def adopt(self, name="nocturnal", *options):
+        """An election on a busy machine may outlast noctuactl's usual timeout."""
+        done = self.ctl("adopt", name, "--yes", "--wait", "30", f"--timeout={round(ELECTION_S * PATIENCE)}s", *options)
         wait_until(lambda: (self.service(name) or {}).get("active"), 10, "adopted")
         return done
 

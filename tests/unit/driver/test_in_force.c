@@ -240,14 +240,18 @@ TEST(test_values, IN_FORCE) {
     assert_int_equal(test.api.requests, 0);
 }
 
-TEST(test_aliases, IN_FORCE) {
-    create(test.address);
+static void expect_alias_to_east(void) {
     world_names_publish("nocturnal.com=192.0.2.1");
     world_names_publish("east.test=192.0.2.1");
     world_names_publish("west.test=192.0.2.2");
     describe(RECORD_ALIAS, "east.test", "west.test");
     expect_answers(EAST, ANSWERS_RIGHT, "leads to east");
     expect_answers(WEST, ANSWERS_ELSEWHERE, "leads to east");
+}
+
+TEST(test_aliases, IN_FORCE) {
+    create(test.address);
+    expect_alias_to_east();
     describe(RECORD_ALIAS, "east.test", "refused.test");
     expect_answers(EAST, ANSWERS_RIGHT, "leads to east");
     expect_answers(WEST, ANSWERS_UNVERIFIED, "can't be looked up");
@@ -257,12 +261,7 @@ TEST(test_aliases, IN_FORCE) {
 TEST(test_aliases_at_a_server_that_only_has_the_zone, IN_FORCE) {
     create(test.address);
     test.only_has_the_zone = true;
-    world_names_publish("nocturnal.com=192.0.2.1");
-    world_names_publish("east.test=192.0.2.1");
-    world_names_publish("west.test=192.0.2.2");
-    describe(RECORD_ALIAS, "east.test", "west.test");
-    expect_answers(EAST, ANSWERS_RIGHT, "leads to east");
-    expect_answers(WEST, ANSWERS_ELSEWHERE, "leads to east");
+    expect_alias_to_east();
     /* A resolver's old answer must not stand in for the record itself. */
     test.resolver_queries = 0;
     (void)TEXT_COPY(spec.services[0].records[0].name, "east.test");
