@@ -6,6 +6,8 @@ import aws_tools
 import pytest
 from plan import EAST, WEST, Plan
 
+pytestmark = pytest.mark.real
+
 ODD = "-a b/../ü\t\"'\\$(x)*%41+&#?versionId=1/"  # moto can't store a key with a line break
 
 
@@ -55,7 +57,6 @@ def uploads(plan):
     return Uploads(plan.tools)
 
 
-@pytest.mark.real
 def test_a_failover_writes_and_the_way_home(plan, uploads):
     for region in (EAST, WEST):
         for key in ("contract", "passport", "same size"):
@@ -85,12 +86,21 @@ def test_a_failover_writes_and_the_way_home(plan, uploads):
     assert summary.endswith(f": 1 copied; 1 deleted in {WEST} still exist in {EAST}")
     assert uploads.read(EAST) == {**expected, "passport": "before"}
 
+    # Until DNS has sent all users home, they write to both buckets. Then after-move runs.
+    uploads.put(WEST, "late", "after the switchover's copy")
+    uploads.put(WEST, "contract", "late")
+    next_second()
+    uploads.put(EAST, "contract", "last")
+    plan.run("sync-uploads.sh", EAST, "switchover")
+    assert uploads.read(EAST) == {**expected, "passport": "before", "contract": "last",
+                                  "late": "after the switchover's copy"}
 
-@pytest.mark.real
-def test_a_write_during_the_copy_stays_on_top(plan, uploads):
+
+def test_users_write_just_before_the_copy(plan, uploads):
+    """The copy is younger than their writes, in either bucket, but must not win. Only a person deletes a file."""
     uploads.put(WEST, "deleted", "older")
     next_second()
-    for key in ("replaced", "deleted"):
+    for key in ("replaced", "deleted", "late"):
         uploads.put(EAST, key, "old")
     next_second()
 
@@ -98,19 +108,11 @@ def test_a_write_during_the_copy_stays_on_top(plan, uploads):
         return once(lambda: (action(*arguments), next_second()))
 
     with (plan.tools.before(f"PUT /{bucket(WEST)}/replaced", then_wait(uploads.put, WEST, "replaced", "the user's")),
+          plan.tools.before(f"PUT /{bucket(WEST)}/late", then_wait(uploads.put, EAST, "late", "the late user's")),
           plan.tools.before(f"PUT /{bucket(WEST)}/deleted", then_wait(uploads.delete, WEST, "deleted"))):
-        plan.run("sync-uploads.sh", WEST)
-    assert uploads.read(WEST) == {"replaced": "the user's"}
-
-
-@pytest.mark.real
-def test_a_copy_is_as_old_as_its_original(plan, uploads):
-    """A late user writes to the old region just before the copy. The copy is younger, but must not win."""
-    uploads.put(EAST, "file", "first")
-    next_second()
-    with plan.tools.before("PUT /", once(lambda: (uploads.put(EAST, "file", "second"), next_second()))):
-        plan.run("sync-uploads.sh", WEST)
-    assert uploads.read(WEST) == {"file": "second"}
+        assert "delete them again" in plan.refuses("sync-uploads.sh", WEST)
+    assert 'revived "deleted"\n' in plan.output and not plan.tools.requests(" DELETE /")
+    assert uploads.read(WEST) == {"replaced": "the user's", "late": "the late user's", "deleted": "old"}
 
 
 def test_an_inherited_mark_does_not_count(plan, uploads):
@@ -129,7 +131,6 @@ def test_an_inherited_mark_does_not_count(plan, uploads):
     assert uploads.read(WEST) == {"file": "first", "renamed": "first", "restored": "first"}
 
 
-@pytest.mark.real
 def test_buckets_that_replicate(plan, uploads):
     """A replica has the ID and the time of its source. An interrupted run has left a copy on top of a user's file."""
     def version(region, key, text, **more):
@@ -160,7 +161,6 @@ def plan_with_short_pages(tmp_path, monkeypatch):
         yield Plan(tmp_path, tools)
 
 
-@pytest.mark.real
 def test_many_files_a_large_one_and_one_that_fails(plan_with_short_pages):
     plan = plan_with_short_pages
     uploads = Uploads(plan.tools)

@@ -5,10 +5,13 @@
 #        sync-uploads.sh --if-switchover  does nothing in other moves, whose old region may be dead
 #
 # For each key, the last write of a user wins, in whichever bucket it is. A deletion counts as a write, so a deleted
-# file stays deleted. `aws s3 sync` knows neither rule. No version is ever removed.
+# file stays deleted. `aws s3 sync` knows neither rule.
 #
 # A copy has the time of the copying, and would seem newer than it is. So its metadata names its original. This
 # also mends a copy that landed on a user's write of the same moment: that write is newer, and is put on top again.
+#
+# The program only adds such copies. It never deletes, because a delete marker can't carry metadata, and the next run
+# would take it for a user's. So if a copy lands on a user's deletion, the program names the file and fails.
 
 # shellcheck disable=SC2016 # jq has variables too
 # shellcheck source-path=SCRIPTDIR source=common.sh
@@ -57,7 +60,7 @@ def next_step($heads):
     | ($current | if . then original($all; $heads) else . end) as $shown
     | (if $last.name == $shown.name or $last.etag == $shown.etag then "current"
        elif $shown.name == $current.name and $last.bucket == $to then "current"
-       elif $last | is_deletion then (if $shown.name == $current.name then "deleted" else "delete" end)
+       elif $last | is_deletion then (if $last.bucket == $to then "revived" else "deleted" end)
        elif $last.bucket != $to and ($heads[$last.name].ReplicationStatus // "" | test("COMPLETE|REPLICA"))
        then "erased"
        else "copy" end) as $action
@@ -122,18 +125,13 @@ settle() {
             heads=$(jq -acs '.[0] + {(.[1].name): .[2]}' <<<"$heads $step $answer")
             continue
             ;;
-        current:* | deleted:* | erased:yes) break ;;
-        copy:yes | delete:yes)
+        current:* | deleted:* | erased:yes | revived:yes) break ;;
+        copy:yes)
             [ $((++writes)) -le "$MOST_WRITES" ] || fail "$TO doesn't show what was written to $(jq -a .key <<<"$step")"
-            if [ "$action" = copy ]; then
-                copy "$step" "$(jq -acs '.[0][.[1].name]' <<<"$heads $step")"
-            else
-                answer=$(s3api "$TO" delete-object "$(jq -ac '{Key: .key}' <<<"$step")")
-                heads=$(rules -s '.[0] + {(.[2].VersionId): {Metadata: mark(.[1])}}' <<<"$heads $step $answer")
-            fi
+            copy "$step" "$(jq -acs '.[0][.[1].name]' <<<"$heads $step")"
             all=$(list_again "$FROM" "$all")
             ;;
-        copy: | delete: | erased:) ;;
+        copy: | erased: | revived:) ;;
         *) fail "jq gave an unexpected step: $step" ;;
         esac
         all=$(list_again "$TO" "$all")
@@ -184,8 +182,11 @@ done <"$TEMPORARY/work"
 wait
 
 grep -v '^current ' "$TEMPORARY/results" || true
-missing=$(($(wc -l <"$TEMPORARY/keys") - $(count '\(current\|copied\|deleted\|erased\)')))
+missing=$(($(wc -l <"$TEMPORARY/keys") - $(count '\(current\|copied\|deleted\|erased\|revived\)')))
 [ "$missing" -eq 0 ] || fail "$missing upload(s) of $STANDBY were not copied: see this step's output, and $again"
+# Users wait for a switchover, so it leaves this failure to after-move.
+[ "$(count revived)" -eq 0 ] || [ $# -gt 0 ] ||
+    fail "$(count revived) file(s) that users deleted during a copy are back in $TO: delete them again, and $again"
 summary="$ACTIVE has the uploads of $STANDBY: $(count copied) copied"
 [ "$(count deleted)" -eq 0 ] || summary+="; $(count deleted) deleted in $STANDBY still exist in $ACTIVE"
 [ "$(count erased)" -eq 0 ] || summary+="; $(count erased) were replicated, later erased in $ACTIVE, and stay erased"
