@@ -79,6 +79,11 @@ def pytest_configure():
         pytest.exit(f"tests/moto can't run: {reason}", returncode=1)
 
 
+def pytest_itemcollected(item):
+    if not item.get_closest_marker("real"):
+        raise pytest.UsageError(f"{item.nodeid} lacks the mark `real`, so no stage would run it")
+
+
 @pytest.fixture(scope="session")
 def server(tmp_path_factory):
     server = Moto(tmp_path_factory.mktemp("moto") / "moto.log")

@@ -6,6 +6,8 @@ import pytest
 from aws_tools import SECRET
 from plan import EAST, WEST
 
+pytestmark = pytest.mark.real
+
 ADDRESS = "203.0.113.7"
 
 
@@ -35,7 +37,6 @@ def current_version(tools, region, secret=SECRET):
     return next(version for version in stages if "AWSCURRENT" in stages[version])
 
 
-@pytest.mark.real
 def test_a_key(plan):
     tools = plan.tools
     key = tools.make_access_key("ci")
@@ -46,7 +47,6 @@ def test_a_key(plan):
     assert tools.call("iam", "list_access_keys", UserName="ci")["AccessKeyMetadata"][0]["Status"] == "Inactive"
 
 
-@pytest.mark.real
 def test_an_address_during_an_outage_and_afterwards(plan, tools):
     # Neither rule blocks the address: one is for one port, and the other comes after the rule that allows all.
     add_rule(tools, WEST, 1, "deny", f"{ADDRESS}/32", protocol="6")
@@ -60,6 +60,7 @@ def test_an_address_during_an_outage_and_afterwards(plan, tools):
 
 
 def test_a_silent_region_does_not_use_up_the_time_of_the_step(plan, tools):
+    plan.set("ANSWER_WAIT=5")
     began = time.monotonic()
     with tools.holding(f"ec2 {EAST}"):
         assert f"in {EAST}" in plan.refuses(f"contain.sh address {ADDRESS}", EAST)
@@ -75,7 +76,6 @@ def test_a_block_that_would_have_no_effect(plan, tools):
     assert "not an IPv4 address" in plan.refuses("contain.sh address 203.0.113.256", EAST)
 
 
-@pytest.mark.real
 def test_secrets_after_a_failover(plan, tools):
     """One secret is a replica in the active region. Of the other, each region has its own."""
     for region in (EAST, WEST):

@@ -13,7 +13,7 @@ problems=()
 
 # By itself, the CLI waits three minutes for a silent region. The step would time out before the others had their turn.
 aws() {
-    command aws --cli-connect-timeout 5 --cli-read-timeout 20 "$@"
+    command aws --cli-connect-timeout 5 --cli-read-timeout "${ANSWER_WAIT:-20}" "$@"
 }
 
 # eventually COMMAND...: AWS shows a change only after a while.
