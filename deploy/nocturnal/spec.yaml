@@ -148,10 +148,11 @@ services:
             by: another
           - run: restore.sh production $backup
             timeout: 45m
-          - run: deploy.sh $tag
+          - run: deploy.sh --clean $tag
           - approve: Do the writers run again?
           - http: https://nocturnal.com/api/health
             for: 1m
+          - run: deploy.sh --clean-standby $tag
 
       # --- Backups and drills
       backup:

@@ -149,7 +149,10 @@ def recover_from_a_breach(platform, database, cluster, backup):
         platform.approve("recover-from-breach")
     platform.approve("recover-from-breach")
     platform.wait_for("recover-from-breach", "done")
-    assert counts(database) == COUNTS and cluster.image() == f"{IMAGE}:v41"
+    # One cluster plays both regions, and the standby's turn is the last.
+    steps = platform.last_run("recover-from-breach")["steps"]
+    assert steps[2]["detail"].endswith(f"in {EAST} runs nocturnal:v41") and counts(database) == COUNTS
+    assert cluster.image() == f"{IMAGE.replace(EAST, WEST)}:v41" and platform.tools.requests(f"eks {WEST}")
 
 
 def test_one_backup_serves_every_restore(platform, database):
@@ -169,24 +172,33 @@ def test_a_breach_and_the_monthly_drill(platform, database, tmp_path):
         assert done.returncode == 0, done
         return cluster.image().removeprefix(f"{IMAGE}:")
 
-    with eks_cluster.running(tmp_path / "cluster", tools, f"{IMAGE}:v42") as cluster:
+    def release(tag):
+        cluster.kubectl("--namespace=nocturnal", "set", "image", "deployment/nocturnal-app", f"app={IMAGE}:{tag}")
+
+    with eks_cluster.running(tmp_path / "cluster", tools, f"{IMAGE}:compromised") as cluster:
         platform.start("backup")
         backup = re.search(r"\d{8}_\d{6}", platform.wait_for("backup", "done")["steps"][0]["detail"])[0]
         contain_a_breach(platform)
         recover_from_a_breach(platform, database, cluster, backup)
 
+        done = tools.run(programs / "deploy.sh", "--back", NOCTUA_FROM=EAST)
+        assert done.returncode == 1 and "breach" in done.stderr and cluster.image().endswith(":v41"), done
+
+        release("v42")
+        cluster.kubectl("--namespace=nocturnal", "rollout", "status", "deployment/nocturnal-app")
+        release("v43")
         assert deploy("--back") == "v42"  # so the drill's rollback is a second run
         platform.start("monthly-drill")
         platform.approve("monthly-drill")
         platform.approve("monthly-drill")
         steps = platform.wait_for("monthly-drill", "done")["steps"]
-        assert [steps[i]["detail"].rpartition(":")[2] for i in (3, 5)] == ["v42", "v41"]
-        assert cluster.image() == f"{IMAGE}:v41"
+        assert [steps[i]["detail"].rpartition(":")[2] for i in (3, 5)] == ["v42", "v43"]
+        assert cluster.image() == f"{IMAGE}:v43"
 
         assert deploy("--back") == "v42"
-        cluster.kubectl("--namespace=nocturnal", "set", "image", "deployment/nocturnal-app", f"app={IMAGE}:v43")
-        assert deploy("--forward") == "v43", "a newer release stays"
-        assert [deploy("--undo"), deploy("--undo")] == ["v42", "v43"]
+        release("v44")
+        assert deploy("--forward") == "v44", "a newer release stays"
+        assert [deploy("--undo"), deploy("--undo")] == ["v42", "v44"]
 
 
 def test_restores_with_expiring_documents_and_of_one_collection(tools, server, database, tmp_path):
