@@ -95,6 +95,7 @@ class World:
                 f"--zone={ZONE}:nocturnal.com",
                 f"--records={records}",
                 f"--access-key={KEY}:{SECRET}",
+                "--throttle=none",  # these clients don't pace themselves
                 *options,
             ],
             stdout=subprocess.PIPE,

@@ -114,12 +114,9 @@ void aws_api_handle(void *context, struct http_exchange *exchange) {
     struct aws_request *request = aws_request_create(exchange);
     struct aws_refusal refusal;
     world->counters.requests[request->operation]++;
-    if (!aws_request_verify(world, request, &refusal)) {
+    if (!aws_request_verify(world, request, &refusal) ||
+        throttle_refuses(world, request, &refusal)) {
         aws_request_refuse(world, request, &refusal);
-        return;
-    }
-    if (throttle_refuses(world, request)) {
-        aws_request_fail(world, request, 400, "Throttling", "Rate exceeded");
         return;
     }
     if (throttle_zone_is_busy(world, request)) {

@@ -12,8 +12,11 @@
 /* The key of an option in argp is its row plus this number, which is above all short options. */
 #define OPTION_FIRST_KEY 0x100
 
-static struct options parsed = {
-    .insync_ms = OPTIONS_INSYNC_DEFAULT_MS, .checkers_speed = 1, .mongo_speed = 1, .mongo_seed = 1};
+static struct options parsed = {.insync_ms = OPTIONS_INSYNC_DEFAULT_MS,
+                                .checkers_speed = 1,
+                                .mongo_speed = 1,
+                                .mongo_seed = 1,
+                                .throttle = {10, 50}};
 
 static const struct option_row {
     const char *name, *argument;
@@ -43,7 +46,8 @@ static const struct option_row {
     {"insync-ms", "N", 3, "a change is PENDING for so long (300)", .number = &parsed.insync_ms,
      .high = OPTIONS_INSYNC_MAX_MS},
     {"throttle", "N[:BURST]", 3,
-     "Throttling over N requests a second, of which BURST (N) can be saved up",
+     "Route 53 throttles over N requests a second, of which BURST (N) can be saved up; or 'none' "
+     "(10:50)",
      .limit = &parsed.throttle},
     {"throttle-changes", "N[:BURST]", 3, "likewise over N changes of records",
      .limit = &parsed.throttle_changes},
@@ -119,7 +123,7 @@ static void options_store(struct argp_state *state, const struct option_row *row
     } else if (row->list != NULL) {
         options_add(state, row->list, text);
     } else if (!throttle_parse(text, row->limit)) {
-        argp_error(state, "'%s' is not N or N:BURST", text);
+        argp_error(state, "'%s' is not N, N:BURST or none", text);
     }
 }
 

@@ -8,6 +8,10 @@
 bool throttle_parse(const char *text, struct throttle_limit *ret_limit) {
     char rate[16] = "";
     size_t length = strcspn(text, ":");
+    if (text_equal(text, "none")) {
+        *ret_limit = (struct throttle_limit){0};
+        return true;
+    }
     if (length >= sizeof rate) {
         return false;
     }
@@ -32,24 +36,39 @@ bool throttle_take(struct throttle_bucket *bucket, const struct throttle_limit *
     return true;
 }
 
-static bool throttle_is_limited(const struct aws_request *request) {
-    return request->action != AWS_STS && request->action != AWS_DESCRIBE_CLUSTER &&
-           request->action != AWS_S3;
+/* The statuses of health checks may be read as much faster as the checkers' time runs. */
+static bool throttle_take_route53(struct world *world, const struct aws_request *request,
+                                  uint64_t now_ms) {
+    const struct options *options = world->options;
+    const struct throttle_limit of_statuses = {options->checkers_speed,
+                                               4 * options->checkers_speed};
+    return throttle_take(&world->throttle.requests, &options->throttle, 1, now_ms) &&
+           (options->throttle.per_second == 0 || request->action != AWS_GET_HEALTH_STATUS ||
+            throttle_take(&world->throttle.health_statuses, &of_statuses, 1, now_ms)) &&
+           throttle_take(&world->throttle.changes, &options->throttle_changes, request->batch.count,
+                         now_ms);
 }
 
-bool throttle_refuses(struct world *world, const struct aws_request *request) {
-    static const struct throttle_limit of_health_statuses = {1, 4};
-    const struct options *options = world->options;
+bool throttle_refuses(struct world *world, const struct aws_request *request,
+                      struct aws_refusal *ret_refusal) {
+    static const struct throttle_limit of_sts = {600, 600}, of_eks = {10, 40},
+                                       of_s3_reads = {5500, 5500}, of_s3_writes = {3500, 3500};
+    struct throttle *buckets = &world->throttle;
     const uint64_t now_ms = clock_boottime_ms(&world->clock);
-    if (!throttle_is_limited(request)) {
-        return false;
+    bool taken;
+    if (request->action == AWS_S3) {
+        taken = (request->operation == FAULT_OPERATION_PUTOBJECT
+                     ? throttle_take(&buckets->s3_writes, &of_s3_writes, 1, now_ms)
+                     : throttle_take(&buckets->s3_reads, &of_s3_reads, 1, now_ms)) ||
+                aws_refuse(ret_refusal, 503, "SlowDown", "Please reduce your request rate.");
+    } else if (request->action == AWS_DESCRIBE_CLUSTER) {
+        taken = throttle_take(&buckets->eks, &of_eks, 1, now_ms) ||
+                aws_refuse(ret_refusal, 429, "TooManyRequestsException", "Too Many Requests");
+    } else {
+        taken = (request->action == AWS_STS ? throttle_take(&buckets->sts, &of_sts, 1, now_ms)
+                                            : throttle_take_route53(world, request, now_ms)) ||
+                aws_refuse(ret_refusal, 400, "Throttling", "Rate exceeded");
     }
-    bool taken =
-        throttle_take(&world->throttle.requests, &options->throttle, 1, now_ms) &&
-        (options->throttle.per_second == 0 || request->action != AWS_GET_HEALTH_STATUS ||
-         throttle_take(&world->throttle.health_statuses, &of_health_statuses, 1, now_ms)) &&
-        throttle_take(&world->throttle.changes, &options->throttle_changes, request->batch.count,
-                      now_ms);
     world->counters.throttled += taken ? 0 : 1;
     return !taken;
 }
