@@ -4,7 +4,6 @@
 
 #include <stdlib.h>
 
-#include "aws/text.h"
 #include "base/allocate.h"
 #include "base/text.h"
 #include "core/limits.h"
@@ -21,6 +20,9 @@ static struct aws_bucket *find_bucket(struct aws_budget *budget, const struct aw
                                       uint64_t now_ms) {
     char account[AWS_ACCOUNT_SIZE];
     aws_account_of_arn(quota->role, account);
+    if (quota->role[0] == '\0') {
+        (void)TEXT_COPY(account, budget->own_account);
+    }
     struct aws_bucket **link = &budget->buckets;
     while (*link != NULL) {
         struct aws_bucket *bucket = *link;

@@ -45,20 +45,34 @@ static void on_attempt_proposed(void *context, enum error_code error, enum core_
     task->send(task, service);
 }
 
+static bool lowers_in_aws(const struct task *task) {
+    uint32_t service;
+    return task_locate(task, &service) && task_step(task, service)->kind == STEP_LOWER &&
+           step_target_kind(executor_state(task->executor), service, task->step) != KIND_KUBERNETES;
+}
+
 bool task_is_crowded_out(const struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     const struct spec_zone *zone = step_zone(executor_state(executor), service, task->step);
+    bool lowers = lowers_in_aws(task);
     uint32_t total_count = 0;
     uint32_t same_zone_count = 0;
-    for (uint32_t i = 0; zone != NULL && i < executor->task_count; i++) {
+    uint32_t lowering_count = 0;
+    for (uint32_t i = 0; (zone != NULL || lowers) && i < executor->task_count; i++) {
         const struct task *other = &executor->tasks[i];
-        if (other->busy && other->proposed == COMMAND_ATTEMPT && other->zone[0] != '\0' &&
-            executor_now(executor) - other->proposed_ms < SEND_DEADLINE_MS) {
+        if (!other->busy || other->proposed != COMMAND_ATTEMPT ||
+            executor_now(executor) - other->proposed_ms >= SEND_DEADLINE_MS) {
+            continue;
+        }
+        if (zone == NULL) {
+            lowering_count += lowers_in_aws(other);
+        } else if (other->zone[0] != '\0') {
             total_count++;
             same_zone_count += text_equal(other->zone, zone->id);
         }
     }
-    return total_count >= ATTEMPTS_AT_ONCE || same_zone_count >= ATTEMPTS_OF_ZONE_AT_ONCE;
+    return total_count >= ATTEMPTS_AT_ONCE || same_zone_count >= ATTEMPTS_OF_ZONE_AT_ONCE ||
+           lowering_count >= LOWERINGS_AT_ONCE;
 }
 
 bool task_keeps_records(struct task *task, uint32_t service, const struct blob *records) {

@@ -138,6 +138,13 @@ struct executor *executor_create(const struct executor_options *options) {
 }
 
 void executor_lead(struct executor *executor, bool leads, uint64_t term) {
+    if (executor->leads && !executor->closing && (!leads || term != executor->term)) {
+        /* A change that waits for a quota could otherwise undo one of the next leader's. This also
+         * covers runbooks and early raises, which use the same drivers. */
+        for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
+            capacity_withdraw(executor->options.drivers[kind]);
+        }
+    }
     executor->leads = leads;
     executor->term = term;
     if (leads) {

@@ -178,8 +178,15 @@ static uint64_t forward_queue_moved_ms(struct driver *driver, const char *region
     return capacity_queue_moved_ms(real_driver(driver), region);
 }
 
-static const struct capacity_ops forwarding_capacity_ops = {
-    .look = forward_look, .act = forward_act, .queue_moved_ms = forward_queue_moved_ms};
+static void forward_withdraw(struct driver *driver) {
+    capacity_withdraw(real_driver(driver));
+}
+
+static const struct capacity_ops forwarding_capacity_ops = {.look = forward_look,
+                                                            .act = forward_act,
+                                                            .queue_moved_ms =
+                                                                forward_queue_moved_ms,
+                                                            .withdraw = forward_withdraw};
 static const struct driver_ops forwarding_ops = {
     .read = forward_read, .send = forward_send, .capacity = &forwarding_capacity_ops};
 

@@ -31,7 +31,8 @@ void task_intend_again(struct task *task, uint32_t service, const struct driver_
 /* --- attempt.c: committing an attempt before its request is sent --- */
 
 /* Returns true if the step's first attempt should wait, because too many other changes of DNS zones
- * are under way, either in total or in the step's own zone. */
+ * are under way, either in total or in the step's own zone. A step `lower` in AWS likewise waits
+ * for others of its kind. */
 bool task_is_crowded_out(const struct task *task, uint32_t service);
 /* Returns true if a step `dns` must leave its zone's current records (`records`) unchanged for now,
  * because the move's destination is down and new records would send users there. The function has

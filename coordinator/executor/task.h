@@ -47,6 +47,9 @@
  * These limits keep the queue short enough for each change to be sent within SEND_DEADLINE_MS. */
 #define ATTEMPTS_AT_ONCE 16
 #define ATTEMPTS_OF_ZONE_AT_ONCE 4
+/* The same for the steps `lower` in AWS, which queue for the account's quota. They get only one
+ * attempt, so one that missed its deadline would fail. */
+#define LOWERINGS_AT_ONCE 4
 /* A step is given up when the target has refused its change this many times in a row because of
  * what the change contains. */
 #define REFUSAL_MAX 3

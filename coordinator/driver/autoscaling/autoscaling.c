@@ -196,6 +196,8 @@ static enum error_code read_group(const struct xml_document *xml, const struct x
         read_number(xml, group, "MaxSize", &reading->ceiling, error) != ERROR_OK) {
         return ERROR_PROTOCOL;
     }
+    aws_account_of_arn(xml_child_text_or_empty(xml, group, "AutoScalingGroupARN"),
+                       reading->account);
     count_instances(xml, xml_child(xml, group, "Instances"), reading);
     find_suspensions(xml, xml_child(xml, group, "SuspendedProcesses"), reading);
     find_balancers(xml, group, reading);

@@ -18,17 +18,18 @@ struct request_queue {
     const struct clock *clock;
     struct aws_budget *budget; /* NULL once the queue has stopped */
     request_send_cb send;
-    struct queued_request *first; /* in the order of begun_ms */
     struct region_progress regions[REGION_MAX];
     void (*on_closed)(void *context);
     void *context;
 };
 
+/* Serves the requests of all queues. A queue's timer runs while it has a request of its own. */
 static void send_allowed(uv_timer_t *timer) {
     struct request_queue *queue = timer->data;
     uint64_t now_ms = clock_boottime_ms(queue->clock);
     uint64_t pause_ms = UINT64_MAX;
-    struct queued_request **link = &queue->first;
+    bool has_own = false;
+    struct queued_request **link = &queue->budget->waiting;
     while (*link != NULL) {
         struct queued_request *request = *link;
         bool is_late = request->deadline_ms != 0 && now_ms > request->deadline_ms;
@@ -36,14 +37,15 @@ static void send_allowed(uv_timer_t *timer) {
             is_late ? 0 : aws_budget_take(queue->budget, &request->quota, request->need, now_ms);
         if (wait_ms == 0) {
             *link = request->next;
-            queue->send(request);
+            request->queue->send(request);
         } else {
+            has_own = has_own || request->queue == queue;
             request->has_waited = true;
             pause_ms = wait_ms < pause_ms ? wait_ms : pause_ms;
             link = &request->next;
         }
     }
-    if (queue->first != NULL) {
+    if (has_own) {
         (void)uv_timer_start(timer, send_allowed, pause_ms, 0);
     }
 }
@@ -53,13 +55,28 @@ void request_queue_add(struct request_queue *queue, struct queued_request *reque
         queue->send(request);
         return;
     }
-    struct queued_request **link = &queue->first;
+    struct queued_request **link = &queue->budget->waiting;
     while (*link != NULL && (*link)->begun_ms <= request->begun_ms) {
         link = &(*link)->next;
     }
+    request->queue = queue;
     request->next = *link;
     *link = request;
     (void)uv_timer_start(&queue->timer, send_allowed, 0, 0);
+}
+
+void request_queue_expire(struct request_queue *queue, struct queued_request *request) {
+    request->deadline_ms = 1;
+    if (queue->budget != NULL) {
+        (void)uv_timer_start(&queue->timer, send_allowed, 0, 0);
+    }
+}
+
+void request_queue_note_account(struct request_queue *queue, const struct queued_request *request,
+                                const char *account) {
+    if (queue->budget != NULL && request->quota.role[0] == '\0' && account[0] != '\0') {
+        (void)TEXT_COPY(queue->budget->own_account, account);
+    }
 }
 
 void request_queue_note_throttled(struct request_queue *queue,
@@ -81,11 +98,26 @@ static size_t find_region(const struct request_queue *queue, const char *region)
     return oldest;
 }
 
+static void note_moving(struct request_queue *queue, const char *region) {
+    struct region_progress *entry = &queue->regions[find_region(queue, region)];
+    (void)TEXT_COPY(entry->region, region);
+    entry->moved_ms = clock_boottime_ms(queue->clock);
+}
+
+/* The success also counts for another driver that waits for the same API. It says nothing of the
+ * APIs that only the other driver uses. */
 void request_queue_note_success(struct request_queue *queue, const struct queued_request *request) {
-    if (request->has_waited) {
-        struct region_progress *entry = &queue->regions[find_region(queue, request->quota.region)];
-        (void)TEXT_COPY(entry->region, request->quota.region);
-        entry->moved_ms = clock_boottime_ms(queue->clock);
+    const struct aws_quota *quota = &request->quota;
+    if (!request->has_waited || queue->budget == NULL) {
+        return;
+    }
+    note_moving(queue, quota->region);
+    for (const struct queued_request *other = queue->budget->waiting; other != NULL;
+         other = other->next) {
+        if (other->queue != queue && other->quota.service == quota->service &&
+            text_equal(other->quota.region, quota->region)) {
+            note_moving(other->queue, quota->region);
+        }
     }
 }
 
@@ -104,11 +136,24 @@ struct request_queue *request_queue_create(uv_loop_t *loop, const struct clock *
 }
 
 void request_queue_stop(struct request_queue *queue) {
+    struct queued_request *own = NULL;
+    struct queued_request **own_end = &own;
+    struct queued_request **link = &queue->budget->waiting;
+    while (*link != NULL) {
+        if ((*link)->queue == queue) {
+            *own_end = *link;
+            own_end = &(*link)->next;
+            *link = *own_end;
+        } else {
+            link = &(*link)->next;
+        }
+    }
+    *own_end = NULL;
     queue->budget = NULL;
     (void)uv_timer_stop(&queue->timer);
-    while (queue->first != NULL) {
-        struct queued_request *request = queue->first;
-        queue->first = request->next;
+    while (own != NULL) {
+        struct queued_request *request = own;
+        own = request->next;
         queue->send(request);
     }
 }

@@ -3,7 +3,9 @@
  * second, and AWS would refuse the changes along with the reads.
  *
  * Among requests of the same need, that of the oldest operation goes first. So operations end one
- * after the other, instead of all together at the end. */
+ * after the other, instead of all together at the end. Each driver has a queue, but the queues of
+ * one budget keep their requests in one list, because ECS services and Auto Scaling groups both ask
+ * the load balancers. */
 #ifndef DRIVER_AWS_QUEUE_H
 #define DRIVER_AWS_QUEUE_H
 
@@ -24,6 +26,7 @@ struct queued_request {
 
     /* The queue's own members. */
     struct queued_request *next;
+    struct request_queue *queue;
     bool has_waited;
 };
 
@@ -34,7 +37,12 @@ struct request_queue *request_queue_create(uv_loop_t *loop, const struct clock *
                                            struct aws_budget *budget, request_send_cb send);
 /* `send` is called once for the request, from the loop. */
 void request_queue_add(struct request_queue *queue, struct queued_request *request);
+/* Makes the request late, and so also the later ones of its operation. It needn't be waiting. */
+void request_queue_expire(struct request_queue *queue, struct queued_request *request);
 
+/* Notes that the reply to the request has described an object of this account, which may be "". */
+void request_queue_note_account(struct request_queue *queue, const struct queued_request *request,
+                                const char *account);
 void request_queue_note_throttled(struct request_queue *queue,
                                   const struct queued_request *request);
 /* Notes that the request's operation has succeeded. */
@@ -42,7 +50,7 @@ void request_queue_note_success(struct request_queue *queue, const struct queued
 /* See `queue_moved_ms` in driver/capacity.h. */
 uint64_t request_queue_moved_ms(const struct request_queue *queue, const char *region);
 
-/* Calls `send` at once for all waiting and later requests, and stops using the budget. */
+/* Calls `send` at once for this queue's waiting and later requests, and stops using the budget. */
 void request_queue_stop(struct request_queue *queue);
 /* Frees a stopped queue, and calls on_closed from the loop. */
 void request_queue_close(struct request_queue *queue, void (*on_closed)(void *context),

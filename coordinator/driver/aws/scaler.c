@@ -37,13 +37,17 @@ struct scaler {
     const struct clock *clock;
     struct aws_client *aws;
     struct request_queue *queue;
+    struct operation *acts; /* the open operations of capacity_act, oldest first */
     driver_closed_cb on_closed;
     void *closed_context;
 };
 
 struct operation {
     struct queued_request queued; /* the first member, so that the queue's callback can cast it */
-    const struct scaler *scaler;
+    struct scaler *scaler;
+    struct operation *next_act;
+    bool is_held;          /* it waits for an earlier operation on the same object */
+    const char *withdrawn; /* why it must send no further request, or NULL */
     struct aws_location location;
     /* Set if the capacity's settings can't be read. The operation's first call to AWS then sends
      * nothing, and ends with this error. */
@@ -57,7 +61,7 @@ struct operation {
     struct scaler_request request; /* the request that is under way */
     char target_header[128];
     bool rehearses;
-    uint64_t begun_ms, deadline_ms; /* CLOCK_BOOTTIME */
+    uint64_t begun_ms; /* CLOCK_BOOTTIME */
     /* Only for a restart of all copies: how long before begun_ms a person or a schedule asked for
      * that restart. */
     uint64_t asked_ms_ago;
@@ -198,6 +202,54 @@ static void fill_capacity_seen(const struct operation *op, struct capacity_seen 
                                                   : ", not started again yet");
 }
 
+/* --- operations on the same object --- */
+
+static void queue_request(struct operation *op);
+
+/* The node's own identity may belong to any account. */
+static bool may_be_same_object(const struct aws_location *a, const struct aws_location *b) {
+    char a_account[AWS_ACCOUNT_SIZE], b_account[AWS_ACCOUNT_SIZE];
+    aws_account_of_arn(a->role, a_account);
+    aws_account_of_arn(b->role, b_account);
+    return text_equal(a->name, b->name) && text_equal(a->cluster, b->cluster) &&
+           text_equal(a->region, b->region) &&
+           (a->role[0] == '\0' || b->role[0] == '\0' || text_equal(a_account, b_account));
+}
+
+static bool is_first_on_object(const struct operation *op) {
+    const struct operation *first = op->scaler->acts;
+    while (!may_be_same_object(&first->location, &op->location)) {
+        first = first->next_act;
+    }
+    return first == op;
+}
+
+/* While the driver closes, an operation ends inside queue_request. So the search begins anew. */
+static void release_held_acts(struct scaler *scaler) {
+    struct operation *op = scaler->acts;
+    while (op != NULL) {
+        if (op->is_held && is_first_on_object(op)) {
+            op->is_held = false;
+            queue_request(op);
+            op = scaler->acts;
+        } else {
+            op = op->next_act;
+        }
+    }
+}
+
+/* A change that has already left takes its course. */
+static void withdraw_act(struct operation *op, const char *why) {
+    op->withdrawn = why;
+    request_queue_expire(op->scaler->queue, &op->queued);
+}
+
+static void withdraw_all_acts(struct driver *driver) {
+    for (struct operation *op = ((struct scaler *)driver)->acts; op != NULL; op = op->next_act) {
+        withdraw_act(op, "this node no longer leads");
+    }
+}
+
 /* --- ending an operation --- */
 
 static void end_look(struct operation *op, const struct error *error,
@@ -215,6 +267,12 @@ static void end_act(struct operation *op, const struct driver_sent *sent) {
     if (sent->reply == DRIVER_REPLY_ACCEPTED) {
         request_queue_note_success(op->scaler->queue, &op->queued);
     }
+    struct operation **link = &op->scaler->acts;
+    while (*link != op) {
+        link = &(*link)->next_act;
+    }
+    *link = op->next_act;
+    release_held_acts(op->scaler);
     op->on_sent(op->context, sent);
     buffer_finish(&op->request.body);
     free(op);
@@ -310,6 +368,7 @@ static void on_scaler_reply(void *context, const struct aws_reply *reply) {
         return;
     }
     if (!has_read(op)) {
+        request_queue_note_account(op->scaler->queue, &op->queued, op->reading.account);
         op->question++;
     } else if (error.code != ERROR_OK) {
         balancers_fail(op->reading.balancers, &error);
@@ -324,6 +383,9 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     if (op->settings_error.code != ERROR_OK) {
         *error = op->settings_error;
         return error->code;
+    }
+    if (op->withdrawn != NULL) {
+        return error_set(error, ERROR_CANCELLED, "withdrawn, because %s", op->withdrawn);
     }
     if (next->body.failed) {
         return error_set(error, ERROR_LIMIT, "too long a request");
@@ -346,7 +408,7 @@ static enum error_code write_request(void *context, struct aws_call_request *req
      * ones. Resending is safe, because AWS has not applied the refused request. Noctua's rule to
      * send a change only once is for targets with a fence, and a capacity has none. */
     request->is_safe_to_repeat = true;
-    request->deadline_boottime_ms = op->deadline_ms;
+    request->deadline_boottime_ms = op->queued.deadline_ms;
     return ERROR_OK;
 }
 
@@ -399,7 +461,6 @@ static void queue_request(struct operation *op) {
                    : is_changing(op)   ? AWS_NEED_CHANGE
                                        : AWS_NEED_READ_FOR_CHANGE;
     queued->begun_ms = op->begun_ms;
-    queued->deadline_ms = op->deadline_ms;
     request_queue_add(op->scaler->queue, queued);
 }
 
@@ -455,8 +516,17 @@ static void act_on_capacity(struct driver *driver, const struct capacity_target 
     struct operation *op = begin_operation(driver, target, aim, context);
     (void)eid;
     op->on_sent = on_sent;
-    op->deadline_ms = deadline_boottime_ms;
-    queue_request(op);
+    op->queued.deadline_ms = deadline_boottime_ms;
+    op->is_held = true;
+    struct operation **link = &op->scaler->acts;
+    for (; *link != NULL; link = &(*link)->next_act) {
+        if (aim == CAPACITY_RAISED && (*link)->aim == CAPACITY_LOWERED &&
+            may_be_same_object(&(*link)->location, &op->location)) {
+            withdraw_act(*link, "a later raise needs the copies");
+        }
+    }
+    *link = op;
+    release_held_acts(op->scaler);
 }
 
 static void prefetch_credentials(struct driver *driver, const struct driver_target *target) {
@@ -486,7 +556,8 @@ static void on_client_closed(void *context) {
     request_queue_close(((struct scaler *)context)->queue, on_queue_closed, context);
 }
 
-/* The closing client cancels the requests that the stopped queue hands to it. */
+/* The closing client cancels the requests that the stopped queue hands to it. The session, and so
+ * the budget, is freed only later, on the loop. */
 static void close_scaler(struct driver *driver, driver_closed_cb on_closed, void *context) {
     struct scaler *scaler = (struct scaler *)driver;
     scaler->on_closed = on_closed;
@@ -497,8 +568,10 @@ static void close_scaler(struct driver *driver, driver_closed_cb on_closed, void
 
 struct driver *scaler_create(const struct scaler_kind *kind,
                              const struct capacity_options *options) {
-    static const struct capacity_ops capacity = {
-        .look = look_at_capacity, .act = act_on_capacity, .queue_moved_ms = queue_moved_ms};
+    static const struct capacity_ops capacity = {.look = look_at_capacity,
+                                                 .act = act_on_capacity,
+                                                 .queue_moved_ms = queue_moved_ms,
+                                                 .withdraw = withdraw_all_acts};
     static const struct driver_ops ops = {
         .capacity = &capacity, .prepare = prefetch_credentials, .close = close_scaler};
     struct scaler *scaler = allocate_zeroed(sizeof *scaler);

@@ -2,7 +2,8 @@
  * current numbers of copies, and sends at most one change. These AWS APIs can't make a write depend
  * on the old value. So the driver avoids acting on old numbers: it computes a change from what the
  * same operation has just read. If the change can't be sent by the operation's deadline, a few
- * seconds later, it is not sent at all.
+ * seconds later, it is not sent at all. Operations that may change the same object run one after
+ * the other, because the later one would compute its change from numbers that are about to change.
  *
  * Each of the two kinds of capacity supplies pure functions that write the requests and parse the
  * replies (`struct scaler_kind`); see ecs/ecs.c and autoscaling/autoscaling.c. */
@@ -11,6 +12,7 @@
 
 #include "base/buffer.h"
 #include "aws/endpoint.h"
+#include "aws/text.h"
 #include "place.h"
 #include "driver/capacity.h"
 
@@ -35,7 +37,8 @@ struct scaler_reading {
     uint32_t rehearsed;
     struct balancers *balancers;
 
-    uint32_t desired, ready; /* how many copies are requested, and how many can serve */
+    char account[AWS_ACCOUNT_SIZE]; /* from the object's ARN; "" if the answer has none */
+    uint32_t desired, ready;        /* how many copies are requested, and how many can serve */
     /* The minimum and maximum number of copies that the autoscaler allows. If there is no
      * autoscaler, `floor` is NONE_INDEX. */
     uint32_t floor, ceiling;

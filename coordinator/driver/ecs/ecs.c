@@ -208,6 +208,7 @@ static enum error_code read_service(const json_t *answer, struct scaler_reading 
     if (reading->ready < reading->desired) {
         find_obstacle(service, reading);
     }
+    aws_account_of_arn(json_member_text(service, "serviceArn"), reading->account);
     find_deployment(service, reading);
     find_balancers(service, reading);
     find_owner(service, reading);

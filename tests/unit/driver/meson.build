@@ -13,12 +13,14 @@ aws_tools += executable(
 driver_scene = static_library(
   'test_driver_scene',
   'records.c',
+  'scaler_scene.c',
   include_directories: driver_test_include,
   link_with: stub_servers,
   dependencies: driver_test_deps,
 )
 
 foreach name : [
+  'autoscaling',
   'balancer',
   'budget',
   'desired',
@@ -31,11 +33,13 @@ foreach name : [
   'mongo_config',
   'mongo_elect',
   'mongo_refusal',
+  'quota_queue',
   'reader',
   'records',
   'rfc2136',
   'route53',
   'scaler',
+  'scaler_order',
   'survey',
   'survivors',
   'url_request',

@@ -60,6 +60,57 @@ TEST(test_the_leader_that_began_the_wait_ignores_the_clocks, SCALED) {
     assert_int_equal(scene->proposal_count, 0);
 }
 
+static uint64_t queue_moved_ms;
+
+static uint64_t played_queue_moved_ms(struct driver *driver, const char *region) {
+    (void)driver;
+    return text_equal(region, "us-west-2") ? queue_moved_ms : 0;
+}
+
+static bool has_withdrawn;
+
+static void played_withdraw(struct driver *driver) {
+    (void)driver;
+    has_withdrawn = true;
+}
+
+static void give_driver_a_queue(struct scene *scene) {
+    static struct driver_ops ops;
+    static struct capacity_ops capacity;
+    ops = *scene->driver.ops;
+    capacity = *ops.capacity;
+    capacity.queue_moved_ms = played_queue_moved_ms;
+    capacity.withdraw = played_withdraw;
+    ops.capacity = &capacity;
+    scene->driver.ops = &ops;
+}
+
+/* The next leader can't know of them, so they could undo its changes. */
+TEST(test_a_deposed_leader_withdraws_its_queued_changes, SCALED) {
+    struct scene *scene = *state;
+    give_driver_a_queue(scene);
+    executor_lead(scene->executor, true, scene->group.term);
+    assert_false(has_withdrawn);
+    executor_lead(scene->executor, false, scene->group.term);
+    assert_true(has_withdrawn);
+}
+
+TEST(test_a_queue_that_moves_is_no_silent_api, SCALED) {
+    struct scene *scene = *state;
+    give_driver_a_queue(scene);
+    begin_failover(scene);
+    for (unsigned i = 0; i < 3; i++) {
+        queue_moved_ms = scene->group.now_ms;
+        scene_pass_ms(scene, 9000);
+        scene_turn(scene);
+        assert_int_equal(scene->proposal_count, 0);
+    }
+    scene_pass_ms(scene, 1000);
+    scene_turn(scene);
+    scene_commit(scene, COMMAND_OUTCOME);
+    assert_int_equal(scene_step(scene, 0, CAPACITY)->phase, STEP_DONE);
+}
+
 TEST(test_an_earlier_leader_has_waited_too, SCALED) {
     struct scene *scene = *state;
     begin_failover(scene);
@@ -395,4 +446,46 @@ TEST(test_the_peak_needs_no_load_balancer, SCALED) {
         .copies = {.asked = 12, .unconfirmed = 12, .lacks_ready = true, .floor = NONE_INDEX},
         .caution = "the watch must free this text"};
     expect_peak(*state, &unconfirmed, 13);
+}
+
+/* --- scaling down --- */
+
+static int setup_standby(void **state) {
+    static struct scene scene;
+    struct spec *spec = spec_example();
+    for (uint32_t i = 0; i < CAPACITY_MAX; i++) {
+        struct spec_capacity *capacity = spec_add_capacity(spec, (char[]){(char)('a' + i), '\0'});
+        capacity->kind = KIND_ECS;
+        capacity->has_standby = true;
+    }
+    scene_open_with(&scene, spec);
+    free(spec);
+    (void)TEXT_COPY(scene.targets[scene.target_count++].service, "nocturnal");
+    *state = &scene;
+    return 0;
+}
+
+static void commit_all(struct scene *scene) {
+    scene_turn(scene);
+    while (scene->proposal_count > 0) {
+        scene_commit(scene, scene->proposals[0]->command.kind);
+    }
+}
+
+/* A lowering is sent only once, so it must not miss its deadline in the queue for AWS's quota. */
+TEST(test_lowerings_in_aws_take_turns, setup_standby, teardown_scene) {
+    struct scene *scene = *state;
+    assert_int_equal(group_move(&scene->group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
+    scene->tick_proposed_ms = scene->group.now_ms;
+    for (commit_all(scene); scene->request_count > 0; commit_all(scene)) {
+        struct played_request *request = scene->requests[0];
+        assert_in_range(scene->request_count, 1, 4);
+        if (request->is_send) {
+            scene_accept(scene, request);
+        } else {
+            scene_show(scene, request, true);
+        }
+    }
+    assert_int_equal(scene->sends, CAPACITY_MAX);
+    assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
 }

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "aws/endpoint.h"
+#include "aws/text.h"
 
 #define AWS_BUDGET_BURST_MS 5000
 
@@ -16,8 +17,8 @@
  * read that it is computed from, however many callers only look. */
 enum aws_need { AWS_NEED_CHANGE, AWS_NEED_READ_FOR_CHANGE, AWS_NEED_LOOK, AWS_NEED_COUNT };
 
-/* Names a bucket. Roles of one account share it. The node's own identity, whose role is "", has
- * another bucket, because its account is unknown. */
+/* Names a bucket. Roles of one account share it. So does the node's own identity, whose role is
+ * "", once `own_account` is known. */
 struct aws_quota {
     const struct aws_service *service;
     const char *role, *region;
@@ -26,6 +27,10 @@ struct aws_quota {
 /* A zeroed budget is ready for use. */
 struct aws_budget {
     struct aws_bucket *buckets; /* only those that aren't full */
+    /* The account of the node's own identity. It is "" until a reply has shown it. */
+    char own_account[AWS_ACCOUNT_SIZE];
+    /* The requests of all drivers that wait for a bucket, oldest first (driver/aws/queue.h). */
+    struct queued_request *waiting;
 };
 
 /* Takes one request from the bucket, and returns 0. If the bucket has too little for this need,

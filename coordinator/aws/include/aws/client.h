@@ -34,8 +34,8 @@ void aws_session_release(struct aws_session *session);
 /* The partition that this node belongs to (credential_find_region). */
 const struct aws_partition *aws_session_partition(const struct aws_session *session);
 
-/* The budget that all clients of the session share (aws/budget.h). It lasts while any of them has
- * not begun to close. */
+/* The budget that all clients of the session share (aws/budget.h). It lasts until the loop next
+ * runs after the last of them has begun to close. */
 struct aws_budget *aws_session_budget(struct aws_session *session);
 
 struct aws_client *aws_client_create(struct aws_session *session);

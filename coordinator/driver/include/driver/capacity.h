@@ -102,7 +102,16 @@ struct capacity_ops {
      * CLOCK_BOOTTIME, or 0. While that happens, an operation without a result may only be waiting
      * for its turn, and doesn't show that the API is silent. */
     uint64_t (*queue_moved_ms)(struct driver *driver, const char *region);
+    /* Only for such a driver too. Ends, as not sent, every `act` whose change hasn't left yet. */
+    void (*withdraw)(struct driver *driver);
 };
+
+static inline void capacity_withdraw(struct driver *driver) {
+    const struct capacity_ops *ops = driver == NULL ? NULL : driver->ops->capacity;
+    if (ops != NULL && ops->withdraw != NULL) {
+        ops->withdraw(driver);
+    }
+}
 
 static inline uint64_t capacity_queue_moved_ms(struct driver *driver, const char *region) {
     const struct capacity_ops *ops = driver == NULL ? NULL : driver->ops->capacity;
