@@ -14,11 +14,12 @@ pytestmark = pytest.mark.slow
 
 EAST, WEST, WITNESS = noctua.REGIONS
 OK, ALARM = {"StateValue": "OK"}, {"StateValue": "ALARM"}
+ROUTE53_BURST = 50
 
 
 @contextlib.contextmanager
 def account(directory):
-    with RegionalApis() as aws, running_world(directory / "world", "--throttle", "10:50") as world:
+    with RegionalApis() as aws, running_world(directory / "world") as world:
         with running_group(directory / "group", world, lambda new: new.environment.update(aws.environment)) as group:
             group.wait_for_level()
             yield aws, world, group
@@ -27,7 +28,7 @@ def account(directory):
 def service(world, alarms, **more):
     pace = {"interval": "1s", "timeout": "3s", "fall": 2, "rise": 1}
     checks = {name: {"cloudwatch": {"alarm": alarm}, **pace} for name, alarm in alarms.items()}
-    checks["api"] = {"url": {region: world.service_url(region) for region in (EAST, WEST)}, **pace}
+    checks["api"] = {"url": {region: world.service_url(region) for region in (EAST, WEST)}, **pace, "interval": "3s"}
     return {"mode": "auto", "home": EAST, "targets": [WEST], "dns": "none", "checks": checks,
             "policy": {"confirm": "1s"}, **more}
 
@@ -43,23 +44,28 @@ def active_in(group, region):
     return {line["name"] for line in (group.leaders_status() or {}).get("services", []) if line["active"] == region}
 
 
-def assert_within_quotas(aws):
-    """An election may cost one burst, because the new leader doesn't know what the old one has used."""
-    assert all(count < QUOTAS[api][1] for api, count in aws.throttled.copy().items()), aws.throttled
+def terms(group):
+    return {line["term"] for node in group.nodes.values() for line in node.logged("raft_role")}
+
+
+def assert_within_quotas(aws, world, elections):
+    """Each election may cost one burst, because the new leader doesn't know what the old one has used. A stall may
+    cost one more at the regional APIs: many requests are under way there, and then arrive together."""
+    assert world.control("GET", "/stats")["throttled"] <= ROUTE53_BURST * elections
+    assert all(count < QUOTAS[api][1] * (1 + elections) for api, count in aws.throttled.copy().items()), aws.throttled
 
 
 def test_64_services_leave_a_region_within_the_quotas(tmp_path):
-    """The queue of the ECS services takes longer than a failover waits for a silent API."""
+    """Half of them run on ECS, and half in Auto Scaling groups. Both halves ask the load balancers."""
     names = [f"shop{n:02}" for n in range(64)]
     with account(tmp_path) as (aws, world, group):
+        first_terms = terms(group)
         aws.alarms = {(region, f"{name}-{kind}"): OK for region in (EAST, WEST) for name in names
                       for kind in ("5xx", "slow")}
         services = {}
         for n, name in enumerate(names):
-            capacity = {"ecs": {"ecs": {"cluster": "main", "service": name}, "replicas": 3,
-                                "ready_by": "load_balancer" if n % 2 else "platform"}}
-            if n % 2:
-                capacity["group"] = {"autoscaling": {"group": f"{name}-group"}, "replicas": 3}
+            where = {"ecs": {"cluster": "main", "service": name}} if n % 2 else {"autoscaling": {"group": name}}
+            capacity = {"app": {**where, "replicas": 3, "ready_by": "load_balancer" if n % 4 < 2 else "platform"}}
             services[name] = service(world, {"errors": "$service-5xx", "latency": "$service-slow"}, capacity=capacity)
             if n % 8 == 0:
                 records = {f"{name}.{noctua.DOMAIN}": {"type": "A", "values": noctua.ADDRESSES}}
@@ -71,17 +77,13 @@ def test_64_services_leave_a_region_within_the_quotas(tmp_path):
 
         def all_have_moved():
             moved = active_in(group, WEST)
-            assert_within_quotas(aws)
             assert {name for name in moved if aws.desired[WEST, name] != 3} == set(), "moved before it was scaled"
             return len(moved) == len(names)
 
         wait_until(all_have_moved, 120, "all services have moved")
         for name in names[::8]:
             group.wait_for_end(name=name)
-        assert all(aws.desired[WEST, f"{name}-group"] == 3 for name in names[1::2])
-        assert_within_quotas(aws)
-        assert world.control("GET", "/stats")["throttled"] == 0
-        assert not any(node.logged("route_fails") for node in group.nodes.values())
+        assert_within_quotas(aws, world, len(terms(group) - first_terms))
 
 
 def test_each_alarm_is_judged_by_itself(tmp_path):

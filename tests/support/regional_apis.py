@@ -30,6 +30,10 @@ def refusal(status, code):
     return status, xml(ErrorResponse=xml(Error=xml(Code=code, Message="refused")))
 
 
+def target_group(region, name):
+    return f"arn:aws:elasticloadbalancing:{region}:{ACCOUNT}:targetgroup/{name}"
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
@@ -104,10 +108,9 @@ class RegionalApis(http.server.ThreadingHTTPServer):
     def DescribeServices(self, region, request):
         name, = request["services"]
         count = self.desired[region, name]
-        target_group = f"arn:aws:elasticloadbalancing:{region}:{ACCOUNT}:targetgroup/{name}"
         return 200, json.dumps({"services": [{
             "status": "ACTIVE", "desiredCount": count, "runningCount": count, "pendingCount": 0,
-            "loadBalancers": [{"targetGroupArn": target_group}]}]})
+            "loadBalancers": [{"targetGroupArn": target_group(region, name)}]}]})
 
     def DescribeScalableTargets(self, _region, _request):
         return 200, '{"ScalableTargets": []}'
@@ -118,14 +121,20 @@ class RegionalApis(http.server.ThreadingHTTPServer):
 
     def DescribeTargetHealth(self, region, request):
         count = self.desired[region, request["TargetGroupArn"].rsplit("/", 1)[1]]
-        return result("DescribeTargetHealth",
-                      TargetHealthDescriptions=count * xml(member=xml(TargetHealth=xml(State="healthy"))))
+        return result("DescribeTargetHealth", TargetHealthDescriptions="".join(
+            xml(member=xml(Target=xml(Id=f"i-{n}"), TargetHealth=xml(State="healthy"))) for n in range(count)))
 
     def DescribeAutoScalingGroups(self, region, request):
-        count = self.desired[region, request["AutoScalingGroupNames.member.1"]]
-        instances = count * xml(member=xml(LifecycleState="InService", HealthStatus="Healthy"))
-        return result("DescribeAutoScalingGroups", AutoScalingGroups=xml(
-            member=xml(MinSize=count, MaxSize=100, DesiredCapacity=count, Instances=instances)))
+        name = request["AutoScalingGroupNames.member.1"]
+        count = self.desired[region, name]
+        instances = "".join(xml(member=xml(InstanceId=f"i-{n}", LifecycleState="InService", HealthStatus="Healthy"))
+                            for n in range(count))
+        return result("DescribeAutoScalingGroups", AutoScalingGroups=xml(member=xml(
+            MinSize=count, MaxSize=100, DesiredCapacity=count, Instances=instances,
+            TargetGroupARNs=xml(member=target_group(region, name)))))
+
+    def DescribePolicies(self, _region, _request):
+        return result("DescribePolicies", ScalingPolicies="")
 
     def DescribeLifecycleHooks(self, _region, _request):
         return result("DescribeLifecycleHooks", LifecycleHooks="")
