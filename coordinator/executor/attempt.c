@@ -45,16 +45,16 @@ static void on_attempt_proposed(void *context, enum error_code error, enum core_
     task->send(task, service);
 }
 
-static bool lowers_in_aws(const struct task *task) {
+static bool is_queued_lowering(const struct task *task) {
     uint32_t service;
     return task_locate(task, &service) && task_step(task, service)->kind == STEP_LOWER &&
-           step_target_kind(executor_state(task->executor), service, task->step) != KIND_KUBERNETES;
+           task_driver(task, service)->ops->capacity->queue_moved_ms != NULL;
 }
 
 bool task_is_crowded_out(const struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     const struct spec_zone *zone = step_zone(executor_state(executor), service, task->step);
-    bool lowers = lowers_in_aws(task);
+    bool lowers = is_queued_lowering(task);
     uint32_t total_count = 0;
     uint32_t same_zone_count = 0;
     uint32_t lowering_count = 0;
@@ -65,7 +65,7 @@ bool task_is_crowded_out(const struct task *task, uint32_t service) {
             continue;
         }
         if (zone == NULL) {
-            lowering_count += lowers_in_aws(other);
+            lowering_count += is_queued_lowering(other);
         } else if (other->zone[0] != '\0') {
             total_count++;
             same_zone_count += text_equal(other->zone, zone->id);

@@ -182,18 +182,24 @@ static void forward_withdraw(struct driver *driver) {
     capacity_withdraw(real_driver(driver));
 }
 
-static const struct capacity_ops forwarding_capacity_ops = {.look = forward_look,
-                                                            .act = forward_act,
-                                                            .queue_moved_ms =
-                                                                forward_queue_moved_ms,
-                                                            .withdraw = forward_withdraw};
-static const struct driver_ops forwarding_ops = {
-    .read = forward_read, .send = forward_send, .capacity = &forwarding_capacity_ops};
+/* The forwarding driver has a queue's operations only if the real driver has them. */
+static const struct driver_ops *forwarding_ops(const struct driver *real) {
+    static const struct capacity_ops direct = {.look = forward_look, .act = forward_act};
+    static const struct capacity_ops queued = {.look = forward_look,
+                                               .act = forward_act,
+                                               .queue_moved_ms = forward_queue_moved_ms,
+                                               .withdraw = forward_withdraw};
+    static const struct driver_ops ops[] = {
+        {.read = forward_read, .send = forward_send, .capacity = &direct},
+        {.read = forward_read, .send = forward_send, .capacity = &queued}};
+    const struct capacity_ops *capacity = real == NULL ? NULL : real->ops->capacity;
+    return &ops[capacity != NULL && capacity->queue_moved_ms != NULL];
+}
 
 void reach_watch_drivers(struct reach_watch *watch, struct driver *ret[TARGET_KIND_COUNT]) {
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
         struct driver *real = watch->drivers[kind];
-        watch->watched[kind] = (struct watched_driver){{&forwarding_ops}, watch, kind};
+        watch->watched[kind] = (struct watched_driver){{forwarding_ops(real)}, watch, kind};
         /* Don't wrap the driver for replica sets. Each node already probes the sets' members
          * (probe/mongo.h), so it knows whether it can reach them without watching these
          * requests. */

@@ -475,6 +475,7 @@ static void commit_all(struct scene *scene) {
 /* A lowering is sent only once, so it must not miss its deadline in the queue for AWS's quota. */
 TEST(test_lowerings_in_aws_take_turns, setup_standby, teardown_scene) {
     struct scene *scene = *state;
+    give_driver_a_queue(scene);
     assert_int_equal(group_move(&scene->group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
     scene->tick_proposed_ms = scene->group.now_ms;
     for (commit_all(scene); scene->request_count > 0; commit_all(scene)) {
