@@ -1,5 +1,6 @@
 #include "yaml/input_pattern.h"
 
+#include <ctype.h>
 #include <regex.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,7 +70,9 @@ static const char *element_mistake(struct scan *scan) {
     case '(':
     case ')':
         scan->in_group = !scan->in_group;
-        return scan->in_group == (first == '(') ? NULL : "has a group in a group, or a ) too many";
+        return scan->in_group == (first == '(') ? NULL
+               : first == '('                   ? "has a group in a group"
+                                                : "has a ) too many";
     case '^':
     case '$':
         return "has ^ or $ inside: leave it out, the whole value must match anyway";
@@ -105,6 +108,54 @@ const char *input_pattern_mistake(const char *pattern) {
         regfree(&compiled);
     }
     return mistake;
+}
+
+/* Judges the characters between `open` and `close`, which are a pair of brackets. */
+static const char *doubt_brackets(const char *open, const char *close) {
+    if (open[1] == ':' && close[-1] == ':' && close - open > 3) {
+        return "takes only the letters of that name: a class needs two brackets, as in [[:digit:]]";
+    }
+    for (const char *at = open + 1; at < close; at++) {
+        if (at[0] == '\\' && at[1] == '\\') {
+            at++; /* a backslash is meant */
+        } else if (at[0] == '\\') {
+            return "has a backslash between brackets, where it is no escape but a character: "
+                   "write 0-9 for \\d, A-Za-z0-9_ for \\w, [:space:] for \\s, a plain . for \\., "
+                   "and - as the last character";
+        } else if (text_starts_with(at, "A-z")) {
+            return "has the range A-z, which includes [ \\ ] ^ _ and `: write A-Za-z";
+        } else if (at[0] == '|' && isalnum((unsigned char)at[-1]) &&
+                   isalnum((unsigned char)at[1])) {
+            return "has | between brackets, which take one character, and | itself too: write "
+                   "(one|other) for a choice of words, and leave | out between characters";
+        } else if (at[0] == '-' && isdigit((unsigned char)at[-1]) &&
+                   strspn(at + 1, "0123456789") > 1 && at[3] != '-') {
+            return "has a range of numbers between brackets, which take one character: write "
+                   "[0-9]{1,2} or the like";
+        }
+    }
+    return NULL;
+}
+
+const char *input_pattern_doubt(const char *pattern) {
+    size_t length = strlen(pattern);
+    if (length > 2 && pattern[0] == '/' && pattern[length - 1] == '/' &&
+        strchr("[(", pattern[1]) != NULL) {
+        return "stands between slashes, which the value must then have too: delete them";
+    }
+    const char *doubt = NULL;
+    for (const char *at = pattern; doubt == NULL && *at != '\0'; at++) {
+        if (*at == '\\') {
+            at++;
+        } else if (*at == '[') {
+            const char *open = at;
+            at = end_of_brackets(open);
+            doubt = doubt_brackets(open, at);
+        } else if (strchr("-_/", *at) != NULL && at[1] == '*') {
+            doubt = "has a * that only repeats the character before it: write .* for any text";
+        }
+    }
+    return doubt;
 }
 
 /* POSIX returns the longest of the leftmost matches. So if the whole value matches, the whole value

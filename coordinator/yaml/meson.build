@@ -19,6 +19,7 @@ yaml_dep = declare_dependency(
     'spec/cross.c',
     'spec/dns.c',
     'spec/doubts.c',
+    'spec/literals.c',
     'spec/json_fields.c',
     'spec/levels.c',
     'spec/mongo.c',

@@ -38,11 +38,12 @@ static const struct value_row check_rows[] = {
      .by_name = true, .schema = SCHEMA_TEXT},
     {"interval", VALUE_DURATION, AT(interval_ms), .low = INTERVAL_MIN_MS, .high = INTERVAL_MAX_MS,
      .standard = "2s",
-     .doc = "time between the starts of two probes. For Prometheus and CloudWatch the default is "
-            "4s. A critical check may have at most 30s, unless the mode is `observe`"},
+     .doc = "time between the starts of two probes. A Prometheus or CloudWatch check with "
+            "neither this key nor `timeout` has 4s and 2s. A critical check may have at most 30s, "
+            "unless the mode is `observe`"},
     {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = TIMEOUT_MAX_MS,
      .standard = "1s",
-     .doc = "timeout of one probe. For Prometheus and CloudWatch the default is 2s. A probe that "
+     .doc = "timeout of one probe. A probe that "
             "outlasts `interval` delays the next probe, and [the "
             "failover](../topics/checks.md#choose-confirm)"},
     {"fall", VALUE_NUMBER, AT(fall), .low = 1, .high = CHECK_RUN_MAX, .standard = "3",
@@ -181,6 +182,13 @@ void read_expect(const struct service_reader *s, const struct yaml_node *node,
     for (const struct yaml_node *item = yaml_first_item(node);
          item != NULL && tried <= STATUS_RANGE_MAX; item = yaml_next_item(node, item), tried++) {
         add_range(s, item, expect, count);
+    }
+    if (*count == 2 && expect[0].low == expect[0].high && expect[1].low == expect[1].high &&
+        expect[0].low < expect[1].low && expect[0].low % 100 == 0 && expect[1].low % 100 == 99) {
+        find_warning(s->findings, node,
+                     "expect: this list takes only these two statuses; for all between them, "
+                     "write %u-%u",
+                     expect[0].low, expect[1].low);
     }
 }
 

@@ -16,6 +16,7 @@ struct path {
     const struct yaml_node *inputs; /* of its runbook; NULL: none */
     const char *section; /* of its service: "checks"; "": the value is outside of the services */
     const char *key;     /* the innermost key above the value */
+    const char *fields;  /* "json" or "headers" below those keys, else NULL */
     bool has_region;     /* $region and $service are replaced in the value */
 };
 
@@ -109,7 +110,8 @@ static bool tell_placeholder(const struct yaml_node *node, const struct path *pa
     return true;
 }
 
-static void doubt_placeholders(const struct yaml_node *node, const struct path *path,
+/* Returns whether it warned. */
+static bool doubt_placeholders(const struct yaml_node *node, const struct path *path,
                                struct spec_findings *findings) {
     for (const char *at = node->text; (at = strpbrk(at, "${<[%")) != NULL; at++) {
         for (size_t i = 0; i < ARRAY_LENGTH(placeholders); i++) {
@@ -117,10 +119,11 @@ static void doubt_placeholders(const struct yaml_node *node, const struct path *
             size_t length = read_placeholder(at, &placeholders[i], name);
             if (length > 0 && tell_placeholder(node, path, at, length, name,
                                                placeholders[i].is_always_one, findings)) {
-                return;
+                return true;
             }
         }
     }
+    return false;
 }
 
 /* --- text that YAML has cut --- */
@@ -380,7 +383,12 @@ static void doubt_program(const struct yaml_node *node, struct spec_findings *fi
 
 static void doubt_value(const struct yaml_node *node, const struct path *path,
                         struct spec_findings *findings) {
-    doubt_placeholders(node, path, findings);
+    bool is_told = doubt_placeholders(node, path, findings);
+    if (!is_told && path->fields != NULL) {
+        doubt_field(node, path->fields, findings);
+    } else if (!is_told) {
+        doubt_literal(node, path->inputs, findings);
+    }
     if (node->comment != NULL) {
         doubt_comment(node, path, findings);
     }
@@ -403,6 +411,10 @@ static void walk(const struct yaml_node *node, struct path path, struct spec_fin
         path.has_region = path.has_region || text_equal(path.section, "capacity") ||
                           (IS_ONE_OF(path.section, "checks", "dns") &&
                            IS_ONE_OF(path.key, "url", "query", "alarm", "fence"));
+    }
+    if (path.fields == NULL && text_equal(path.section, "checks") && node->kind == YAML_MAPPING &&
+        IS_ONE_OF(path.key, "json", "headers") && yaml_find(node, "url") == NULL) {
+        path.fields = path.key;
     }
     if (text_equal(path.section, "runbooks") && yaml_find(node, "steps") != NULL) {
         path.inputs = yaml_find(node, "inputs");

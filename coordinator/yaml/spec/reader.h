@@ -207,5 +207,11 @@ void check_steering(const struct spec_reader *reader, uint32_t service);
 /* doubts.c: warns of texts anywhere in a spec that are valid, but don't mean what they seem to
  * mean. `root` is a mapping. */
 void doubt_spec(const struct yaml_node *root, struct spec_findings *findings);
+/* literals.c: both warn of a text that is taken letter by letter, but looks like something else.
+ * The first is for the value of a key of the spec; `inputs` are those
+ * of its runbook, or NULL. The second is for a value below `json` or `headers`, which `key` is. */
+void doubt_literal(const struct yaml_node *node, const struct yaml_node *inputs,
+                   struct spec_findings *findings);
+void doubt_field(const struct yaml_node *node, const char *key, struct spec_findings *findings);
 
 #endif

@@ -140,7 +140,11 @@ static void read_input(struct spec_findings *findings, const struct yaml_node *n
         return;
     }
     const char *mistake = input_pattern_mistake(input->pattern);
+    const char *doubt = mistake == NULL ? input_pattern_doubt(input->pattern) : NULL;
     bool has_default = input->standard[0] != '\0';
+    if (doubt != NULL) {
+        find_warning(findings, yaml_find(node, "pattern"), "pattern %s", doubt);
+    }
     if (mistake != NULL) {
         find_error(findings, yaml_find(node, "pattern"), "pattern %s", mistake);
     } else if (has_default && !input_pattern_matches(input->pattern, input->standard)) {

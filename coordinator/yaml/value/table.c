@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/guess.h"
 #include "yaml/secret.h"
@@ -100,7 +101,12 @@ static void tell_unknown_key(const struct value_table *table, const char *prefix
     }
     const char *key = node->key->text;
     const char *near = guess_word(key, siblings, count);
-    if (near != NULL) {
+    if (strcasecmp(key, "true") == 0 && find_row(table, "on") != NULL) {
+        find_error_at_key(findings, node,
+                          "unknown key '%s': a tool for YAML 1.1, such as PyYAML or Ansible, has "
+                          "made it of the key `on`; write 'on' with quotes in that tool's input",
+                          key);
+    } else if (near != NULL) {
         find_error_at_key(findings, node, "unknown key '%.64s'; did you mean '%s'?", key, near);
     } else {
         find_error_at_key(findings, node, "unknown key '%.64s' in %s; there are %s", key,

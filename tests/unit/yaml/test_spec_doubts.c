@@ -135,3 +135,64 @@ TEST(a_word_is_no_message) {
     };
     check(doubts, ARRAY_LENGTH(doubts));
 }
+
+#define INPUT(keys, step)                                                                          \
+    "    runbooks:\n      r:\n        inputs: {file: {" keys "}}\n        steps:\n"                \
+    "          - approve: Restore $file?\n" step
+#define PATTERN(text) INPUT("pattern: '" text "'", "")
+#define AT(keys) "    runbooks:\n      r: {" keys ", steps: [{run: a.sh}]}\n"
+
+TEST(patterns_of_other_dialects) {
+    static const struct doubt doubts[] = {
+        {"", PATTERN("[\\w.-]+"), "a backslash between brackets"},
+        {"", PATTERN("[\\d_]+"), "a backslash between brackets"},
+        {"", PATTERN("[^\\s]+"), "a backslash between brackets"},
+        {"", PATTERN("[a-z\\-_]+"), "a backslash between brackets"},
+        {"", PATTERN("[:digit:]+"), "a class needs two brackets"},
+        {"", PATTERN("[A-z]+"), "write A-Za-z"},
+        {"", PATTERN("[prod|test]"), "(one|other)"},
+        {"", PATTERN("[1-31]"), "a range of numbers"},
+        {"", PATTERN("dump-*.gz"), "write .* for any text"},
+        {"", PATTERN("/[0-9]+/"), "between slashes"},
+        {"", PATTERN("[[:alnum:]._-]+\\.tar\\[1\\]"), NULL},
+        {"", PATTERN("^(prod|test)-[0-9a-f]{8}[_-]*[\\\\/][0-46-9].*$"), NULL},
+    };
+    check(doubts, ARRAY_LENGTH(doubts));
+}
+
+TEST(texts_that_are_taken_letter_by_letter) {
+    static const struct doubt doubts[] = {
+        {"", INPUT("pattern: a", "          - {http: 'http://a/', match: $file}\n"),
+         "match: $file isn't replaced here"},
+        {"", INPUT("pattern: a", "          - {http: 'http://a/', match: 'of ${file}'}\n"),
+         "only `run` and `approve` take inputs"},
+        {"", INPUT("pattern: '.+', default: $region", ""), "default: $region isn't replaced"},
+        {"", INPUT("pattern: '.+', default: 'env:FILE'", ""), "no secret is read here"},
+        {"", STEP("{run: a.sh, on: none}"), "none doesn't turn this key off"},
+        {CHECK("match: in $region"), "match: $region isn't replaced here"},
+        {CHECK("match: ok|healthy"), "not a regular expression"},
+        {CHECK("match: ^OK$"), "not a regular expression"},
+        {CHECK("match: 'status.*UP'"), "not a regular expression"},
+        {CHECK("match: none"), "none doesn't turn this key off"},
+        {CHECK("json: {free: '>0'}"), "free must be exactly '>0'"},
+        {CHECK("json: {db: {status: UP|OK}}"), "status must be exactly"},
+        {CHECK("headers: {X-Key: 'Token env:KEY'}"), "no secret is read here"},
+        {CHECK("match: 'none'"), NULL},
+        {CHECK("match: '\"$ref\": 5 $'"), NULL},
+        {CHECK("match: Shop | Home"), NULL},
+        {CHECK("json: {match: none, on: none, tag: <b>}"), NULL},
+        {CHECK("headers: {match: none, X-Key: 'env:KEY', Accept: '*/*'}"), NULL},
+        {"", STEP("{http: 'http://a/', expect: [200, 299]}"), "write 200-299"},
+        {"", STEP("{http: 'http://a/', expect: [200, 204]}"), NULL},
+        {"", AT("at: '03:00', time_zone: Etc/GMT+5"), "means UTC-5"},
+        {"", AT("at: '03:00', time_zone: Europe/Berlin"), NULL},
+    };
+    check(doubts, ARRAY_LENGTH(doubts));
+}
+
+TEST(what_a_tool_for_yaml_1_1_has_changed) {
+    assert_int_equal(parse_changed("", STEP("{run: a.sh, true: n2}")), ERROR_INVALID);
+    assert_non_null(strstr(findings.items[0].message, "has made it of the key `on`"));
+    assert_int_equal(parse_changed("", AT("at: 750")), ERROR_INVALID);
+    assert_non_null(strstr(findings.items[0].message, "that number of 12:30"));
+}
