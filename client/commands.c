@@ -241,6 +241,8 @@ const struct client_command client_commands[] = {
      .run = run_nodes_remove},
     {"nodes replace", "OLD NEW", 2, 2, TAKES(OPTION_REASON, OPTION_WAIT),
      "add NEW, and remove OLD once NEW has a vote", .run = run_nodes_replace},
+    {"nodes accept-regions", "", 0, 0, TAKES(OPTION_REASON),
+     "take the nodes' regions from their files", .run = run_nodes_accept_regions},
     {"ready", "SERVICE", 1, 1, TAKES(OPTION_TO), "rehearses a failover (exit 3: it would not work)",
      .run = run_ready},
     {"plan", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_SKIP, OPTION_DEAD, OPTION_SHELL),

@@ -255,6 +255,7 @@ int run_spec_schema(const struct options *options);
 int run_spec_needs(const struct options *options);
 int run_spec_diff(const struct options *options);
 
+int run_nodes_accept_regions(const struct options *options);
 int run_nodes_add(const struct options *options);
 int run_nodes_remove(const struct options *options);
 int run_nodes_replace(const struct options *options);

@@ -59,6 +59,12 @@ static void on_ready(struct tls_stream *stream, const struct tls_peer *peer, voi
 static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_bytes,
                      void *context) {
     struct line *line = context;
+    if (type == FRAME_REFUSED) { /* only the port for nodes sends this frame */
+        fail(line, ERROR_UNAVAILABLE,
+             "this is the port for other nodes; write that of listen.api, 7601 by "
+             "default");
+        return false;
+    }
     bool is_welcome = type == FRAME_RESPONSE && line->queue_count < LINE_QUEUE_MAX;
     Noctua__Reply *reply = is_welcome ? noctua__reply__unpack(NULL, size_bytes, payload) : NULL;
     if (reply != NULL) {
@@ -94,7 +100,7 @@ static void connect_line(struct line *line) {
     static const struct tls_stream_callbacks callbacks = {on_ready, on_data, on_closed};
     struct lines *lines = line->lines;
     struct error error;
-    frame_parser_init(&line->parser, FRAME_SET(FRAME_RESPONSE), 0);
+    frame_parser_init(&line->parser, FRAME_SET(FRAME_RESPONSE) | FRAME_SET(FRAME_REFUSED), 0);
     if (tls_stream_connect(lines->loop, lines->identity, (const struct sockaddr *)&line->address,
                            OUTPUT_MAX_BYTES, &callbacks, line, &line->stream, &error) != ERROR_OK) {
         fail(line, error.code, error.message);

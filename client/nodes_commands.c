@@ -1,4 +1,5 @@
-/* The commands that add, remove and replace nodes, and hand the leadership to another node. */
+/* The commands that add, remove and replace nodes, correct their regions, and hand the leadership
+ * to another node. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -31,6 +32,10 @@ static int change(const struct options *options, Noctua__MemberRequest__Kind kin
 
 int run_nodes_add(const struct options *options) {
     return change(options, NOCTUA__MEMBER_REQUEST__KIND__ADD, options->arguments[0]);
+}
+
+int run_nodes_accept_regions(const struct options *options) {
+    return change(options, NOCTUA__MEMBER_REQUEST__KIND__ACCEPT_REGIONS, "");
 }
 
 /* What the leader says of one node. */

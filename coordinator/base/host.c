@@ -2,6 +2,7 @@
 #include "base/host.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <string.h>
 #include <strings.h>
 
@@ -34,4 +35,17 @@ bool host_is_loopback_url(const char *url) {
     memcpy(host, from, length);
     host[length] = '\0';
     return host_is_loopback(host);
+}
+
+const char *host_listen_failure(int reason) {
+    switch (reason) {
+    case EADDRINUSE:
+        return "address already in use by another process";
+    case EADDRNOTAVAIL:
+        return "this machine doesn't have that address; 0.0.0.0 stands for all that it has";
+    case EACCES:
+        return "permission denied; a port below 1024 needs the capability CAP_NET_BIND_SERVICE";
+    default:
+        return strerror(reason);
+    }
 }

@@ -27,6 +27,7 @@ static DEFINE_TABLE(report_program_fault_table, struct report_program_fault, rep
 static DEFINE_TABLE(lost_link_table, struct lost_link, lost_link,
     ROW_ID(struct lost_link, node_id),
     ROW_TIME(struct lost_link, for_ms),
+    ROW_BOOL(struct lost_link, is_not_in_peers),
 );
 
 static DEFINE_TABLE(report_route_table, struct reach_entry, report_route,

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/allocate.h"
+#include "base/host.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
@@ -105,9 +106,11 @@ static enum error_code open_listener(struct http_endpoints *endpoints,
                                      uint16_t port, struct error *error) {
     struct sockaddr_storage address = {0};
     int length = sizeof address;
+    const char *key = listener->is_public ? "listen.public" : "listen.http";
     if (uv_ip4_addr(host, port, (struct sockaddr_in *)&address) != 0 &&
         uv_ip6_addr(host, port, (struct sockaddr_in6 *)&address) != 0) {
-        return error_set(error, ERROR_INVALID, "'%s' is no IP address to listen on", host);
+        return error_set(error, ERROR_INVALID,
+                         "%s: can't listen on '%s': write an IP address, not a name", key, host);
     }
     int rv = uv_tcp_init(&endpoints->loop, &listener->tcp);
     if (rv == 0) {
@@ -122,8 +125,8 @@ static enum error_code open_listener(struct http_endpoints *endpoints,
         rv = uv_tcp_getsockname(&listener->tcp, (struct sockaddr *)&address, &length);
     }
     if (rv != 0) {
-        return error_set(error, ERROR_IO, "listening for HTTP on %s port %u: %s", host, port,
-                         uv_strerror(rv));
+        return error_set(error, ERROR_IO, "%s: can't listen on %s port %u: %s", key, host, port,
+                         host_listen_failure(-rv));
     }
     listener->port =
         ntohs(address.ss_family == AF_INET ? ((struct sockaddr_in *)&address)->sin_port
@@ -207,8 +210,11 @@ enum error_code http_endpoints_create(const struct http_endpoints_options *optio
     endpoints->sweep.data = endpoints;
     uint64_t interval_ms = sweep_interval_ms(endpoints);
     (void)uv_timer_start(&endpoints->sweep, on_sweep, interval_ms, interval_ms);
-    enum error_code code = open_listener(endpoints, &endpoints->listeners[0], options->http_host,
-                                         options->http_port, error);
+    enum error_code code = ERROR_OK;
+    if (options->http_host != NULL) {
+        code = open_listener(endpoints, &endpoints->listeners[0], options->http_host,
+                             options->http_port, error);
+    }
     if (code == ERROR_OK && options->public_host != NULL) {
         code = open_listener(endpoints, &endpoints->listeners[1], options->public_host,
                              options->public_port, error);

@@ -5,6 +5,7 @@ explain_dep = declare_dependency(
     'course.c',
     'dns.c',
     'ending.c',
+    'node_file.c',
     'outage.c',
     'outage_news.c',
     'preview.c',

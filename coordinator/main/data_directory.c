@@ -36,6 +36,9 @@ static void extend_start_timeout(void) {
 
 static enum error_code ask_peers(const struct noctuad *node, bool is_made, struct error *error) {
     struct replica_options options;
+    if (node->is_trial) {
+        return ERROR_OK; /* the later stages load the same certificate, and open the same port */
+    }
     node_replica_options(node, &options);
     enum error_code code = node_load_identity(&node->config, &options.identity, error);
     if (code == ERROR_OK) {

@@ -1,5 +1,5 @@
-/* Writes the events of the group's history, and refused commands, to the node's log on standard
- * error. round.c calls this file for each applied entry. */
+/* Writes the events of the group's history, refused commands, and what is wrong with this node's
+ * file to the node's log on standard error. round.c calls this file. */
 #include "node.h"
 
 #include "base/log.h"
@@ -58,4 +58,17 @@ void node_begin_event_log(struct noctuad *node) {
     /* At startup, the state already has the events that were loaded from the snapshot. Mark them as
      * logged, so that they aren't written to the node's log again. */
     node->logged_event_count = node->state->event_count;
+}
+
+void node_log_file_trouble(struct noctuad *node, const struct facts *facts) {
+    struct node_file_trouble trouble;
+    uint32_t self = state_find_node(facts->state, node->id);
+    if (self == NONE_INDEX) {
+        return;
+    }
+    if (node_file_judge(facts, self, &trouble) && !text_equal(trouble.what, node->logged_trouble)) {
+        LOG_EVENT(CONFIG_DISAGREES, LOG_TEXT("why", trouble.what), LOG_TEXT("advice", trouble.cure),
+                  LOG_TEXT("command", trouble.command));
+    }
+    (void)TEXT_COPY(node->logged_trouble, trouble.what);
 }

@@ -181,6 +181,26 @@ static void fill_strangers(const struct noctuad *node, const struct replica_stat
     }
 }
 
+static void fill_links(const struct replica_status *status, struct facts *ret) {
+    ret->missing_peers = (UINT32_C(1) << ret->state->node_count) - 1;
+    for (uint32_t p = 0; p < status->peer_count; p++) {
+        const struct replica_peer_status *peer = &status->peers[p];
+        const struct error *error = peer->link_error;
+        uint32_t n = state_find_node(ret->state, peer->id);
+        if (n == NONE_INDEX) {
+            continue;
+        }
+        ret->missing_peers &= ~(UINT32_C(1) << n);
+        ret->links[n] =
+            (struct link_facts){peer->up, peer->member == REPLICA_JOINING, peer->match_log_index};
+        if (error != NULL) {
+            bool is_refused = error->code == ERROR_DENIED || error->code == ERROR_REFUSED;
+            ret->refused_links |= (uint32_t)is_refused << n;
+            ret->link_errors[n] = error->message;
+        }
+    }
+}
+
 static void gather_facts(struct noctuad *node, const struct state *state, struct facts *ret) {
     struct replica_status status;
     replica_read_status(node->replica, &status);
@@ -203,15 +223,7 @@ static void gather_facts(struct noctuad *node, const struct state *state, struct
     ret->was_caught_up = node->was_caught_up;
     ret->repeats_routes = restart_repeats_routes(node->publisher.restart);
     ret->quorum_contact_ms = status.quorum_contact_ms;
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        for (uint32_t p = 0; p < status.peer_count; p++) {
-            if (status.peers[p].id == state->nodes[n].id) {
-                ret->links[n] = (struct link_facts){status.peers[p].up,
-                                                    status.peers[p].member == REPLICA_JOINING,
-                                                    status.peers[p].match_log_index};
-            }
-        }
-    }
+    fill_links(&status, ret);
     ret->page_after.no_quorum_ms = node->config.alarm.no_quorum_ms;
     ret->page_after.not_ready_ms = node->config.alarm.not_ready_ms;
     ret->page_after.pause_forgotten_ms = node->config.alarm.pause_forgotten_ms;

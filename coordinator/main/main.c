@@ -2,12 +2,10 @@
  * node (wiring.c) or one of the short commands. */
 #include <argp.h>
 #include <errno.h>
-#include <grp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <curl/curl.h>
@@ -17,7 +15,6 @@
 #include "base/buffer.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "yaml/control.h"
 #include "net/pem.h"
 #include "node.h"
 #include "program/program.h"
@@ -47,7 +44,8 @@ enum { KEY_CHECK = 256, KEY_INIT, KEY_REFERENCE, KEY_MANUAL, KEY_LAST_WORD };
 
 static const struct argp_option options[] = {
     {"config", 'c', "FILE", 0, "the node's configuration (default " CONFIG_DEFAULT ")", 0},
-    {"check-config", KEY_CHECK, NULL, 0, "check the configuration, say what is wrong, and exit", 0},
+    {"check-config", KEY_CHECK, NULL, 0, "try a start that changes nothing, and say what is wrong",
+     0},
     {"init", KEY_INIT, NULL, 0,
      "be a container's init, and run the node as a child (the default for process 1)", 0},
     {"last-word", KEY_LAST_WORD, "WHY", OPTION_HIDDEN, "page that this node has stopped, and exit",
@@ -124,20 +122,10 @@ static bool read_config(const char *path, bool quiet, struct node_config *ret) {
     return code == ERROR_OK;
 }
 
-/* If this process runs as root, switches to the user who owns the directory. That user runs the
- * daemon, and so must own the files that are made there. Returns false if the switch fails. */
-static bool become_owner(const char *directory) {
-    struct stat status;
-    if (geteuid() != 0 || stat(directory, &status) != 0 || status.st_uid == 0) {
-        return true;
-    }
-    return setgroups(0, NULL) == 0 && setgid(status.st_gid) == 0 && setuid(status.st_uid) == 0;
-}
-
 static int make_directory(const struct noctuad *node, bool bootstrap) {
     const struct node_config *config = &node->config;
     struct error error = {ERROR_OK, ""};
-    if (!become_owner(config->data)) {
+    if (!node_become_owner(config->data)) {
         (void)fprintf(stderr, "noctuad: can't write %s as its owner: %s\n", config->data,
                       strerror(errno));
         return EXIT_FAILURE;
@@ -151,16 +139,20 @@ static int make_directory(const struct noctuad *node, bool bootstrap) {
     return EXIT_SUCCESS;
 }
 
-static int run_daemon(struct noctuad *node, const char *path) {
-    node->loop = uv_default_loop();
+static void prepare_node(struct noctuad *node, const char *path) {
     node->config_path = path;
     node->clock = &clock_system;
     node->entropy = &entropy_system;
     node->feature_level = FEATURE_LEVEL_NEWEST;
     node->documents_every_ms = DOCUMENTS_EVERY_MS;
-    log_configure(node->config.log.level, node->config.log.format, node->config.node);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)curl_global_init(CURL_GLOBAL_DEFAULT);
+}
+
+static int run_daemon(struct noctuad *node, const char *path) {
+    prepare_node(node, path);
+    node->loop = uv_default_loop();
+    log_configure(node->config.log.level, node->config.log.format, node->config.node);
     struct error error = {ERROR_OK, ""};
     int status = EXIT_SUCCESS;
     enum error_code code = node_first_start(node, &error);
@@ -180,66 +172,6 @@ static int run_daemon(struct noctuad *node, const char *path) {
 static void print_and_finish(struct buffer *text, FILE *to) {
     (void)fputs(text->data == NULL ? "" : text->data, to);
     buffer_finish(text);
-}
-
-static void warn_of_control(const struct node_config *config, const char *path) {
-    struct spec_findings *findings = allocate_zeroed(sizeof *findings);
-    struct buffer text;
-    buffer_init(&text, 0);
-    findings_init(findings, path);
-    control_check(config, findings);
-    findings_format(findings, &text);
-    print_and_finish(&text, stderr);
-    free(findings);
-}
-
-/* Prints a warning for each secret of the alarm receivers that can't be read. That is not an error,
- * because the secret's environment variable may be set for the daemon although it isn't set for
- * this process. */
-static void warn_of_secrets(const struct node_config *config, const char *path) {
-    struct pager_receivers receivers;
-    struct unread_secret unread[ALARM_SECRET_MAX];
-    uint32_t count = alarm_receivers_read(config, &receivers, unread);
-    for (uint32_t i = 0; i < count; i++) {
-        (void)fprintf(stderr, "%s: warning: %s: its secret can't be used: %s\n", path,
-                      unread[i].key, unread[i].error.message);
-    }
-    explicit_bzero(&receivers, sizeof receivers);
-}
-
-/* Checks what the configuration refers to: its secrets, certificates and directories. Returns the
- * exit status. The check changes nothing, so it may run beside a running node. */
-static int check_config(const struct node_config *config, const char *path) {
-    struct error error = {ERROR_OK, ""};
-    warn_of_control(config, path);
-    warn_of_secrets(config, path);
-    struct tls_identity *identity = NULL;
-    int status = EXIT_SUCCESS;
-    if (node_load_identity(config, &identity, &error) != ERROR_OK) {
-        (void)fprintf(stderr, "%s: tls: %s\n", path, error.message);
-        status = 2;
-    } else {
-        int64_t days = tls_identity_days_left(identity, clock_wall_ms(&clock_system));
-        if (days < 7) {
-            (void)fprintf(stderr,
-                          "%s: warning: tls: the certificate or the revocation list ends in "
-                          "%lld days: renew it, then send SIGHUP\n",
-                          path, (long long)days);
-        }
-        tls_identity_unref(identity);
-    }
-    if (access(config->data, R_OK | W_OK | X_OK) != 0 &&
-        (errno != ENOENT || config->first_start == FIRST_START_MANUAL)) {
-        (void)fprintf(stderr,
-                      "%s: data: %s: %s. `noctuad bootstrap` makes it for a new group, "
-                      "`noctuad join` for one that runs\n",
-                      path, config->data, strerror(errno));
-        status = 2;
-    }
-    if (status == EXIT_SUCCESS) {
-        (void)printf("%s is good\n", path);
-    }
-    return status;
 }
 
 static int print_reference(void) {
@@ -328,7 +260,8 @@ int main(int argc, char **argv) {
         (void)curl_global_init(CURL_GLOBAL_DEFAULT);
         return last_word_page_stopped(config, arguments.last_word);
     case MODE_CHECK:
-        return check_config(config, arguments.config);
+        prepare_node(&node, arguments.config);
+        return node_check_config(&node);
     case MODE_BOOTSTRAP:
     case MODE_JOIN:
         return make_directory(&node, arguments.mode == MODE_BOOTSTRAP);

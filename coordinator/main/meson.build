@@ -12,9 +12,11 @@ noctuad_simulated_sources = files(
   'wiring.c',
 )
 noctuad_process_sources = files(
+  'check.c',
   'container_init.c',
   'data_directory.c',
   'main.c',
+  'own_process.c',
   'reload.c',
   'shutdown_deadline.c',
 )

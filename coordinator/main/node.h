@@ -23,6 +23,7 @@
 #include "executor/runs.h"
 #include "executor/selftest.h"
 #include "executor/served_watch.h"
+#include "explain/node_file.h"
 #include "explain/waiting_steps.h"
 #include "handover/handover.h"
 #include "net/tls.h"
@@ -48,6 +49,9 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     uint64_t documents_every_ms;
     /* The highest feature level that this version of noctuad supports. */
     uint32_t feature_level;
+    /* True in the trial start of `--check-config` (check.c). The modules are created, but the loop
+     * never runs. No module may contact another system before the loop runs. */
+    bool is_trial;
 
     /* The process. */
     uint64_t began_ms;
@@ -133,6 +137,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     /* How many events of the group's history this process, or an earlier one, has written to the
      * node's log. */
     uint64_t logged_event_count;
+    char logged_trouble[NODE_FILE_TEXT_SIZE]; /* what was last logged about this node's file */
 
     /* supervisor.c */
     uv_timer_t watchdog_timer;
@@ -147,6 +152,9 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
 
 /* --- wiring.c --- */
 
+/* Creates and starts all modules. Every step of the start that can fail belongs here or in
+ * node_first_start, because `--check-config` runs these two. */
+enum error_code node_create_modules(struct noctuad *node, struct error *error);
 /* Starts the node, and runs it until a signal or a failure ends it. Returns the exit status. */
 int node_run(struct noctuad *node);
 /* Fills in all options of the replica (this node's part of Raft) except the callbacks. */
@@ -225,6 +233,8 @@ void node_prepare_drivers(struct noctuad *node);
 void node_begin_event_log(struct noctuad *node);
 void node_log_applied(struct noctuad *node, uint64_t index, const struct command *command,
                       enum core_error result);
+/* Logs that this node's file disagrees with the group, once for each disagreement. */
+void node_log_file_trouble(struct noctuad *node, const struct facts *facts);
 
 /* --- data_directory.c --- */
 
@@ -236,6 +246,17 @@ enum error_code node_make_directory(const struct noctuad *node, bool bootstrap,
  * joining a group. The function blocks until the node may open the directory. replica/first_start.h
  * lists the errors. */
 enum error_code node_first_start(const struct noctuad *node, struct error *error);
+
+/* --- check.c, own_process.c --- */
+
+/* Does the work of `noctuad --check-config`, and returns the exit status. */
+int node_check_config(struct noctuad *node);
+/* If this process runs as root, switches to the user who owns the directory. That user runs the
+ * daemon, and so must own the files that are made there. Returns false if the switch fails. */
+bool node_become_owner(const char *directory);
+/* Sets the port of each listener to 0 if this node is running already, and has that port open.
+ * `is_locked` says whether a process has locked the data directory. */
+void node_spare_own_ports(struct node_config *config, bool is_locked);
 
 /* --- reload.c --- */
 

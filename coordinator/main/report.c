@@ -21,16 +21,18 @@ static void report_links(struct noctuad *node, const struct replica_status *stat
     uint64_t now_ms = clock_boottime_ms(node->clock);
     for (uint32_t n = 0; n < state->node_count; n++) {
         uint64_t lost_ms = node->began_ms;
+        bool is_in_peers = false;
         for (uint32_t p = 0; p < status->peer_count; p++) {
             if (status->peers[p].id == state->nodes[n].id) {
                 uint64_t *since_ms = &node->link_lost_ms[p];
                 *since_ms = status->peers[p].up ? 0 : *since_ms == 0 ? now_ms : *since_ms;
                 lost_ms = *since_ms;
+                is_in_peers = true;
             }
         }
         if (lost_ms != 0) {
-            report->lost_links[report->lost_link_count++] =
-                (struct lost_link){state->nodes[n].id, now_ms - lost_ms};
+            report->lost_links[report->lost_link_count++] = (struct lost_link){
+                state->nodes[n].id, now_ms - lost_ms, !is_in_peers && state->feature_level >= 4};
         }
     }
 }

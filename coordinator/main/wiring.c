@@ -251,6 +251,7 @@ void node_replica_options(const struct noctuad *node, struct replica_options *re
         .snapshot_threshold = config->snapshot_threshold,
         .version = NOCTUA_VERSION,
         .feature_level = node->feature_level,
+        .is_trial = node->is_trial,
     };
     for (uint32_t i = 0; i < config->peer_count; i++) {
         struct replica_peer *peer = &ret->peers[i];
@@ -264,13 +265,16 @@ void node_replica_options(const struct noctuad *node, struct replica_options *re
 static enum error_code start_replica(struct noctuad *node, struct error *error) {
     struct replica_options options;
     struct replica_status status;
-    if (node_load_identity(&node->config, &node->identity, error) != ERROR_OK) {
+    if (node->identity == NULL &&
+        node_load_identity(&node->config, &node->identity, error) != ERROR_OK) {
         return error->code;
     }
     node_replica_options(node, &options);
-    options.callbacks = (struct replica_callbacks){
-        node,      node_on_applied, node_on_leadership, node_on_report, node_on_lease,
-        on_passed, on_link_lost,    node_on_restored,   on_failed,      node_on_leader_report};
+    if (!node->is_trial) { /* a trial must not act on the entries that it loads */
+        options.callbacks = (struct replica_callbacks){
+            node,      node_on_applied, node_on_leadership, node_on_report, node_on_lease,
+            on_passed, on_link_lost,    node_on_restored,   on_failed,      node_on_leader_report};
+    }
     if (replica_create(&options, &node->replica, error) != ERROR_OK) {
         return error->code;
     }
@@ -445,7 +449,7 @@ static enum error_code start_endpoints(struct noctuad *node, struct error *error
     bool public = config->listen.public.port != 0;
     struct http_endpoints_options http = {
         .clock = node->clock,
-        .http_host = config->listen.http.host,
+        .http_host = config->listen.http.host[0] != '\0' ? config->listen.http.host : NULL,
         .http_port = config->listen.http.port,
         .public_host = public ? config->listen.public.host : NULL,
         .public_port = config->listen.public.port,
@@ -517,14 +521,15 @@ static void init_handles(struct noctuad *node) {
     }
 }
 
-/* Creates the modules. Each stage may use what the earlier stages have created. */
-static enum error_code create_modules(struct noctuad *node, struct error *error) {
+/* Each stage may use what the earlier stages have created. */
+enum error_code node_create_modules(struct noctuad *node, struct error *error) {
     static enum error_code (*const stages[])(struct noctuad * node, struct error * error) = {
         start_replica,   start_publisher,       node_create_drivers, start_notifying,
         start_observer,  start_pollers,         start_workers,       start_probes,
         start_endpoints, start_operator_server, join_group,
     };
     enum error_code code = ERROR_OK;
+    init_handles(node);
     for (size_t i = 0; i < ARRAY_LENGTH(stages) && code == ERROR_OK; i++) {
         code = stages[i](node, error);
     }
@@ -567,8 +572,7 @@ static void free_modules(struct noctuad *node) {
 
 int node_run(struct noctuad *node) {
     struct error error = {ERROR_OK, ""};
-    init_handles(node);
-    if (create_modules(node, &error) != ERROR_OK) {
+    if (node_create_modules(node, &error) != ERROR_OK) {
         /* The modules that did start needn't be closed. They hold only locks and files, which the
          * kernel releases when the process exits. */
         node_log_and_page_failure(node, &error);

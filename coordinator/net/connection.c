@@ -112,7 +112,7 @@ static void end(struct connection *connection, const struct error *error, bool p
         link->dialing = NULL;
         link_on_attempt_failed(link, error, connection->refused);
     } else if (link->up == NULL) {
-        TEXT_COPY(link->seen.last_error, error->message);
+        link->seen.last_error = *error;
     }
 }
 

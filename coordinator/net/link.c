@@ -19,7 +19,10 @@ void link_init(struct link *link, struct peers *peers, const struct peers_peer *
     link->backoff_ms = PEERS_BACKOFF_MIN_MS;
     bool fits = TEXT_COPY(link->id, peer->id) && TEXT_COPY(link->host, peer->host);
     assert(fits); /* peers_create has checked it */
-    TEXT_COPY(link->seen.last_error, "not connected yet");
+    (void)error_set(&link->seen.last_error, ERROR_UNAVAILABLE, "%s",
+                    link->dials ? "not connected yet"
+                                : "that node dials, and hasn't got through yet; if it runs, its "
+                                  "log says why");
     int rv = uv_timer_init(peers->loop, &link->timer);
     assert(rv == 0);
     link->timer.data = link;
@@ -57,7 +60,7 @@ void link_on_attempt_failed(struct link *link, const struct error *error, bool r
     if (link->peers->closing) {
         return;
     }
-    TEXT_COPY(link->seen.last_error, error->message);
+    link->seen.last_error = *error;
     /* connection.c logs refusals, so they aren't logged again here. */
     if (!refused &&
         log_limit_allows(&link->dial_log, peers_now_ms(link->peers), error->message, &held_back)) {
@@ -150,7 +153,7 @@ void link_on_up(struct link *link, struct connection *connection, const struct t
     link->seen.connect_count++;
     link->seen.hello = *hello;
     link->seen.not_after_ms = tls_stream_peer(stream)->not_after_ms;
-    link->seen.last_error[0] = '\0';
+    link->seen.last_error = (struct error){ERROR_OK, ""};
     TEXT_COPY(link->seen.address, tls_stream_address(stream));
     memset(&link->dial_log, 0, sizeof link->dial_log);
     LOG_EVENT(PEER_LINK_UP, LOG_TEXT("peer", link->id), LOG_TEXT("address", link->seen.address),
@@ -168,7 +171,7 @@ void link_on_down(struct link *link, const struct error *error) {
     }
     link->seen.up = false;
     link->seen.changed_ms = now_ms;
-    TEXT_COPY(link->seen.last_error, error->message);
+    link->seen.last_error = *error;
     if (peers->closing) {
         return;
     }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/allocate.h"
+#include "base/host.h"
 #include "net/resolver.h"
 #include "stream_private.h"
 
@@ -124,8 +125,8 @@ enum error_code tls_listener_create(uv_loop_t *loop, struct tls_identity *identi
     struct sockaddr_storage address;
     assert(options->on_stream != NULL);
     if (!resolver_parse_numeric(options->host, options->port, &address)) {
-        return error_set(error, ERROR_INVALID, "can't listen on '%s': not a numeric address",
-                         options->host);
+        return error_set(error, ERROR_INVALID,
+                         "can't listen on '%s': write an IP address, not a name", options->host);
     }
     struct tls_listener *listener = allocate_zeroed(sizeof *listener);
     if (uv_tcp_init_ex(loop, &listener->tcp, address.ss_family) != 0) {
@@ -151,7 +152,7 @@ enum error_code tls_listener_create(uv_loop_t *loop, struct tls_identity *identi
         tls_listener_close(listener, NULL, NULL);
         return error_set(error, rv == UV_EADDRINUSE ? ERROR_EXISTS : ERROR_IO,
                          "can't listen on %s port %u: %s", options->host, options->port,
-                         uv_strerror(rv));
+                         host_listen_failure(-rv));
     }
     /* The port lies at the same place in both families' addresses. */
     listener->port = ntohs(((struct sockaddr_in *)&address)->sin_port);

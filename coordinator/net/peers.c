@@ -9,6 +9,7 @@
 #include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "hello.h"
 #include "peers_private.h"
 
 uint64_t peers_now_ms(const struct peers *peers) {
@@ -192,7 +193,7 @@ static enum error_code open_listener(struct peers *peers, const struct peers_opt
     enum error_code code =
         tls_listener_create(peers->loop, peers->identity, &listen, &peers->listener, error);
     peers->open_parts += code == ERROR_OK;
-    return code;
+    return code == ERROR_OK || error == NULL ? code : error_prefix(error, "listen.peer");
 }
 
 enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
@@ -301,4 +302,26 @@ void peers_set_identity(struct peers *peers, struct tls_identity *identity) {
     peers->identity = identity;
     tls_listener_set_identity(peers->listener, identity);
     connection_verify_all(peers, identity);
+}
+
+const struct error *peers_link_error(const struct peers *peers, uint64_t peer) {
+    const struct link *link = peers_find(peers, peer);
+    return link == NULL || link->seen.up ? NULL : &link->seen.last_error;
+}
+
+void peers_refuse_stream(struct tls_stream *stream, const char *reason) {
+    struct refusal refusal = {.code = PEERS_REFUSAL_OTHER};
+    uint8_t header[FRAME_HEADER_BYTES];
+    struct buffer bytes;
+    (void)TEXT_COPY(refusal.reason, reason);
+    buffer_init(&bytes, FRAME_CONTROL_MAX_BYTES);
+    refusal_encode(&refusal, &bytes);
+    if (!bytes.failed) {
+        frame_encode_header(FRAME_REFUSED, bytes.size_bytes, header);
+        const uv_buf_t buffers[] = {uv_buf_init((char *)header, sizeof header),
+                                    uv_buf_init(bytes.data, (unsigned)bytes.size_bytes)};
+        (void)tls_stream_write(stream, buffers, ARRAY_LENGTH(buffers), NULL, NULL);
+    }
+    buffer_finish(&bytes);
+    tls_stream_finish(stream);
 }

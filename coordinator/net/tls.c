@@ -276,6 +276,20 @@ static enum error_code make_context(struct tls_identity *identity, struct error 
     return ERROR_OK;
 }
 
+/* A file is missing. Says so in other words if a user's files were copied to a node, or a node's
+ * files were given to noctuactl. */
+static void tell_of_other_kind(const char *directory, enum tls_kind kind, struct error *error) {
+    const char *wanted = kind == TLS_KIND_NODE ? "node" : "user";
+    const char *other = kind == TLS_KIND_NODE ? "user" : "node";
+    char path[PATH_MAX];
+    struct stat status;
+    if (name_file(path, directory, wanted, "pem", NULL) == ERROR_OK && stat(path, &status) != 0 &&
+        name_file(path, directory, other, "pem", NULL) == ERROR_OK && stat(path, &status) == 0) {
+        (void)error_set(error, ERROR_NOT_FOUND, "%s holds a %s's certificate, and no %s.pem",
+                        directory, other, wanted);
+    }
+}
+
 enum error_code tls_identity_load(const char *directory, enum tls_kind kind, const char *cluster,
                                   struct tls_identity **ret_identity, struct error *error) {
     const char *name = kind == TLS_KIND_NODE ? "node" : "user";
@@ -292,6 +306,9 @@ enum error_code tls_identity_load(const char *directory, enum tls_kind kind, con
         load_certificate(identity, directory, name, error) != ERROR_OK ||
         load_key(identity, directory, name, error) != ERROR_OK) {
         code = error->code;
+    }
+    if (code == ERROR_NOT_FOUND) {
+        tell_of_other_kind(directory, kind, error);
     }
     if (code == ERROR_OK && identity->self.kind != kind) {
         code = error_set(error, ERROR_INVALID, "%s/%s.pem is a %s's certificate", directory, name,
@@ -348,6 +365,25 @@ SSL *tls_session_create(struct tls_identity *identity, bool server, struct tls_c
     return ssl;
 }
 
+/* Returns what an alert means when another node of Noctua sends it, or NULL. */
+static const char *cause_of_alert(int alert) {
+    switch (alert) {
+    case SSL_AD_UNKNOWN_CA:
+    case SSL_AD_DECRYPT_ERROR:
+        return "its CA didn't sign our certificate";
+    case SSL_AD_CERTIFICATE_EXPIRED:
+        return "by its clock, our certificate or its revocation list has expired";
+    case SSL_AD_CERTIFICATE_REVOKED:
+        return "its crl.pem revokes our certificate";
+    case SSL_AD_BAD_CERTIFICATE:
+        return "by its clock, our certificate isn't valid yet";
+    case SSL_AD_HANDSHAKE_FAILURE: /* on_verify's refusal */
+        return "it isn't a node of our certificate's cluster";
+    default:
+        return NULL;
+    }
+}
+
 enum error_code tls_session_describe_failure(SSL *ssl, const struct tls_check *check,
                                              struct error *error) {
     unsigned long failure = ERR_peek_error();
@@ -358,8 +394,15 @@ enum error_code tls_session_describe_failure(SSL *ssl, const struct tls_check *c
     }
     int reason = ERR_GET_REASON(failure);
     if (ERR_GET_LIB(failure) == ERR_LIB_SSL && reason > SSL_AD_REASON_OFFSET) {
-        return error_set(error, ERROR_DENIED, "the other side refused us: TLS alert '%s'",
+        const char *cause = cause_of_alert(reason - SSL_AD_REASON_OFFSET);
+        return error_set(error, ERROR_DENIED, "the other side refused us: %s%sTLS alert '%s'",
+                         cause != NULL ? cause : "", cause != NULL ? "; " : "",
                          SSL_alert_desc_string_long(reason - SSL_AD_REASON_OFFSET));
+    }
+    if (!SSL_is_init_finished(ssl) &&
+        (reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_PACKET_LENGTH_TOO_LONG)) {
+        return error_set(error, ERROR_PROTOCOL, "the other side doesn't speak TLS%s",
+                         SSL_is_server(ssl) ? "" : ", so this is the wrong port");
     }
     if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
         return error_set(error, ERROR_DENIED, "the other side has no certificate");

@@ -186,6 +186,17 @@ enum error_code tls_certificate_read(X509 *certificate, struct tls_peer *ret_pee
     return ERROR_OK;
 }
 
+static enum error_code describe_early(X509 *certificate, const char *subject, struct error *error) {
+    char from[CLOCK_TEXT_SIZE], now[CLOCK_TEXT_SIZE];
+    int64_t from_ms = certificate == NULL ? 0 : tls_time_ms(X509_get0_notBefore(certificate));
+    clock_format_utc(from_ms < 0 ? 0 : (uint64_t)from_ms, from);
+    clock_format_utc(clock_wall_ms(&clock_system), now);
+    return error_set(error, ERROR_DENIED,
+                     "certificate %s is not valid yet: it begins at %s, and this machine's clock "
+                     "shows %s",
+                     subject, from, now);
+}
+
 enum error_code tls_certificate_describe(int verify_code, X509 *certificate, struct error *error) {
     char subject[SUBJECT_MAX_BYTES] = "?";
     char until[CLOCK_TEXT_SIZE] = "?";
@@ -198,8 +209,7 @@ enum error_code tls_certificate_describe(int verify_code, X509 *certificate, str
     case X509_V_ERR_CERT_HAS_EXPIRED:
         return error_set(error, ERROR_DENIED, "certificate %s expired at %s", subject, until);
     case X509_V_ERR_CERT_NOT_YET_VALID:
-        return error_set(error, ERROR_DENIED, "certificate %s is not valid yet (check the clocks)",
-                         subject);
+        return describe_early(certificate, subject, error);
     case X509_V_ERR_CERT_REVOKED:
         return error_set(error, ERROR_DENIED, "certificate %s is revoked", subject);
     case X509_V_ERR_CRL_HAS_EXPIRED:

@@ -178,6 +178,22 @@ static bool is_owed(const struct delivery *delivery) {
                                 : known != INCIDENT_UNTOLD;
 }
 
+static const char *refusal_cause(long status) {
+    switch (status) {
+    case 400:
+        return "refused: the receiver calls the request invalid, as PagerDuty does a wrong key";
+    case 401:
+    case 403:
+        return "refused: the receiver denies access";
+    case 404:
+    case 405:
+    case 410:
+        return "refused: nothing takes alarms at this URL";
+    default:
+        return "refused";
+    }
+}
+
 static void log_answer(const struct delivery *delivery, const struct http_response *response,
                        enum delivery_result result, const char *unproven) {
     const struct incident_key *key = &delivery->page->incident.key;
@@ -192,7 +208,7 @@ static void log_answer(const struct delivery *delivery, const struct http_respon
               LOG_U64("status", (uint64_t)response->status),
               LOG_TEXT("why", response->error.code != ERROR_OK ? response->error.message
                               : unproven != NULL               ? unproven
-                              : result == DELIVERY_REFUSED     ? "refused: check the key or the URL"
+                              : result == DELIVERY_REFUSED     ? refusal_cause(response->status)
                                                                : "answered with an error"),
               LOG_U64("again_ms", delivery->delay_ms));
 }

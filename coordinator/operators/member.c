@@ -1,13 +1,16 @@
-/* Requests to add a node to the group, or to remove one. A change that would put the quorum at risk
- * is refused here. The replica allows only one change at a time. A "stranger" is a configured peer
- * that isn't a node of the group yet. */
+/* Requests to add a node to the group, to remove one, or to correct their regions. A change that
+ * would put the quorum at risk is refused here. The replica allows only one change at a time. A
+ * "stranger" is a configured peer that isn't a node of the group yet. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/advice.h"
+#include "base/allocate.h"
 #include "base/guess.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "explain/document_parts.h"
+#include "explain/node_file.h"
 #include "server_private.h"
 
 static const struct stranger_facts *find_stranger(const struct facts *facts, const char *name) {
@@ -109,6 +112,18 @@ static void answer(struct operator_request *request) {
                    "%s joins: it gets its vote once it has the whole log. %s shows how far it "
                    "is",
                    member->node, ADVICE(nodes));
+    } else if (member->kind == NOCTUA__MEMBER_REQUEST__KIND__ACCEPT_REGIONS) {
+        char list[sizeof answer.message / 2] = "";
+        for (uint32_t n = 0; n < facts.state->node_count; n++) {
+            (void)TEXT_APPEND(list, "%s%s for %s", n == 0 ? "" : ", ", facts.state->nodes[n].name,
+                              facts.state->nodes[n].region);
+        }
+        answer_say(&answer, "%s: %s",
+                   request->command != NULL
+                       ? "The nodes vote now"
+                       : "Nothing changed: no running node was started with another region. The "
+                         "nodes vote",
+                   list);
     } else {
         answer_say(&answer,
                    "%s is out of the group. Stop it, and never start it again under this "
@@ -135,15 +150,68 @@ static void on_changed(void *context, enum error_code error) {
     request_end(request);
 }
 
+static void on_regions_proposed(void *context, enum error_code error, enum core_error result,
+                                uint64_t index) {
+    (void)index;
+    on_changed(context, error == ERROR_OK && result != CORE_OK ? ERROR_CONFLICT : error);
+}
+
+/* Proposes the group's nodes again, each with the region that its file names. All regions change in
+ * one entry. Between two entries, the nodes of one region might vote under two names. */
+static void accept_regions(struct operator_request *request, const struct facts *facts) {
+    const struct operator_calls *calls = &request->server->calls;
+    const struct state *state = facts->state;
+    bool differs = false;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        differs = differs || node_file_other_region(facts, n) != NULL;
+    }
+    if (!differs) {
+        answer(request);
+        return;
+    }
+    if (state->feature_level < 4) {
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_SUPPORTED",
+                     "correcting a region needs feature level 4, and the group is at %" PRIu32
+                     ": upgrade and start every node first (%s)",
+                     state->feature_level, ADVICE(nodes));
+        return;
+    }
+    request->command = allocate_zeroed(sizeof *request->command);
+    request->command->kind = COMMAND_NODES;
+    request->command->wall_ms = facts->wall_ms;
+    struct command_nodes *c = &request->command->nodes;
+    (void)TEXT_COPY(c->cluster, state->cluster);
+    c->incarnation = state->incarnation;
+    c->nodes_index = state->nodes_index;
+    c->count = state->node_count;
+    for (uint32_t n = 0; n < c->count; n++) {
+        const struct node *node = &state->nodes[n];
+        const char *region = node_file_other_region(facts, n);
+        c->nodes[n].id = node->id;
+        (void)TEXT_COPY(c->nodes[n].name, node->name);
+        (void)TEXT_COPY(c->nodes[n].region, region != NULL ? region : node->region);
+        memcpy(c->nodes[n].storage, node->storage, sizeof node->storage);
+    }
+    LOG_EVENT(MEMBERS_WANTED, LOG_TEXT("change", "regions"),
+              LOG_TEXT("actor", request->client->actor),
+              LOG_TEXT("reason", request->message->member->reason));
+    request->waiting = true;
+    calls->propose(calls->context, request->command, on_regions_proposed, request);
+}
+
 void operator_member_begin(struct operator_request *request, const struct facts *facts) {
     const Noctua__MemberRequest *member = request->message->member;
     const struct operator_calls *calls = &request->server->calls;
     bool add = member->kind == NOCTUA__MEMBER_REQUEST__KIND__ADD;
-    if ((unsigned)member->kind > NOCTUA__MEMBER_REQUEST__KIND__REMOVE) {
+    if ((unsigned)member->kind > NOCTUA__MEMBER_REQUEST__KIND__ACCEPT_REGIONS) {
         request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown change");
         return;
     }
     if (!request_has_role(request, ROLE_ADMIN, "changing the group's nodes")) {
+        return;
+    }
+    if (member->kind == NOCTUA__MEMBER_REQUEST__KIND__ACCEPT_REGIONS) {
+        accept_regions(request, facts);
         return;
     }
     if (!text_is_name(member->node, NAME_SIZE - 1)) {

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
+#include "net/peers.h"
 #include "server_private.h"
 
 #define SWEEP_MS 500
@@ -43,7 +44,7 @@ void operator_client_close(struct operator_client *client) {
 void operator_client_add(struct operator_server *server, struct operator_client *client) {
     client->server = server;
     client->active_ms = clock_boottime_ms(&server->clock);
-    frame_parser_init(&client->parser, FRAME_SET(FRAME_REQUEST), 0);
+    frame_parser_init(&client->parser, FRAME_SET(FRAME_REQUEST) | FRAME_SET(FRAME_HELLO), 0);
     client->next = server->clients;
     server->clients = client;
     server->connection_count += client->stream != NULL;
@@ -89,8 +90,12 @@ static void remove_answered(struct operator_server *server) {
 static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_bytes,
                      void *context) {
     struct operator_client *client = context;
-    (void)type;
-    if (!session_begin(client, payload, size_bytes)) {
+    if (type == FRAME_HELLO && client->stream != NULL) {
+        client->closing = true;
+        client->watch.open = false;
+        peers_refuse_stream(client->stream, "this is its port for noctuactl (listen.api); in "
+                                            "`peers`, write its port for nodes (listen.peer)");
+    } else if (type != FRAME_REQUEST || !session_begin(client, payload, size_bytes)) {
         operator_client_close(client);
     }
     return !client->closing;
@@ -238,7 +243,7 @@ enum error_code operator_server_create(const struct operator_server_options *opt
         tls_listener_create(options->loop, options->identity, &listen, &server->listener, error);
     if (code != ERROR_OK) {
         free(server);
-        return error_prefix(error, "client API");
+        return error_prefix(error, "listen.api");
     }
     (void)uv_timer_init(options->loop, &server->sweep);
     server->sweep.data = server;

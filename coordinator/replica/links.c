@@ -51,7 +51,7 @@ static enum error_code links_start(struct replica_transport *transport,
     struct links *links = of_transport(transport);
     enum error_code code =
         links_create_peers(&links->options, callbacks, context, &links->peers, error);
-    if (code == ERROR_OK) {
+    if (code == ERROR_OK && !links->options.is_trial) {
         peers_start(links->peers);
     }
     return code;
@@ -77,6 +77,11 @@ static uint64_t links_round_trip_us(struct replica_transport *transport, uint64_
     struct peers_link link;
     const struct links *links = of_transport(transport);
     return links->peers != NULL && peers_link(links->peers, peer, &link) ? link.round_trip_us : 0;
+}
+
+static const struct error *links_link_error(struct replica_transport *transport, uint64_t peer) {
+    const struct links *links = of_transport(transport);
+    return links->peers == NULL ? NULL : peers_link_error(links->peers, peer);
 }
 
 static void links_set_identity(struct replica_transport *transport, struct tls_identity *identity) {
@@ -115,6 +120,7 @@ enum error_code links_create(const struct replica_options *options,
         .link_is_up = links_link_is_up,
         .disconnect = links_disconnect,
         .round_trip_us = links_round_trip_us,
+        .link_error = links_link_error,
         .set_identity = links_set_identity,
         .close = links_close,
     };

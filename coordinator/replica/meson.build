@@ -24,6 +24,7 @@ replica_dep = declare_dependency(
     'status.c',
     'storage.c',
     'transfer.c',
+    'trial.c',
     'watch.c',
     'wire.c',
     include_directories: include_directories('include'),

@@ -89,9 +89,15 @@ const char *replica_disk_words(const char *words) {
 enum error_code replica_unusable_directory(struct error *error, int code, const char *words,
                                            const char *directory) {
     const char *advice = aio_advice(words);
+    bool is_other_cause =
+        strcasestr(words, "permission denied") != NULL || strcasestr(words, "space") != NULL ||
+        strstr(words, "not exist") != NULL || code == RAFT_CORRUPT || code == RAFT_MALFORMED;
+    if (advice == NULL && !is_other_cause) {
+        advice = "needs ext4, xfs or the like";
+    }
     (void)replica_raft_error(error, code, words);
-    return error_prefix(error, "data directory %s can't be used: %s", directory,
-                        advice != NULL ? advice : "needs ext4, xfs or the like");
+    return error_prefix(error, "data directory %s can't be used%s%s", directory,
+                        advice != NULL ? ": " : "", advice != NULL ? advice : "");
 }
 
 static void on_idle(uv_idle_t *idle) {

@@ -33,6 +33,7 @@
 #include "wire.h"
 
 #define WATCH_INTERVAL_MS 100
+#define SEGMENT_KIB (8 * 1024) /* raft_uv's size of a segment; io.capacity counts KiB */
 #define CONTAINER_OF(pointer, type, member)                                                        \
     ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
 

@@ -51,6 +51,9 @@ static void read_peers(struct replica *replica, struct replica_status *status) {
         raft_index match_index = 0;
         peer->id = replica->peers[i].config.id;
         peer->up = peer->id == replica->id || replica->peers[i].up;
+        if (replica->stop != STOP_CLOSING && replica->transport->link_error != NULL) {
+            peer->link_error = replica->transport->link_error(replica->transport, peer->id);
+        }
         peer->member = replica_member_of(replica, peer->id);
         if (status->role == REPLICA_LEADER &&
             raft_match_index(&replica->raft, peer->id, &match_index) == 0) {

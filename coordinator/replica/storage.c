@@ -257,6 +257,13 @@ enum error_code storage_create(struct storage *storage, const char *directory,
     if (code != ERROR_OK) {
         return code;
     }
+    path_of(storage, "meta", path);
+    if (!is_empty && access(path, F_OK) != 0) {
+        return error_set(error, ERROR_EXISTS,
+                         "%s is not empty, and holds no node's data: empty it, or name another "
+                         "directory in `data`",
+                         directory);
+    }
     if (!is_empty) {
         return error_set(error, ERROR_EXISTS,
                          "%s is not empty: a node's data is made once; to start this node, run "
@@ -332,11 +339,40 @@ static enum error_code explain_missing_meta(const char *directory, struct error 
                          "again under a new name",
                          directory);
     }
+    char path[PATH_MAX];
+    const char *why = "name an empty directory, or the node's own, in `data`";
+    if (storage_path(directory, "high-water", path, NULL) == ERROR_OK && access(path, F_OK) == 0) {
+        why = "a node has run there, and lost that file. Wipe the node and let it join again "
+              "under a new name";
+    } else if (storage_path(directory, "raft", path, NULL) == ERROR_OK && access(path, F_OK) == 0) {
+        why = "a bootstrap was cut short. Empty it and run 'noctuad bootstrap' again";
+    }
     return error_set(error, ERROR_CORRUPT,
-                     "%s holds files but is not a data directory (no meta): a bootstrap that was "
-                     "cut short, or a wrong path. Empty it and run 'noctuad bootstrap' again, or "
-                     "correct the path",
-                     directory);
+                     "%s holds files but is not a data directory (no meta): %s", directory, why);
+}
+
+/* Checks that this user may use the files of the log. libraft fails an assertion for some files
+ * that it can't open, which a single start as root leaves behind. */
+static enum error_code check_log_rights(const struct storage *storage, struct error *error) {
+    char folder[PATH_MAX];
+    path_of(storage, "raft", folder);
+    DIR *stream = opendir(folder);
+    if (stream == NULL) {
+        return errno == EACCES ? io_error(error, folder, "can't open") : ERROR_OK;
+    }
+    enum error_code code = ERROR_OK;
+    for (const struct dirent *entry; code == ERROR_OK && (entry = readdir(stream)) != NULL;) {
+        const char *name = entry->d_name;
+        bool is_written = text_starts_with(name, "metadata") || text_starts_with(name, "open-");
+        if ((is_written || name[0] == '0') &&
+            faccessat(dirfd(stream), name, is_written ? R_OK | W_OK : R_OK, 0) != 0 &&
+            errno == EACCES) {
+            code =
+                error_set(error, ERROR_IO, "can't open %s/%s: %s", folder, name, strerror(errno));
+        }
+    }
+    (void)closedir(stream);
+    return code;
 }
 
 enum error_code storage_open(struct storage *storage, const char *directory, const char *cluster,
@@ -361,10 +397,12 @@ enum error_code storage_open(struct storage *storage, const char *directory, con
     if (code == ERROR_OK && (!text_equal(meta->cluster, cluster) || !text_equal(meta->node, node) ||
                              meta->node_id != node_id)) {
         code = error_set(error, ERROR_REFUSED,
-                         "%s belongs to node %s of cluster %s, not to node %s of %s: check the "
-                         "path and the config",
-                         directory, meta->node, meta->cluster, node, cluster);
+                         "%s belongs to node %s of cluster %s, not to node %s of %s: %s", directory,
+                         meta->node, meta->cluster, node, cluster,
+                         meta->boot == 0 ? "it has never run, so you can empty it and make it again"
+                                         : "a node that has run keeps both names for good");
     }
+    code = code == ERROR_OK ? check_log_rights(storage, error) : code;
     if (code == ERROR_OK) {
         storage->meta.boot = storage_next_boot(storage->meta.boot, wall_ms);
         code = write_meta(storage, error);

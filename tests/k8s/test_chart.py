@@ -97,7 +97,9 @@ def test_the_daemon_takes_the_config_and_the_key(server, pod, tmp_path):
     config = yaml.safe_load(server.do("GET", f"{CORE}/configmaps/noctua")["data"]["noctuad.yaml"])
     # `control` stays out, since the check would look its names up.
     node.config.write_text(yaml.safe_dump({**config, "control": "none", "tls": str(node.directory / "tls"),
-                                           "data": str(tmp_path / "missing")}))
+                                           "data": str(tmp_path / "missing"),
+                                           "listen": {"peer": f"127.0.0.1:{node.peer_port}", "api": node.api,
+                                                      "http": node.http}}))
     [mode] = [volume["secret"]["defaultMode"] for volume in pod["spec"]["volumes"] if volume["name"] == "tls"]
     (node.directory / "tls" / "node.key").chmod(mode)
     done = node.daemon("--check-config")

@@ -27,15 +27,23 @@ void unsuspect(struct apply *a, uint32_t service, const char *why) {
     lapse(a, service, why);
 }
 
-/* Returns true if a NODES entry leaves two things about a node unchanged: its region, and the ID of
- * its data directory (`storage`). Neither may change once it is known. With another region, the
- * node would silently vote for that region. Another ID means that the directory was wiped, so the
- * node has lost its data and is no longer the same node. */
-static bool node_is_kept(const struct node *old, const struct configured_node *new) {
+static bool changes_region(const struct node *old, const struct configured_node *new) {
+    return old->region[0] != '\0' && !text_equal(old->region, new->region);
+}
+
+/* Returns true if a NODES entry may say this of a node that the group has already.
+ *
+ * The ID of its data directory (`storage`) never changes once it is known. Another ID means that
+ * the directory was wiped, so the node has lost its data and is no longer the same node. A known
+ * region is never forgotten, but from feature level 4 on it may be corrected. The leader proposes
+ * that only when an admin asks, so that a slip in a node's file can't shift the node's vote. */
+static bool node_is_kept(const struct state *state, const struct node *old,
+                         const struct configured_node *new) {
     static const uint8_t unknown[sizeof old->storage];
-    bool keeps_region = old->region[0] == '\0' || text_equal(old->region, new->region);
-    return keeps_region && (memcmp(old->storage, unknown, sizeof unknown) == 0 ||
-                            memcmp(old->storage, new->storage, sizeof unknown) == 0);
+    bool may_correct = state->feature_level >= 4 && text_is_name(new->region, NAME_SIZE - 1);
+    return (may_correct || !changes_region(old, new)) &&
+           (memcmp(old->storage, unknown, sizeof unknown) == 0 ||
+            memcmp(old->storage, new->storage, sizeof unknown) == 0);
 }
 
 static enum core_error check_nodes(const struct apply *a) {
@@ -68,7 +76,7 @@ static enum core_error check_nodes(const struct apply *a) {
             }
         }
         uint32_t old = state_find_node(state, c->nodes[i].id);
-        if (old != NONE_INDEX && !node_is_kept(&state->nodes[old], &c->nodes[i])) {
+        if (old != NONE_INDEX && !node_is_kept(state, &state->nodes[old], &c->nodes[i])) {
             return CORE_CHANGED;
         }
     }
@@ -92,6 +100,19 @@ static void reindex_opinions(struct state *state, const struct node *old, uint32
             memcpy(state->services[s].opinions[r], kept, sizeof kept);
         }
     }
+}
+
+static void forget_opinions(struct apply *a, uint32_t node);
+
+/* Discards the opinions that a node gave for its old region, and records the correction. */
+static void correct_region(struct apply *a, uint32_t node, const char *old_region) {
+    const struct configured_node *new = &a->command->nodes.nodes[node];
+    forget_opinions(a, node);
+    struct event *event = event_add(a, EVENT_NODES);
+    (void)TEXT_COPY(event->subject, new->name);
+    (void)TEXT_COPY(event->region, old_region);
+    (void)TEXT_COPY(event->to, new->region);
+    event->value = a->command->nodes.count;
 }
 
 enum core_error apply_nodes(struct apply *a) {
@@ -123,6 +144,13 @@ enum core_error apply_nodes(struct apply *a) {
     state->incarnation = c->incarnation;
     reindex_opinions(state, old, old_count);
     event_add(a, EVENT_NODES)->value = c->count;
+    for (uint32_t i = 0; i < c->count; i++) {
+        for (uint32_t o = 0; o < old_count; o++) {
+            if (old[o].id == c->nodes[i].id && changes_region(&old[o], &c->nodes[i])) {
+                correct_region(a, i, old[o].region);
+            }
+        }
+    }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         for (uint32_t r = 0; state->feature_level >= 4 && r < state->spec.region_count; r++) {
             /* The list of nodes has changed, so the same opinions may now add up to a different

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "rows.h"
 #include "explain/document_parts.h"
+#include "explain/node_file.h"
 #include "explain/outage.h"
 
 #define CERTIFICATE_DAYS 7
@@ -103,6 +104,17 @@ bool concern_certificate(const struct facts *facts, uint32_t node, struct concer
     concern_say(concern->text, "of %s: %" PRIu32 " days left: renew it, then send SIGHUP", name,
                 report->certificate_days);
     concern_say(concern->sentence, "The certificate or revocation list of %s expires soon.", name);
+    return true;
+}
+
+bool concern_misconfigured(const struct facts *facts, uint32_t node, struct concern *concern) {
+    struct node_file_trouble trouble;
+    if (!node_file_judge_for_list(facts, node, &trouble)) {
+        return false;
+    }
+    concern_say(concern->text, "%s. %s", trouble.what, trouble.cure);
+    concern_advise(concern, trouble.command);
+    concern_say(concern->sentence, "%s.", trouble.what);
     return true;
 }
 

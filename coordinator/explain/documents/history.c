@@ -55,7 +55,10 @@ static json_t *run_sentence(const struct event *event) {
 static json_t *group_sentence(const struct event *event) {
     switch (event->kind) {
     case EVENT_NODES:
-        return document_format("%" PRIu64 " nodes", event->value);
+        return event->subject[0] == '\0'
+                   ? document_format("%" PRIu64 " nodes", event->value)
+                   : document_format("%s votes for %s, no longer for %s", event->subject, event->to,
+                                     event->region);
     case EVENT_LEADER:
         return document_format("%s, term %" PRIu64, event->subject, event->value);
     case EVENT_FEATURE:

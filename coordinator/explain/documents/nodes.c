@@ -6,7 +6,9 @@
 #include "base/text.h"
 #include "core/clocks.h"
 #include "sections.h"
+#include "explain/node_file.h"
 #include "explain/outage.h"
+#include "explain/reach.h"
 
 /* --- the nodes' clocks, which only the leader can compare --- */
 
@@ -109,6 +111,7 @@ static json_t *node_row(const struct facts *facts, uint32_t node) {
     json_t *row = json_object();
     document_set(row, "name", document_text(state->nodes[node].name));
     document_set(row, "region", document_text(state->nodes[node].region));
+    document_set(row, "file_region", document_text(node_file_other_region(facts, node)));
     document_set(row, "role", document_text(node_role(facts, node)));
     document_set(row, "applied_index", last == NULL ? NULL : document_number(last->applied_index));
     document_set(row, "behind_ms", behind_ms(facts, node, report));
@@ -135,6 +138,7 @@ static json_t *stranger_row(const struct facts *facts, const struct stranger_fac
     json_t *row = json_object();
     document_set(row, "name", document_text(stranger->name));
     document_set(row, "region", json_null());
+    document_set(row, "file_region", json_null());
     document_set(row, "role", document_text(stranger->joining ? "joining" : "not added"));
     document_set(row, "applied_index", json_null());
     document_set(row, "behind_ms", json_null());
@@ -188,6 +192,35 @@ static json_t *quorum_sentence(const struct facts *facts, const struct quorum *v
                            total, seen - need);
 }
 
+/* Lists what is wrong with the nodes' files, and why links are down. */
+static json_t *node_warnings(const struct facts *facts) {
+    const struct state *state = facts->state;
+    json_t *warnings = json_array();
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        struct node_file_trouble trouble;
+        if (facts->link_errors[n] != NULL) {
+            char why[ERROR_MESSAGE_MAX];
+            (void)TEXT_COPY(why, facts->link_errors[n]);
+            document_append(warnings,
+                            document_format("%s has no link to %s: %s", facts->node,
+                                            state->nodes[n].name, text_clean(text_make_line(why))));
+        }
+        if ((facts->refused_links >> n & 1) == 0 && node_file_judge_for_list(facts, n, &trouble)) {
+            document_append(warnings, document_format("%s. %s%s%s", trouble.what, trouble.cure,
+                                                      trouble.command[0] == '\0' ? "" : ": ",
+                                                      trouble.command));
+        }
+        for (uint32_t other = 0; other < n; other++) {
+            if (reach_link_is_cut(facts, n, other)) {
+                document_append(warnings,
+                                document_format("%s has no link to %s; their logs say why",
+                                                state->nodes[other].name, state->nodes[n].name));
+            }
+        }
+    }
+    return warnings;
+}
+
 json_t *document_nodes(const struct facts *facts) {
     struct quorum votes = document_quorum(facts, NONE_INDEX);
     json_t *rows = json_array();
@@ -207,6 +240,7 @@ json_t *document_nodes(const struct facts *facts) {
     document_set(nodes, "sentence", quorum_sentence(facts, &votes));
     bool has_spare_node = votes.seen > votes.need && why_automation_stopped(facts) == NULL;
     document_set(nodes, "outlook", has_spare_node ? document_outlook(facts) : NULL);
+    document_set(nodes, "warnings", node_warnings(facts));
     return nodes;
 }
 

@@ -167,6 +167,43 @@ TEST(test_nodes_keep_region_and_storage, ADOPTED) {
     assert_int_equal(group_do(group, good), CORE_OK);
 }
 
+static enum core_error correct_region(struct group *group, uint32_t node, const char *region) {
+    const struct state *s = group->state;
+    struct command *command = group_new(COMMAND_NODES);
+    struct command_nodes *c = &command->nodes;
+    memcpy(c->cluster, s->cluster, NAME_SIZE);
+    c->incarnation = s->incarnation;
+    c->nodes_index = s->nodes_index;
+    c->count = s->node_count;
+    for (uint32_t n = 0; n < c->count; n++) {
+        c->nodes[n].id = s->nodes[n].id;
+        (void)TEXT_COPY(c->nodes[n].name, s->nodes[n].name);
+        (void)TEXT_COPY(c->nodes[n].region, n == node ? region : s->nodes[n].region);
+        memcpy(c->nodes[n].storage, s->nodes[n].storage, 16);
+    }
+    return group_do(group, command);
+}
+
+TEST(test_a_region_is_corrected_from_level_4_on, ADOPTED) {
+    struct group *group = *state;
+    assert_true(decided_until(group));
+    group->state->feature_level = 3;
+    assert_int_equal(correct_region(group, EU, "us-west-2"), CORE_CHANGED);
+    group->state->feature_level = 4;
+    assert_int_equal(correct_region(group, EU, ""), CORE_CHANGED);
+    assert_int_equal(correct_region(group, EU, "us-west-2"), CORE_OK);
+    assert_string_equal(group->state->nodes[EU].region, "us-west-2");
+    assert_int_equal(group_execution(group)->result, RESULT_LAPSED);
+    assert_false(has_suspect(group));
+    assert_int_equal(group_service(group)->opinions[EAST][EU].value, OPINION_UNKNOWN);
+    assert_int_equal(group_service(group)->opinions[EAST][WEST].value, OPINION_DOWN);
+    /* The two nodes are one region now, whatever their reports say, and can't vote the east down.
+     */
+    assert_false(group_run(group, WITHOUT_EAST, east_down, 50, 1000, has_suspect));
+    assert_int_equal(correct_region(group, EU, "eu-west-1"), CORE_OK);
+    assert_true(suspect_until(group));
+}
+
 TEST(test_maintenance_ends_and_holds_the_window, ADOPTED) {
     struct group *group = *state;
     assert_true(suspect_until(group));

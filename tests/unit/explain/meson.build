@@ -20,6 +20,7 @@ foreach name : [
   'heir',
   'history',
   'lost',
+  'node_file',
   'outage',
   'promises',
   'public_url',

@@ -65,7 +65,7 @@ static struct reach_entry *prove_route(uint32_t node, enum reach_kind kind, uint
 static void lose_link(uint32_t node, uint32_t other, uint64_t for_ms) {
     struct report *report = group.reports[node];
     report->lost_links[report->lost_link_count++] =
-        (struct lost_link){group.state->nodes[other].id, for_ms};
+        (struct lost_link){.node_id = group.state->nodes[other].id, .for_ms = for_ms};
 }
 
 /* --- ready --- */

@@ -234,7 +234,7 @@ static void lose_link(uint32_t node, uint32_t other) {
     struct report *report = group.reports[node];
     report->tells_reach = true;
     report->lost_links[report->lost_link_count++] =
-        (struct lost_link){group.state->nodes[other].id, 60000};
+        (struct lost_link){.node_id = group.state->nodes[other].id, .for_ms = 60000};
 }
 
 static void cut_link(uint32_t a, uint32_t b) {

@@ -38,7 +38,7 @@ static bool all_up(void) {
 static bool failed_with(const char *words) {
     struct peers_link link;
     assert_true(peers_link(nodes[0].peers, 2, &link));
-    return strstr(link.last_error, words) != NULL;
+    return strstr(link.last_error.message, words) != NULL;
 }
 
 static void start_all_up(unsigned count) {
@@ -91,7 +91,7 @@ TEST(test_mesh, NULL, close_all) {
             assert_int_equal(link.hello.boot, j + 100);
             assert_string_equal(link.hello.version, "0.3.0");
             assert_int_equal(link.connect_count, 1);
-            assert_string_equal(link.last_error, "");
+            assert_string_equal(link.last_error.message, "");
             assert_true(link.not_after_ms > 0);
         }
     }
@@ -109,7 +109,7 @@ TEST(test_no_link, NULL, close_all) {
     assert_int_equal(sent.code, ERROR_UNAVAILABLE);
     assert_true(peers_link(nodes[0].peers, 2, &link));
     assert_false(link.up);
-    assert_string_not_equal(link.last_error, "");
+    assert_string_not_equal(link.last_error.message, "");
 }
 
 TEST(test_big_messages, NULL, close_all) {
@@ -329,9 +329,9 @@ TEST(test_acceptor_refuses, NULL, close_all) {
     assert_string_equal(nodes[0].refused_reason, "'n1' has boot 100");
     expect_never_up();
     assert_true(peers_link(nodes[0].peers, 2, &link));
-    assert_string_equal(link.last_error, "it refuses us: 'n1' has boot 100");
+    assert_string_equal(link.last_error.message, "it refuses us: 'n1' has boot 100");
     assert_true(peers_link(nodes[1].peers, 1, &link));
-    assert_string_equal(link.last_error, "'n1' has boot 100");
+    assert_string_equal(link.last_error.message, "'n1' has boot 100");
     /* Asked again, but not in a hot loop; and let in once it is welcome. */
     uint64_t before = uv_hrtime();
     nodes[1].refusal = PEERS_REFUSAL_NONE;
@@ -441,7 +441,7 @@ TEST(test_disconnect, NULL, close_all) {
     peers_disconnect(nodes[1].peers, 1, "for a reason");
     assert_int_equal(nodes[1].downs[1], 1);
     assert_true(peers_link(nodes[1].peers, 1, &link));
-    assert_string_equal(link.last_error, "for a reason");
+    assert_string_equal(link.last_error.message, "for a reason");
     peers_disconnect(nodes[1].peers, 1, "again"); /* it is down */
     peers_disconnect(nodes[1].peers, 99, "nobody");
     assert_int_equal(nodes[1].downs[1], 1);

@@ -45,7 +45,7 @@ struct http_endpoints;
 
 struct http_endpoints_options {
     const struct clock *clock;
-    const char *http_host;   /* IP literal */
+    const char *http_host;   /* IP literal; NULL: no such listener */
     uint16_t http_port;      /* 0: any free one */
     const char *public_host; /* NULL: no public listener */
     uint16_t public_port;

@@ -287,6 +287,12 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
      * (open_facts.h). */
     bool for_http;
     struct link_facts links[NODE_MAX]; /* indexed like state->nodes */
+    /* Bit n stands for state->nodes[n]. `missing_peers` has the nodes that the key `peers` of this
+     * node's file lacks. `refused_links` has those whose last link to this node ended because one
+     * side refused the other. */
+    uint32_t missing_peers, refused_links;
+    /* Why this node's link to each node is down, or NULL. The text may come from outside. */
+    const char *link_errors[NODE_MAX];
     struct stranger_facts strangers[NODE_MAX];
     uint32_t stranger_count;
     uint64_t last_log_index; /* the index of the last entry in this node's Raft log */

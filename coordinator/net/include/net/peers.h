@@ -171,11 +171,19 @@ struct peers_link {
     int64_t not_after_ms;    /* the peer's certificate, wall clock; 0: never seen */
     struct peer_hello hello; /* of the last time that it was up */
     char address[TLS_STREAM_ADDRESS_SIZE];
-    char last_error[ERROR_MESSAGE_MAX]; /* why it is down; "" when up */
+    struct error last_error; /* why it is down; ERROR_OK and "" when up */
 };
 
 /* False: no such peer. */
 bool peers_link(const struct peers *peers, uint64_t peer, struct peers_link *ret_link);
+
+/* Returns why the link is down, or NULL if it is up or there is no such peer. The code is
+ * ERROR_DENIED or ERROR_REFUSED if one side has refused the other. The error stays in its place as
+ * long as the peers exist. */
+const struct error *peers_link_error(const struct peers *peers, uint64_t peer);
+
+/* Answers a HELLO that came to another port than that of the peers, and finishes the stream. */
+void peers_refuse_stream(struct tls_stream *stream, const char *reason);
 
 /* New connections use the new identity. Existing links are closed if the peer's certificate
  * isn't valid under the new identity, for example because it is revoked. */

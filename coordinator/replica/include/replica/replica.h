@@ -96,6 +96,7 @@ struct replica_options {
     uint32_t snapshot_threshold; /* log entries; 0: REPLICA_SNAPSHOT_THRESHOLD */
     const char *version;         /* of the software, for the hello */
     uint32_t feature_level;      /* highest that this software supports */
+    bool is_trial;               /* opens its port, but makes no link (replica/trial.h) */
     struct replica_callbacks callbacks;
     struct replica_transport *transport; /* NULL: TLS links (net/peers.h). Else the caller's own,
                                             for tests and simulation */
@@ -203,6 +204,8 @@ struct replica_peer_status {
     enum replica_member member;
     bool up;                  /* a link that passed its handshake; true for the node itself */
     uint64_t match_log_index; /* while leading; 0: not known */
+    /* Why the link is down (peers_link_error), or NULL. Valid until the replica stops. */
+    const struct error *link_error;
 };
 
 struct replica_status {

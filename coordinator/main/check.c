@@ -1,0 +1,232 @@
+/* `noctuad --check-config`. The check has no list of what a start needs. It runs the start itself,
+ * in a child process and on a copy of the data directory (replica/trial.h), up to the moment at
+ * which the event loop would begin. So it fails wherever the start would, with the same words. It
+ * contacts nobody, and so can't know whether the peers will accept the node. */
+#include "node.h"
+
+#include <errno.h>
+#include <ftw.h>
+#include <grp.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/allocate.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "replica/trial.h"
+#include "yaml/control.h"
+
+#define EXIT_WRONG 2
+#define EXIT_NOT_TRIED 3 /* only of the child */
+#define CERTIFICATE_WARNING_DAYS 7
+/* Before each start, the systemd unit lets the node's user read the files in this directory. */
+#define TLS_OF_UNIT "/etc/noctua/tls"
+
+bool node_become_owner(const char *directory) {
+    struct stat status;
+    if (geteuid() != 0 || stat(directory, &status) != 0 || status.st_uid == 0) {
+        return true;
+    }
+    return setgroups(0, NULL) == 0 && setgid(status.st_gid) == 0 && setuid(status.st_uid) == 0;
+}
+
+static void warn_of_control(const struct node_config *config, const char *path) {
+    struct spec_findings *findings = allocate_zeroed(sizeof *findings);
+    struct buffer text;
+    buffer_init(&text, 0);
+    findings_init(findings, path);
+    control_check(config, findings);
+    findings_format(findings, &text);
+    (void)fputs(text.data == NULL ? "" : text.data, stderr);
+    buffer_finish(&text);
+    free(findings);
+}
+
+/* Prints a warning for each secret of the alarm receivers that can't be read. That is not an error,
+ * because the secret's environment variable may be set for the daemon although it isn't set for
+ * this process. */
+static void warn_of_secrets(const struct node_config *config, const char *path) {
+    struct pager_receivers receivers;
+    struct unread_secret unread[ALARM_SECRET_MAX];
+    uint32_t count = alarm_receivers_read(config, &receivers, unread);
+    for (uint32_t i = 0; i < count; i++) {
+        (void)fprintf(stderr, "%s: warning: %s: its secret can't be used: %s\n", path,
+                      unread[i].key, unread[i].error.message);
+    }
+    explicit_bzero(&receivers, sizeof receivers);
+}
+
+static int tell_failure(const struct noctuad *node, const char *user, const char *why) {
+    (void)fprintf(stderr, "%s: error: the start would fail%s%s: %s\n", node->config_path,
+                  user[0] == '\0' ? "" : " for the user ", user, why);
+    return EXIT_WRONG;
+}
+
+static int tell_not_tried(const struct noctuad *node, const char *why) {
+    (void)fprintf(stderr, "%s: warning: no start was tried: %s\n", node->config_path, why);
+    return EXIT_NOT_TRIED;
+}
+
+/* Makes a message about the copy name the real data directory. */
+static void name_real_directory(const char *copy, const char *real, struct error *error) {
+    struct error told = {error->code, ""};
+    const char *rest = error->message;
+    for (const char *at; (at = strstr(rest, copy)) != NULL; rest = at + strlen(copy)) {
+        (void)TEXT_APPEND(told.message, "%.*s%s", (int)(at - rest), rest, real);
+    }
+    (void)TEXT_APPEND(told.message, "%s", rest);
+    *error = told;
+}
+
+/* Runs in the child. `folder` is empty, and is removed afterwards. */
+static int try_start(struct noctuad *node, const char *user, const char *folder) {
+    struct node_config *config = &node->config;
+    struct error error = {ERROR_OK, ""};
+    char real[CONFIG_PATH_SIZE], copy[CONFIG_PATH_SIZE] = "";
+    (void)TEXT_COPY(real, config->data);
+    (void)TEXT_APPEND(copy, "%s/data", folder);
+    const struct trial trial = {.directory = real,
+                                .copy = copy,
+                                .cluster = config->cluster,
+                                .node = config->node,
+                                .is_locked = trial_is_locked(real),
+                                .may_make = config->first_start != FIRST_START_MANUAL};
+    node_spare_own_ports(config, trial.is_locked);
+    log_configure(LOG_LEVEL_ERROR, config->log.format, config->node);
+    node->is_trial = true;
+    node->loop = uv_default_loop();
+    (void)TEXT_COPY(config->data, copy);
+    enum error_code code = trial_prepare(&trial, &error);
+    if (code == ERROR_UNAVAILABLE) {
+        return tell_not_tried(node, error.message);
+    }
+    if (code != ERROR_OK || node_first_start(node, &error) != ERROR_OK ||
+        node_create_modules(node, &error) != ERROR_OK) {
+        name_real_directory(copy, real, &error);
+        return tell_failure(node, user, error.message);
+    }
+    return EXIT_SUCCESS;
+}
+
+static int open_up(const char *path, const struct stat *status, int kind, struct FTW *place) {
+    (void)place;
+    if (S_ISDIR(status->st_mode) && kind != FTW_NS) {
+        (void)chmod(path, S_IRWXU);
+    }
+    return 0;
+}
+
+static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *place) {
+    (void)status;
+    (void)kind;
+    (void)place;
+    (void)remove(path);
+    return 0;
+}
+
+static bool make_folder(char folder[CONFIG_PATH_SIZE]) {
+    const char *const places[] = {getenv("TMPDIR"), "/tmp", "/var/tmp"};
+    for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {
+        folder[0] = '\0';
+        if (places[i] != NULL && places[i][0] == '/' &&
+            text_append(folder, CONFIG_PATH_SIZE / 2, "%s/noctua-check-XXXXXX", places[i]) &&
+            mkdtemp(folder) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The child ends without closing its modules, whose threads may still write to the copy. So the
+ * parent removes the copy, and holds back signals until it has done so. */
+static int try_start_in_child(struct noctuad *node, const char *user) {
+    enum { OPEN_FOLDERS_MAX = 8 };
+    char folder[CONFIG_PATH_SIZE];
+    sigset_t all, before;
+    int status = 0;
+    if (!make_folder(folder)) {
+        return tell_not_tried(node, "no folder can be made in $TMPDIR, /tmp or /var/tmp");
+    }
+    (void)signal(SIGCHLD, SIG_DFL);
+    (void)sigfillset(&all);
+    (void)sigprocmask(SIG_BLOCK, &all, &before);
+    pid_t child = fork();
+    if (child == 0) {
+        (void)sigprocmask(SIG_SETMASK, &before, NULL);
+        _exit(try_start(node, user, folder));
+    }
+    bool has_ended = child > 0 && waitpid(child, &status, 0) == child;
+    int reason = errno;
+    (void)nftw(folder, open_up, OPEN_FOLDERS_MAX, FTW_PHYS);
+    (void)nftw(folder, remove_entry, OPEN_FOLDERS_MAX, FTW_PHYS | FTW_DEPTH);
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    if (!has_ended) {
+        return tell_not_tried(node, strerror(reason));
+    }
+    return WIFEXITED(status) ? WEXITSTATUS(status)
+                             : tell_failure(node, user, strsignal(WTERMSIG(status)));
+}
+
+static int check_identity(struct noctuad *node, const char *user) {
+    struct error error = {ERROR_OK, ""};
+    if (node->identity == NULL &&
+        node_load_identity(&node->config, &node->identity, &error) != ERROR_OK) {
+        return tell_failure(node, user, error.message);
+    }
+    int64_t days = tls_identity_days_left(node->identity, clock_wall_ms(node->clock));
+    if (days < CERTIFICATE_WARNING_DAYS) {
+        (void)fprintf(stderr,
+                      "%s: warning: tls: the certificate or the revocation list ends in "
+                      "%lld days: renew it, then send SIGHUP\n",
+                      node->config_path, (long long)days);
+    }
+    return EXIT_SUCCESS;
+}
+
+/* Root can read and write everything, so it goes on as the user who will run the node. Stores that
+ * user's name, or "" if the user stays the same. */
+static int become_user_of_node(struct noctuad *node, char user[NAME_SIZE]) {
+    struct error error = {ERROR_OK, ""};
+    uid_t caller = geteuid();
+    char *config_path = realpath(node->config_path, NULL);
+    if (text_equal(node->config.tls, TLS_OF_UNIT)) {
+        (void)node_load_identity(&node->config, &node->identity, &error);
+    }
+    int status = EXIT_SUCCESS;
+    if (!node_become_owner(node->config.data)) {
+        (void)error_set(&error, ERROR_IO, "can't become the owner of %s: %s", node->config.data,
+                        strerror(errno));
+        status = tell_not_tried(node, error.message);
+    } else if (geteuid() != caller) {
+        const struct passwd *entry = getpwuid(geteuid());
+        (void)(entry != NULL ? text_append(user, NAME_SIZE, "%s", entry->pw_name)
+                             : text_append(user, NAME_SIZE, "%u", (unsigned)geteuid()));
+        if (config_path != NULL && access(config_path, R_OK) != 0) {
+            (void)error_set(&error, ERROR_IO, "%s: %s", config_path, strerror(errno));
+            status = tell_failure(node, user, error.message);
+        }
+    }
+    free(config_path);
+    return status;
+}
+
+int node_check_config(struct noctuad *node) {
+    char user[NAME_SIZE] = "";
+    warn_of_control(&node->config, node->config_path);
+    warn_of_secrets(&node->config, node->config_path);
+    int status = become_user_of_node(node, user);
+    status = status == EXIT_SUCCESS ? check_identity(node, user) : status;
+    status = status == EXIT_SUCCESS ? try_start_in_child(node, user) : status;
+    tls_identity_unref(node->identity);
+    if (status == EXIT_SUCCESS) {
+        (void)printf("%s is good\n", node->config_path);
+    }
+    /* A check that couldn't be made must not keep a supervisor from starting the node. */
+    return status == EXIT_NOT_TRIED ? EXIT_SUCCESS : status;
+}

@@ -1,0 +1,191 @@
+/* Copies a data directory for a trial start (see replica/trial.h). */
+#include "replica/trial.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "replica_private.h"
+
+#define SEND_BYTES (1 << 20)
+#define STAT_BLOCK_BYTES 512
+
+bool trial_is_locked(const char *directory) {
+    char path[PATH_MAX];
+    int fd = storage_path(directory, "lock", path, NULL) == ERROR_OK
+                 ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+                 : -1;
+    if (fd < 0) {
+        return false;
+    }
+    bool is_locked = flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    (void)close(fd);
+    return is_locked;
+}
+
+static enum error_code fail_copy(const char *path, struct error *error) {
+    return error_set(error, ERROR_UNAVAILABLE, "can't write %s: %s", path, strerror(errno));
+}
+
+/* Returns a mode that gives a file's owner the rights that this process has to `path`. */
+static mode_t own_rights(const char *path) {
+    return (access(path, R_OK) == 0 ? S_IRUSR : 0) | (access(path, W_OK) == 0 ? S_IWUSR : 0) |
+           (access(path, X_OK) == 0 ? S_IXUSR : 0);
+}
+
+/* A file that can't be read, or that isn't `wanted`, stays empty in the copy. */
+static enum error_code copy_file(const char *from, const char *to, bool is_wanted,
+                                 struct error *error) {
+    int out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, own_rights(from));
+    if (out < 0) {
+        return fail_copy(to, error);
+    }
+    int in = is_wanted ? open(from, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+    ssize_t sent = in >= 0;
+    while (sent > 0) {
+        sent = sendfile(out, in, NULL, SEND_BYTES);
+    }
+    enum error_code code = ERROR_OK;
+    if (sent < 0) {
+        code = errno == EIO ? error_set(error, ERROR_IO, "can't read %s: %s", from, strerror(errno))
+                            : fail_copy(to, error);
+    }
+    if (in >= 0) {
+        (void)close(in);
+    }
+    (void)close(out);
+    return code;
+}
+
+struct copying {
+    const struct trial *trial;
+    /* The room that open log segments take. A start cuts them to their content, or deletes them. */
+    uint64_t reclaimed_bytes;
+};
+
+static bool is_read_by_start(const char *name) {
+    return text_equal(name, "meta") || text_equal(name, "high-water") ||
+           text_equal(name, "peer-marks");
+}
+
+static enum error_code copy_folder(struct copying *copying, const char *from, const char *to,
+                                   bool is_log, struct error *error);
+
+/* Of the folders only raft/ is copied. The others hold what a start doesn't read, such as the
+ * output of programs. */
+static enum error_code copy_entry(struct copying *copying, const char *from_folder,
+                                  const char *to_folder, const char *name, bool is_log,
+                                  struct error *error) {
+    char from[PATH_MAX], to[PATH_MAX];
+    struct stat status;
+    if (text_equal(name, ".") || text_equal(name, "..") ||
+        storage_path(from_folder, name, from, NULL) != ERROR_OK ||
+        storage_path(to_folder, name, to, NULL) != ERROR_OK || stat(from, &status) != 0) {
+        return ERROR_OK;
+    }
+    bool runs = copying->trial->is_locked;
+    if (is_log && text_starts_with(name, "open-")) {
+        copying->reclaimed_bytes += (uint64_t)status.st_blocks * STAT_BLOCK_BYTES;
+    }
+    if (S_ISDIR(status.st_mode) && !is_log && text_equal(name, "raft")) {
+        return copy_folder(copying, from, to, true, error);
+    }
+    if (S_ISDIR(status.st_mode)) {
+        return mkdir(to, S_IRWXU) == 0 ? ERROR_OK : fail_copy(to, error);
+    }
+    bool is_wanted = runs ? text_equal(name, "meta") : is_log || is_read_by_start(name);
+    return runs && is_log ? ERROR_OK
+                          : copy_file(from, to, is_wanted && S_ISREG(status.st_mode), error);
+}
+
+static enum error_code copy_folder(struct copying *copying, const char *from, const char *to,
+                                   bool is_log, struct error *error) {
+    enum error_code code = ERROR_OK;
+    DIR *folder = opendir(from);
+    if (folder == NULL || access(from, W_OK | X_OK) != 0) {
+        code = error_set(error, ERROR_IO, "can't use %s: %s", from, strerror(errno));
+    } else if (mkdir(to, S_IRWXU) != 0) {
+        code = fail_copy(to, error);
+    }
+    if (folder == NULL) {
+        return code;
+    }
+    for (const struct dirent *entry; code == ERROR_OK && (entry = readdir(folder)) != NULL;) {
+        code = copy_entry(copying, from, to, entry->d_name, is_log, error);
+    }
+    (void)closedir(folder);
+    return code;
+}
+
+/* The copy of a running node's directory has no log, so make it that of a node that joins. */
+static enum error_code forget_log(const struct trial *trial, struct error *error) {
+    struct storage storage;
+    uint64_t id = replica_node_id(trial->cluster, trial->node);
+    enum error_code code =
+        storage_open(&storage, trial->copy, trial->cluster, trial->node, id, 0, error);
+    if (code == ERROR_OK) {
+        code = storage_write_first_meta(&storage, trial->cluster, trial->node, id, STORAGE_JOINED,
+                                        error);
+        storage_close(&storage);
+    }
+    return code;
+}
+
+/* libraft needs direct I/O, except on tmpfs, ZFS and UBIFS. A file without a name tests that, and
+ * leaves no trace. */
+static bool lacks_direct_io(const char *directory, const struct statfs *disk) {
+    enum { TMPFS = 0x01021994, ZFS = 0x2fc12fc1, UBIFS = 0x24051905 };
+    int fd = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR);
+    if (fd < 0) {
+        return false;
+    }
+    bool lacks = fcntl(fd, F_SETFL, O_DIRECT) != 0 && errno == EINVAL;
+    (void)close(fd);
+    return lacks && disk->f_type != TMPFS && disk->f_type != ZFS && disk->f_type != UBIFS;
+}
+
+/* `place` is the data directory, or its parent while the directory is missing. */
+static enum error_code check_disk(const struct copying *copying, const char *place,
+                                  struct error *error) {
+    const char *directory = copying->trial->directory;
+    struct statfs disk;
+    if (statfs(place, &disk) != 0) {
+        return ERROR_OK;
+    }
+    if (lacks_direct_io(place, &disk)) {
+        return replica_unusable_directory(error, RAFT_IOERR, "unsupported file system", directory);
+    }
+    uint64_t free_kib = (uint64_t)disk.f_bavail * (uint64_t)disk.f_frsize / 1024;
+    if (disk.f_blocks > 0 && free_kib + copying->reclaimed_bytes / 1024 < SEGMENT_KIB) {
+        return error_set(error, ERROR_IO, "data directory %s: %s (%" PRIu64 " KiB free now)",
+                         directory, strerror(ENOSPC), free_kib);
+    }
+    return ERROR_OK;
+}
+
+enum error_code trial_prepare(const struct trial *trial, struct error *error) {
+    struct copying copying = {.trial = trial};
+    if (access(trial->directory, F_OK) != 0 && errno == ENOENT) {
+        char path[PATH_MAX];
+        (void)TEXT_COPY(path, trial->directory);
+        const char *parent = dirname(path);
+        if (!trial->may_make) {
+            return ERROR_OK; /* the start itself says what is missing */
+        }
+        return access(parent, W_OK | X_OK) == 0 ? check_disk(&copying, parent, error)
+                                                : error_set(error, ERROR_IO, "can't make %s: %s",
+                                                            trial->directory, strerror(errno));
+    }
+    enum error_code code = copy_folder(&copying, trial->directory, trial->copy, false, error);
+    code = code == ERROR_OK ? check_disk(&copying, trial->directory, error) : code;
+    return code == ERROR_OK && trial->is_locked ? forget_log(trial, error) : code;
+}
