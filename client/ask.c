@@ -164,6 +164,11 @@ struct watching {
     bool is_of_move;
 };
 
+/* The leader tells once why a step must be tried again. `history` lists each attempt. */
+static bool is_retry(const json_t *event) {
+    return text_equal(field_text(event, "kind"), "attempt") && field_u64(event, "value") > 1;
+}
+
 static bool on_events(void *context, const Noctua__Reply *reply) {
     struct watching *watching = context;
     json_t *events = json_loads(reply->document, JSON_DECODE_ANY, NULL);
@@ -177,7 +182,7 @@ static bool on_events(void *context, const Noctua__Reply *reply) {
         if (watching->options->output == OUTPUT_JSON) {
             (void)json_dumpf(event, stdout, JSON_COMPACT);
             (void)fputc('\n', stdout);
-        } else {
+        } else if (!is_retry(event)) {
             view_event(event, stdout);
         }
         if (field_u64(event, "index") > watching->last_index) {

@@ -54,11 +54,13 @@ static int run_status(const struct options *options) {
 }
 
 static int run_explain(const struct options *options) {
-    return ask_query(options, "explain", options->arguments[0], ASK_ANY_NODE, view_explain);
+    return ask_query(options, "explain", options->arguments[0], ASK_ANY_NODE,
+                     options->gates ? view_explain_with_gates : view_explain);
 }
 
 static int run_ready(const struct options *options) {
-    return ask_query(options, "ready", options->arguments[0], ASK_LEADER, view_ready);
+    return ask_query(options, "ready", options->arguments[0], ASK_LEADER,
+                     options->gates ? view_ready_with_gates : view_ready);
 }
 
 static int run_history(const struct options *options) {
@@ -97,6 +99,15 @@ static int run_version(const struct options *options) {
 static int run_move(const struct options *options) {
     return ask_move(options, (Noctua__MoveRequest__Kind)options->command->kind,
                     options->arguments[0]);
+}
+
+/* A person's next commands need the adopted service, so on a terminal `adopt` waits for its end. A
+ * script waits only if it says --wait. */
+static int run_adopt(const struct options *options) {
+    struct options waiting = *options;
+    waiting.wait = options->wait || (options->output == OUTPUT_TABLE && isatty(STDIN_FILENO) != 0 &&
+                                     isatty(STDOUT_FILENO) != 0);
+    return run_move(&waiting);
 }
 
 /* Shows a failover's dry run: what it would do, and the hash for --plan-hash. */
@@ -229,8 +240,8 @@ static int run_notify(const struct options *options) {
 const struct client_command client_commands[] = {
     {"status", "[SERVICE]", 0, 1, TAKES(OPTION_WATCH, OPTION_WAIT, OPTION_CHECK),
      "who serves, who leads, what would happen now", .run = run_status},
-    {"explain", "SERVICE", 1, 1, TAKES(OPTION_EPOCH), "why a service moved, or why not: every gate",
-     .run = run_explain},
+    {"explain", "SERVICE", 1, 1, TAKES(OPTION_EPOCH, OPTION_GATES),
+     "why a service moved, or why not", .run = run_explain},
     {"watch", "[SERVICE]", 0, 1, TAKES(OPTION_WAIT), "events as they happen", .run = ask_watch},
     {"history", "[SERVICE]", 0, 1, TAKES(OPTION_EPOCH, OPTION_LIMIT),
      "past moves, and the events of one move", .run = run_history},
@@ -243,8 +254,8 @@ const struct client_command client_commands[] = {
      "add NEW, and remove OLD once NEW has a vote", .run = run_nodes_replace},
     {"nodes accept-regions", "", 0, 0, TAKES(OPTION_REASON),
      "take the nodes' regions from their files", .run = run_nodes_accept_regions},
-    {"ready", "SERVICE", 1, 1, TAKES(OPTION_TO), "rehearses a failover (exit 3: it would not work)",
-     .run = run_ready},
+    {"ready", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_GATES),
+     "rehearses a failover (exit 3: it would not work)", .run = run_ready},
     {"plan", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_SKIP, OPTION_DEAD, OPTION_SHELL),
      "what a failover would do now, and the plan's hash", .run = run_plan},
     {"failover", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO, OPTION_DEAD),
@@ -275,7 +286,7 @@ const struct client_command client_commands[] = {
     {"report", "[SERVICE]", 0, 1, TAKES(OPTION_SINCE, OPTION_MOVE),
      "outages against RTO and RPO, backups, drills and runbooks", .run = run_report},
     {"adopt", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO),
-     "take control of a service: add fences, move nothing", .run = run_move,
+     "take control of a service: add fences, move nothing", .run = run_adopt,
      .kind = NOCTUA__MOVE_REQUEST__KIND__ADOPT},
     {"veto", "[SERVICE]", 0, 1, TAKES(OPTION_FOR, OPTION_REASON, OPTION_ALL), "let no move begin",
      .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__VETO},

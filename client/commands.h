@@ -77,6 +77,7 @@ struct options {
     char *inputs[INPUT_MAX]; /* --set: NAME=VALUE */
     uint32_t input_count;
     bool full_output;
+    bool gates;
     uint64_t for_ms;
     uint64_t since_ms; /* 0 means as far back as history is kept */
     uint64_t epoch;

@@ -86,9 +86,10 @@ static void print_gates_of(const char *introduction, bool is_manual, bool is_ski
 }
 
 static void print_gates(void) {
-    (void)printf("\n## Gates\n\nA gate is a condition for a move. An automatic move needs every "
-                 "gate open. `noctuactl explain SERVICE` shows the gates with their values. "
-                 "MongoDB's gates count only if the service has a replica set.\n");
+    (void)printf(
+        "\n## Gates\n\nA gate is a condition for a move. An automatic move needs every "
+        "gate open. `noctuactl explain SERVICE --gates` shows the gates with their values. "
+        "MongoDB's gates count only if the service has a replica set.\n");
     print_gates_of("These gates block only automatic moves. Each is open when:", false, false);
     print_gates_of("These also block an operator's move, unless it has `--skip GATE`:", true, true);
     print_gates_of("These block every move, and can't be skipped:", true, false);

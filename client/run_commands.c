@@ -13,6 +13,7 @@
 #include "views.h"
 
 #define LOOK_EVERY_S 1
+#define TROUBLE_SIZE 512
 
 /* --- following a run --- */
 
@@ -41,6 +42,19 @@ static size_t tell_steps(const json_t *run, size_t told) {
     return told;
 }
 
+/* Prints why the run's current step isn't done, unless that is the text in `told`. */
+static void tell_trouble(const json_t *run, char told[TROUBLE_SIZE]) {
+    const json_t *step = json_array_get(json_object_get(run, "steps"), field_u64(run, "step") - 1);
+    char line[TROUBLE_SIZE];
+    (void)snprintf(line, sizeof line, "step %s waits: %s", NUMBER_TEXT(run, "step"),
+                   field_text(step, "trouble"));
+    if (field_text(step, "trouble")[0] != '\0' && !text_equal(line, told)) {
+        (void)text_copy(told, TROUBLE_SIZE, line);
+        (void)printf("%s\n", line);
+        (void)fflush(stdout);
+    }
+}
+
 /* Returns the exit code for the run's phase, or -1 if the run goes on. */
 static int exit_of_run(const json_t *run) {
     const char *phase = field_text(run, "phase");
@@ -67,6 +81,7 @@ static int follow(struct session *session, uint64_t number) {
     size_t told = 0;
     uint64_t asked_step = 0; /* the last step whose request for approval was printed */
     bool has_choices = false;
+    char trouble[TROUBLE_SIZE] = "";
     bool is_table = options->output == OUTPUT_TABLE;
     for (;;) {
         int status = EXIT_INTERNAL;
@@ -76,6 +91,9 @@ static int follow(struct session *session, uint64_t number) {
         }
         told = is_table ? tell_steps(run, told) : 0;
         status = exit_of_run(run);
+        if (is_table && status < 0) {
+            tell_trouble(run, trouble);
+        }
         bool asks = status < 0 && field_true(run, "waits") && field_u64(run, "step") != asked_step;
         bool had_choices = has_choices;
         /* A run also offers choices while the node of its current step is silent. */

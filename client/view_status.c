@@ -85,12 +85,30 @@ static const char *as_outlook(struct cell *cell) {
                        on_top[0] == '\0' ? "" : " + ", on_top);
 }
 
+/* In the document, the state "moving" stands for any operation, and "confirming" lasts until the
+ * failover begins. People get the more exact word. */
+static const char *as_state(struct cell *cell) {
+    const json_t *row = cell->row;
+    const char *state = as_text(cell);
+    const char *activity = view_activity(field_text(json_object_get(row, "move"), "kind"));
+    const char *action = field_text(json_object_get(row, "next"), "action");
+    if (text_equal(state, "moving") && activity != NULL) {
+        return activity;
+    }
+    if (!text_equal(state, "confirming")) {
+        return state;
+    }
+    return text_equal(action, "wait")   ? "waits for approval"
+           : text_equal(action, "stay") ? "down"
+                                        : state;
+}
+
 static const struct column service_columns[] = {
     {"SERVICE", "name", as_text},
     {"ACTIVE", "active", as_text},
     {"EPOCH", "epoch", as_number},
     {"MODE", "mode", as_text},
-    {"STATE", "state", as_text},
+    {"STATE", "state", as_state},
     {"TARGET", "target", as_text},
     {"LAG", "lag_ms", as_duration},
     {"IF ACTIVE DIED NOW", "if_active_died", as_outlook},
@@ -112,7 +130,9 @@ void view_status(const json_t *document, FILE *out) {
     view_line(document, "caches", out);
     print_concerns(json_object_get(document, "concerns"), out);
     table_show(table_of(service_columns, document, "services"), out);
-    view_line(document, "outlook", out);
+    if (field_u64(nodes, "seen") < field_u64(nodes, "total")) {
+        view_line(document, "outlook", out);
+    }
     if (json_array_size(json_object_get(document, "services")) == 0) {
         (void)fprintf(out, "No service yet. Next: %s\n", ADVICE(spec_apply));
     }

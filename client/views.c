@@ -7,6 +7,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/gate.h"
 
 /* Longer texts are cut, so that one cell doesn't take the whole line. */
 #define STEP_TARGET_SIZE 512
@@ -122,14 +123,58 @@ struct table table_of_gates(const json_t *decision) {
     return table_of(gate_columns, decision, "gates");
 }
 
-void view_explain(const json_t *document, FILE *out) {
+/* Returns the rows of `array` without the gates that pass or don't apply, and counts the former in
+ * *ret_passing. `key` names a row's gate; other rows are kept. The caller releases the result. */
+static json_t *without_open_gates(const json_t *array, const char *key, size_t *ret_passing) {
+    json_t *kept = json_array();
+    *ret_passing = 0;
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        json_t *row = json_array_get(array, i);
+        const char *result = field_text(row, "result");
+        bool passes = text_equal(result, "pass");
+        if (gate_from_word(field_text(row, key)) == GATE_COUNT ||
+            !(passes || text_equal(result, "n/a"))) {
+            (void)json_array_append(kept, row);
+        } else {
+            *ret_passing += passes;
+        }
+    }
+    return kept;
+}
+
+/* Prints the gates that fail or are skipped, and the number of those that pass. A document with a
+ * `plan` answers a refused command, which has no --gates. */
+static void print_closed_gates(const json_t *document, FILE *out) {
+    const char *state = field_text(document, "state");
+    bool is_refusal = !field_is_null(document, "plan");
+    if (!is_refusal && (text_equal(state, "not-adopted") || text_equal(state, "released"))) {
+        return; /* no gate is the reason */
+    }
+    size_t passing;
+    json_t *closed = without_open_gates(json_object_get(document, "gates"), "gate", &passing);
+    if (json_array_size(closed) > 0) {
+        struct table table = table_with_columns(gate_columns);
+        table_add_array(&table, gate_columns, closed, document);
+        table_show(table, out);
+    }
+    if (passing > 0 && !is_refusal) {
+        (void)fprintf(out, "%zu gates pass; --gates shows them.\n", passing);
+    }
+    json_decref(closed);
+}
+
+static void print_explanation(const json_t *document, bool with_gates, FILE *out) {
     const char *why = field_text(document, "why");
     (void)fprintf(out, "%s%s%s\n", field_text(document, "headline"), why[0] == '\0' ? "" : ": ",
                   why);
     if (field_text(document, "outage")[0] != '\0') {
         (void)fprintf(out, "%s.\n", field_text(document, "outage"));
     }
-    table_show(table_of_gates(document), out);
+    if (with_gates) {
+        table_show(table_of_gates(document), out);
+    } else {
+        print_closed_gates(document, out);
+    }
     view_errors(document, out);
     view_list(json_object_get(document, "unmade_checks"), "Not checked:\n  ", out);
     const char *loss = field_text(json_object_get(document, "loss"), "text");
@@ -153,7 +198,19 @@ void view_explain(const json_t *document, FILE *out) {
         (void)fputc('\n', out);
     }
     view_list(json_object_get(document, "choices"), "Choices:\n  ", out);
-    view_execution(json_object_get(document, "execution"), false, out);
+    /* An earlier operation that went well says nothing about a new outage. */
+    const json_t *execution = json_object_get(document, "execution");
+    if (field_is_null(document, "outage") || !text_equal(field_text(execution, "result"), "done")) {
+        view_execution(execution, false, out);
+    }
+}
+
+void view_explain(const json_t *document, FILE *out) {
+    print_explanation(document, false, out);
+}
+
+void view_explain_with_gates(const json_t *document, FILE *out) {
+    print_explanation(document, true, out);
 }
 
 static const char *as_change(struct cell *cell) {
@@ -238,13 +295,27 @@ void view_plan(const json_t *document, FILE *out) {
               "FORCED RECONFIGURATION:\n  ", out);
 }
 
+const char *view_activity(const char *kind) {
+    static const char *const words[][2] = {
+        {"adopt", "adopting"},      {"release", "releasing"}, {"repair", "repairing"},
+        {"readmit", "readmitting"}, {"standby", "lowering"},  {"prepare", "preparing"},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
+        if (text_equal(kind, words[i][0])) {
+            return words[i][1];
+        }
+    }
+    return NULL;
+}
+
 void view_event(const json_t *event, FILE *out) {
     bool timed = !field_is_null(event, "took_ms");
-    bool lowers = text_equal(field_text(event, "operation"), "standby");
+    const char *activity = view_activity(field_text(event, "operation"));
     (void)fprintf(out, "%.12s  %-12s %s%s%s%s%s\n", time_of_day(field_text(event, "at")),
-                  lowers ? "lowering" : field_text(event, "kind"), field_text(event, "service"),
-                  field_text(event, "service")[0] == '\0' ? "" : "  ", field_text(event, "text"),
-                  timed ? "  " : "", timed ? DURATION_TEXT(event, "took_ms") : "");
+                  activity != NULL ? activity : field_text(event, "kind"),
+                  field_text(event, "service"), field_text(event, "service")[0] == '\0' ? "" : "  ",
+                  field_text(event, "text"), timed ? "  " : "",
+                  timed ? DURATION_TEXT(event, "took_ms") : "");
 }
 
 /* A row of the history that moved nothing has no epoch. */
@@ -346,10 +417,25 @@ static const struct column ready_columns[] = {
     {0},
 };
 
-void view_ready(const json_t *document, FILE *out) {
-    struct table table = table_of(ready_columns, document, "rows");
+static void print_ready_rows(const json_t *rows, FILE *out) {
+    struct table table = table_with_columns(ready_columns);
+    table_add_array(&table, ready_columns, rows, NULL);
     table.wraps_trouble = true; /* the advice is at the end of a warning */
     table_show(table, out);
+}
+
+void view_ready(const json_t *document, FILE *out) {
+    size_t passing;
+    json_t *rows = without_open_gates(json_object_get(document, "rows"), "what", &passing);
+    print_ready_rows(rows, out);
+    if (passing > 0) {
+        (void)fprintf(out, "%zu gates pass; --gates shows them.\n", passing);
+    }
+    json_decref(rows);
+}
+
+void view_ready_with_gates(const json_t *document, FILE *out) {
+    print_ready_rows(json_object_get(document, "rows"), out);
 }
 
 /* The first row is the current revision, and gets a star. */

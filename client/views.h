@@ -12,7 +12,9 @@ bool status_needs_person(const json_t *document);
 void view_service(const json_t *document, FILE *out);
 /* Shows only the capacity of a service's document. */
 void view_capacity(const json_t *document, FILE *out);
+/* view_explain and view_ready leave out the gates that pass. */
 void view_explain(const json_t *document, FILE *out);
+void view_explain_with_gates(const json_t *document, FILE *out);
 void view_plan(const json_t *document, FILE *out);
 void view_history(const json_t *document, FILE *out);
 /* Like view_history, followed by one line for each event. */
@@ -47,9 +49,12 @@ void view_nodes(const json_t *document, FILE *out);
 void view_version(const json_t *document, FILE *out);
 /* Returns how a move ended: its `ending` (such as "undone") if it has one, or else its `result`. */
 const char *view_result(const json_t *move);
+/* Returns "adopting" for the kind "adopt", and so on. Returns NULL for a move. */
+const char *view_activity(const char *kind);
 /* One event as a line: time, kind, words. */
 void view_event(const json_t *event, FILE *out);
 void view_ready(const json_t *document, FILE *out);
+void view_ready_with_gates(const json_t *document, FILE *out);
 void view_revisions(const json_t *document, FILE *out);
 
 /* Parts that several views print. */

@@ -213,7 +213,7 @@ static void describe_turn(const struct course_context *context) {
     const struct override *held = find_override(context, course->turn_gate);
     bool knows_all_gates = context->facts->policy != NULL ||
                            !context->state->spec.services[context->service].mongo.used;
-    const char *when = knows_all_gates ? " now" : " unless a gate of the replica set holds that";
+    const char *when = knows_all_gates ? " now" : " unless a gate of the replica set blocks that";
     say_destination_down(context);
     course->wait = COURSE_DOWN;
     if (course->turn_gate == GATE_MODE) {
@@ -222,7 +222,7 @@ static void describe_turn(const struct course_context *context) {
         advise_command(course, "To approve", ADVICE(approve, context->s->name, turn_region));
     } else if (course->turn_gate != GATE_COUNT) {
         course->wait = COURSE_GATE;
-        when = " when nothing holds that any more";
+        when = " as soon as nothing blocks that";
         concern_say(course->why, ", and ");
         if (held != NULL) {
             say_override(context, held);
@@ -536,6 +536,9 @@ bool course_judge(const struct facts *facts, uint32_t service, struct course *re
     course_say_users(state, service, ret->users);
     find_turn(&context);
     describe_wait(&context);
+    if (document_is_cut_off(facts)) {
+        advise_command(ret, "The silent nodes", ADVICE(nodes));
+    }
     return true;
 }
 

@@ -281,7 +281,7 @@ static void say_override(struct reasons *reasons, enum override_kind kind, const
         return;
     }
     uint64_t age_ms = elapsed_ms(held->wall_ms, reasons->facts->wall_ms);
-    (void)document_duration(age_ms / 1000 * 1000, age);
+    (void)document_whole_duration(age_ms, age);
     if (kind == OVERRIDE_MAINTENANCE) {
         concern_say(next_reason(reasons), "%.64s put %s into maintenance %s ago", held->actor,
                     region, age);
@@ -293,7 +293,7 @@ static void say_override(struct reasons *reasons, enum override_kind kind, const
 
 static void say_gate_closed_until(struct reasons *reasons, enum gate gate, uint64_t end_ms) {
     char at[CLOCK_TEXT_SIZE];
-    concern_say(next_reason(reasons), "%s holds the move", gate_word(gate));
+    concern_say(next_reason(reasons), "gate %s blocks the move", gate_word(gate));
     if (end_ms > reasons->facts->wall_ms && end_ms < TIME_MAX_MS) {
         concern_say(reasons->text, " until %s", document_clock_or_date(reasons->facts, end_ms, at));
     }
@@ -394,6 +394,10 @@ bool outage_say_why(const struct facts *facts, const struct outage *outage,
     reasons.text = text;
     if (outage->is_alone) {
         concern_say(text, "%s has no quorum, and sees only its own probes", facts->node);
+        return true;
+    }
+    if (document_is_cut_off(facts)) {
+        concern_say(text, "%s has no quorum", facts->node);
         return true;
     }
     if (state->spec.services[outage->service].mode == MODE_OBSERVE) {

@@ -1,7 +1,9 @@
 /* Requests for a move, and their dry runs. Both compute the move's plan and gates, and say why a
  * move is refused. A move that passes is proposed to the log, where state_apply checks it again. */
+#include "base/advice.h"
 #include "base/text.h"
 #include "explain/document_parts.h"
+#include "explain/operation.h"
 #include "server_private.h"
 
 /* What the request says about a move. The rest comes from the plan. */
@@ -99,6 +101,19 @@ static void say_no_target(const struct facts *facts, uint32_t service, struct an
     (void)TEXT_APPEND(answer->message, ". Name one with --to REGION; --skip GATE accepts a risk");
 }
 
+bool request_fail_under_way(struct operator_request *request, const struct facts *facts,
+                            uint32_t service) {
+    const struct service *s = &facts->state->services[service];
+    char words[CONCERN_TEXT_SIZE] = "";
+    if (service_is_managed(s) || !execution_is_open(&s->execution)) {
+        return false;
+    }
+    operation_say_under_way(facts, service, words);
+    request_fail(request, outcome_exit_code(CORE_NOT_ADOPTED), core_error_name(CORE_NOT_ADOPTED),
+                 "the %s. To follow it: %s", words, ADVICE(watch, s->name));
+    return true;
+}
+
 static void refuse_move(struct operator_request *request, const struct facts *facts,
                         const struct wanted_move *wanted, enum core_error error) {
     const struct state *state = facts->state;
@@ -106,6 +121,9 @@ static void refuse_move(struct operator_request *request, const struct facts *fa
     struct answer answer = {.exit_code = outcome_exit_code(error),
                             .error_code = core_error_name(error),
                             .index = state->applied_index};
+    if (error == CORE_NOT_ADOPTED && request_fail_under_way(request, facts, wanted->service)) {
+        return;
+    }
     if (error == CORE_NO_REGION && wanted->kind == EXECUTION_STANDBY) {
         answer.exit_code = EXIT_CODE_USAGE;
         answer_say(&answer, "name a region where %s isn't active: --to REGION", s->name);

@@ -22,7 +22,8 @@ static bool may_be_prepared(struct operator_request *request, const struct facts
             s->name);
     } else if (!service_is_managed(s)) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_ADOPTED", "first: %s",
-                     ADVICE(adopt, s->name));
+                     execution_is_open(&s->execution) ? ADVICE(watch, s->name)
+                                                      : ADVICE(adopt, s->name));
     } else if (execution_is_open(&s->execution)) {
         request_fail(request, EXIT_CODE_REFUSED, "IN_PROGRESS",
                      "another operation of %s is open: %s", s->name, ADVICE(status, s->name));

@@ -168,6 +168,9 @@ static void answer_ready(struct operator_request *request, const struct facts *f
     if (service == NONE_INDEX) {
         return;
     }
+    if (request_fail_under_way(request, facts, service)) {
+        return;
+    }
     struct move_preview preview;
     uint32_t to = NONE_INDEX;
     if (query->to[0] != '\0') {

@@ -149,10 +149,11 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
     static const char *const words[] = {"vetoed", "paused", "in maintenance"};
     const struct override *held = find_override(facts->state, index);
     if (request->end || held == NULL) {
-        answer_say(answer, "%s", request->end ? "taken back" : "its time is over already");
+        answer_say(answer, "%s",
+                   request->end ? "it is no longer in force" : "its time is over already");
         return;
     }
-    char until[CLOCK_TEXT_SIZE] = "taken back";
+    char until[CLOCK_TEXT_SIZE] = "further notice";
     bool sent = service != NONE_INDEX &&
                 execution_is_open(&facts->state->services[service].execution) &&
                 facts->state->services[service].execution.begun_index != 0;
@@ -264,9 +265,9 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
         break;
     default:
         answer_say(answer,
-                   "released: the result of %.64s stays open; the next move of %s settles it "
-                   "first (%" PRIu32 " open debts)",
-                   request->step, s->name, s->debt_count);
+                   "released: Noctua no longer waits for step %.64s. The next operation of %s "
+                   "first makes sure that the step's request can't take effect later",
+                   request->step, s->name);
         break;
     }
 }
@@ -277,7 +278,8 @@ static void say_spec(const struct facts *facts, uint64_t index, struct answer *a
     const char *first = NULL;
     for (uint32_t i = 0; i < state->spec.service_count; i++) {
         if (!state->services[i].adopted) {
-            first = first == NULL ? state->services[i].name : first;
+            bool is_under_way = execution_is_open(&state->services[i].execution);
+            first = first == NULL && !is_under_way ? state->services[i].name : first;
             document_append(to_adopt, document_text(state->services[i].name));
         }
     }

@@ -47,8 +47,9 @@ struct operator_watch {
     char service[NAME_SIZE];  /* "" means all services */
     uint64_t epoch, sequence; /* `sequence` is copied from the Request into each Reply */
     uint64_t said_ms;         /* when the last Reply was sent */
-    /* For each service, the last text that was sent about the progress of its capacity step. */
-    char progress[SERVICE_MAX][REASON_SIZE];
+    /* For each service, a hash of the last cause of a wait that was sent: for each step, and last
+     * for the move as a whole. */
+    uint32_t told[SERVICE_MAX][STEP_MAX + 1];
 };
 
 struct operator_client {
@@ -109,6 +110,10 @@ __attribute__((format(printf, 2, 3))) void answer_say(struct answer *answer, con
                                                       ...);
 /* Sets the exit code, error code and message that belong to an error of the core (outcome.h). */
 void answer_outcome(struct answer *answer, enum core_error error, const char *service);
+/* Refuses a request for a service that isn't managed because its adoption or release is still under
+ * way. Returns false, and sends nothing, in any other situation. */
+bool request_fail_under_way(struct operator_request *request, const struct facts *facts,
+                            uint32_t service);
 /* Sends a Reply with this sequence number, and releases the answer's document. */
 void session_send(struct operator_client *client, uint64_t sequence, struct answer *answer);
 /* Sends a Reply that is already encoded. */

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "core/capacity.h"
+#include "explain/course.h"
 #include "explain/document_memory.h"
 #include "explain/document_parts.h"
 #include "server_private.h"
@@ -42,27 +43,67 @@ static json_t *take_events(struct operator_watch *watch, const struct state *sta
     return events;
 }
 
-/* Adds the progress of capacity steps, such as "app: 3 of 12 ready". Progress isn't in the log, so
- * only the leader knows it. */
-static void add_progress(struct operator_watch *watch, const struct facts *facts, json_t *events) {
+/* Returns false if the watch has already been told this text. Otherwise notes it in *told. */
+static bool is_news(uint32_t *told, uint64_t epoch, const char *text) {
+    uint32_t hash = UINT32_C(2166136261) ^ (uint32_t)epoch; /* FNV-1a */
+    for (; *text != '\0'; text++) {
+        hash = (uint32_t)((hash ^ (unsigned char)*text) * UINT64_C(16777619));
+    }
+    bool differs = hash != *told;
+    *told = hash;
+    return differs;
+}
+
+static void add_row(const struct event *event, const char *kind, json_t *text, json_t *events) {
+    json_t *row = document_event(event, 0);
+    document_set(row, "kind", document_text(kind));
+    document_set(row, "text", text);
+    document_set(row, "took_ms", NULL);
+    document_append(events, row);
+}
+
+/* A lease's text counts down, and the step `capacity` speaks for the steps that scale. */
+static bool is_worth_telling(const struct execution *execution, const struct step *step) {
+    const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
+    return !step_is_ended(step->phase) && step->kind != STEP_LEASE &&
+           (step->kind != STEP_SCALE || capacity == NULL || step_is_ended(capacity->phase));
+}
+
+/* Adds why the service's open operation waits, each cause once: the progress of capacity, such as
+ * "app: 3 of 12 ready", a step's problem, or what blocks the whole move. */
+static void add_waits_of(uint32_t told[STEP_MAX + 1], const struct facts *facts, uint32_t service,
+                         const struct event *event, json_t *events) {
+    const struct execution *execution = &facts->state->services[service].execution;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        const char *words = facts->trouble(facts->readings_context, event->service, i);
+        if (words[0] == '\0' || !is_worth_telling(execution, step) ||
+            !is_news(&told[i], event->epoch, words)) {
+            continue;
+        }
+        if (step->kind == STEP_CAPACITY) {
+            add_row(event, "progress", document_text(words), events);
+        } else {
+            add_row(event, "waiting", document_format("%s: %s", step->name, words), events);
+        }
+    }
+    /* A sick region's share of failed probes changes all the time, and is no new cause. */
+    struct course course;
+    if (course_judge(facts, service, &course) && course.wait > COURSE_COPIES &&
+        is_news(&told[STEP_MAX], event->epoch, course.wait == COURSE_SICK ? "" : course.why)) {
+        add_row(event, "waiting", document_text(course.why), events);
+    }
+}
+
+/* The causes of waits aren't in the log, so only the leader knows them. */
+static void add_waits(struct operator_watch *watch, const struct facts *facts, json_t *events) {
     const struct state *state = facts->state;
     for (uint32_t s = 0; facts->trouble != NULL && s < state->spec.service_count; s++) {
         const struct execution *execution = &state->services[s].execution;
         struct event event = {.epoch = execution->epoch, .wall_ms = facts->wall_ms};
         (void)TEXT_COPY(event.service, state->services[s].name);
-        for (uint32_t i = 0; execution_is_open(execution) && i < execution->step_count; i++) {
-            const struct step *step = &execution->steps[i];
-            const char *words = facts->trouble(facts->readings_context, event.service, i);
-            if (step->kind != STEP_CAPACITY || step_is_ended(step->phase) || words[0] == '\0' ||
-                !event_fits(watch, &event) || text_equal(words, watch->progress[s])) {
-                continue;
-            }
-            (void)TEXT_COPY(watch->progress[s], words);
-            json_t *row = document_event(&event, 0);
-            document_set(row, "kind", document_text("progress"));
-            document_set(row, "text", document_text(words));
-            document_set(row, "took_ms", NULL);
-            document_append(events, row);
+        if (execution_is_open(execution) && event_fits(watch, &event)) {
+            add_waits_of(watch->told[s], facts, s, &event, events);
         }
     }
 }
@@ -111,7 +152,7 @@ void watch_feed(struct operator_client *client, const struct facts *facts, bool 
         }
         bool all = watch->next_number > state->event_count;
         if (all) {
-            add_progress(watch, facts, events);
+            add_waits(watch, facts, events);
         }
         bool ended = all && move_has_ended(watch, state);
         bool due = first || ended || json_array_size(events) > 0 ||

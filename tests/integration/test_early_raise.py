@@ -72,7 +72,7 @@ def test_false_alarms_and_then_a_failover(tmp_path):
             recover(group)
             events = group.ask("history", "nocturnal")["events"]
             assert [e["text"] for e in events if e["kind"] == "raising"] == 2 * [
-                "us-west-2 is asked for copies ahead of a failover: 6 of app"]
+                "us-west-2 is being scaled up ahead of a failover: 6 of app"]
             group.ctl(*shlex.split(concern["command"])[1:], "--yes", "--wait", "20")
             assert scales(group) == [(2, 6), (6, 2)]
             assert not still_raised(group)

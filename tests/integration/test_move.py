@@ -72,7 +72,7 @@ def test_observe_does_nothing(bare_group, world):
     # It is told also when the region is back.
     world.region(DEAD, "up")
     told = noctua.wait_until(lambda: (lambda t: t if "WOULD HAVE" in t else None)(
-        group.ctl("explain", "nocturnal").stdout), 20, "explained afterwards")
+        group.ctl("explain", "nocturnal", "--gates").stdout), 20, "explained afterwards")
     assert f"WOULD HAVE MOVED to {NEW} at 20" in told and "switch dns" in told, told
     assert "confirmed" in told
 

@@ -40,7 +40,7 @@ def set_record(world, address):
 @pytest.mark.sanitizers
 def test_all_is_well(group):
     wait_for(group, zone(), "pass", "as it should be")
-    done = group.ctl("ready", "nocturnal")
+    done = group.ctl("ready", "nocturnal", "--gates")
     assert f"nocturnal could be moved to {OTHER} now." in done.stdout
     assert "FAIL" not in done.stdout and "target_healthy" in done.stdout
     assert rows(group)["mode"]["value"] == "auto"

@@ -23,14 +23,14 @@ def group(tmp_path_factory):
         yield serve(group)
 
 
-def on_terminal(group, *arguments, columns=80, nodes=None, **environment):
+def on_terminal(group, *arguments, columns=80, nodes=None, types=False, **environment):
     """Exit status and text of noctuactl on a terminal of that width."""
     outside, inside = pty.openpty()
     fcntl.ioctl(inside, termios.TIOCSWINSZ, struct.pack("HHHH", 24, columns, 0, 0))
     endpoints = nodes or ",".join(n.api for n in group.nodes.values())
     command = [str(noctua.NOCTUACTL), "--endpoints", endpoints, "--tls", str(group.user("alice")),
                *arguments]
-    done = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=inside, stderr=inside,
+    done = subprocess.Popen(command, stdin=inside if types else subprocess.DEVNULL, stdout=inside, stderr=inside,
                             env={**os.environ, "TERM": "xterm", **environment})
     os.close(inside)
     text = b""
@@ -66,9 +66,25 @@ def test_colours_only_where_they_are_wanted(group):
 
 
 def test_a_pipe_gets_whole_cells(group):
-    narrow = ESCAPE.sub("", on_terminal(group, "explain", "nocturnal", columns=40)[1])
+    narrow = ESCAPE.sub("", on_terminal(group, "explain", "nocturnal", "--gates", columns=40)[1])
     assert "…" in narrow
     assert "…" not in group.ctl("explain", "nocturnal").stdout
+
+
+def test_gates_that_pass_are_shown_on_request(group):
+    for command in ("explain", "ready"):
+        brief = group.ctl(command, "nocturnal", check=False).stdout
+        assert "in_progress" not in brief and "gates pass; --gates shows them" in brief
+        assert "in_progress" in group.ctl(command, "nocturnal", "--gates", check=False).stdout
+        assert "in_progress" in group.ctl(command, "nocturnal", "-o", "json", check=False).stdout
+
+
+def test_adopt_waits_only_for_a_person(group):
+    status, text = on_terminal(group, "adopt", "nocturnal", "--yes", types=True)
+    assert status == 0 and re.search(r"epoch \d+ done in", text), text
+    status, text = on_terminal(group, "adopt", "nocturnal", "--yes")
+    assert status == 0 and "done in" not in text, text
+    group.wait_for_end()
 
 
 @pytest.mark.slow

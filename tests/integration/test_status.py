@@ -73,3 +73,32 @@ def test_run_says_that_it_waits_for_its_user(group):
     waited = group.ctl("run", "nocturnal", "restore", "--yes", "--wait", "2", check=False)
     assert waited.returncode == 5
     assert "waits for YOUR approval" in waited.stderr and "--step 1" in waited.stderr
+
+
+@pytest.mark.slow
+def test_from_the_adoption_to_a_lost_quorum(group):
+    world = group.world
+    group.apply_spec(mode="advise")
+    fault = world.fault(kind="error", status=403, code="AccessDenied", operation="any", count=0)
+    group.ctl("adopt", "nocturnal", "--yes")
+    wait_for_summary(group, "The adoption of nocturnal is under way", "AccessDenied")
+    for command in (["ready", "nocturnal"], ["failover", "nocturnal", "--to", TARGET, "--yes"]):
+        refused = group.ctl(*command, check=False)
+        assert refused.returncode == 3 and "is under way" in refused.stderr and "noctuactl adopt" not in refused.stderr
+    world.remove_fault(fault)
+    group.wait_for_end()
+    group.wait_for_health()
+
+    world.fault(kind="error", status=403, code="AccessDenied", operation="change", count=3)
+    world.region(HOME, "status:503")
+    waited = group.ctl("failover", "nocturnal", "--to", TARGET, "--yes", "--wait", "60").stdout
+    # A new leader tells the cause again.
+    assert 1 <= waited.count("AccessDenied") <= 1 + waited.count(" leader ") and "attempt 2" not in waited, waited
+    wait_for_summary(group, f"nocturnal failed over to {TARGET}", f"{HOME} is still down")
+
+    first, second = group.followers()
+    first.terminate()
+    noctua.wait_until(lambda: "nodes 2/3" in group.ctl("status", check=False).stdout, 20, "the node is missed")
+    second.terminate()
+    wait_for_summary(group, "has no quorum", "noctuactl plan nocturnal --shell")
+    group.revive()

@@ -92,12 +92,12 @@ def test_the_leaders_clock_jumps(clocked, world, receiver, offset, words):
     set_clock(leader, offset)
     heir = led_by_another(group, leader)
     wait_for_page(receiver, "clock_wrong", "trigger",
-                  f"{leader.name}'s clock is {words} the others': mend its NTP")
+                  f"{leader.name}'s clock is {words} the others': fix its NTP")
     sample = rf'^noctua_clock_offset_seconds{{peer="{leader.name}"}} (.*)$'
     shown = noctua.wait_until(lambda: re.search(sample, heir.get("/metrics")[1], re.M), 10, sample)
     assert abs(float(shown[1]) - (3600 if offset == "+1h" else -3600)) < 30
     refused = group.ctl("transfer-leader", leader.name, check=False)
-    assert refused.returncode == 3 and "mend its NTP" in refused.stderr
+    assert refused.returncode == 3 and "fix its NTP" in refused.stderr
     world.region(DEAD, "refuse")
     group.wait_for_active(NEW)
     assert group.wait_for_end()["result"] == "done"

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "dns.h"
 #include "explain/backups.h"
+#include "explain/document_parts.h"
 #include "rows.h"
 
 /* What a row of the table of concerns is about: the group, a service, a run of a runbook, an
@@ -70,7 +71,7 @@ static const struct row rows[] = {
         "A [move waits](#a-move-that-waits) before its switch.", NULL),
     ROW("RECORDS WAIT",        SERVICE,  NOW,  MOVE_STOPPED,      records_wait,      NULL,
         "A move waits for DNS after its switch.", NULL),
-    ROW("STEP WAITS",          SERVICE,  NOW,  MOVE_STOPPED,      step_waits,        "has an operation that makes no progress",
+    ROW("STEP WAITS",          SERVICE,  NOW,  MOVE_STOPPED,      step_waits,        NULL,
         "A step has made no progress for 30 s.", NULL),
     ROW("STORE WRITABLE",      SERVICE,  NOW,  STORE_WRITABLE,    store_writable,    NULL,
         "`before_switch` may have left a data store writable outside the active region.", NULL),
@@ -207,6 +208,20 @@ static const char *service_name(const struct facts *facts, const struct concern 
     return concern->service == NONE_INDEX ? "" : facts->state->services[concern->service].name;
 }
 
+/* Without a quorum, the group refuses every command that changes something. A concern that matters
+ * then points to the silent nodes instead, and the others advise nothing. */
+static void withdraw_advice(struct concern *concern) {
+    bool matters = concern->level != CONCERN_KNOW;
+    if (concern->alarm == ALARM_NO_QUORUM || !text_starts_with(concern->command, "noctuactl ")) {
+        return;
+    }
+    concern_advise(concern, matters ? ADVICE(nodes) : "");
+    if (concern->purpose != NULL) {
+        concern->sentence[concern->statement_length] = '\0';
+        concern_offer(concern, "The silent nodes", ADVICE(nodes));
+    }
+}
+
 /* Tests one subject, such as a service or a node, for one kind of concern. `kind` is the number of
  * a row in the table of concerns, and `index` selects the subject. If the subject has that concern,
  * and the concern passes the filters in `search`, calls search->visit with it. */
@@ -236,6 +251,9 @@ static void evaluate_row(const struct search *search, uint32_t kind, uint32_t in
     if (concern.level == CONCERN_SOON && concern.alarm != ALARM_NONE && facts->is_paged != NULL &&
         facts->is_paged(facts->paged_context, concern.alarm, service_name(facts, &concern))) {
         concern.level = CONCERN_NOW;
+    }
+    if (document_is_cut_off(facts)) {
+        withdraw_advice(&concern);
     }
     search->visit(search->context, &concern);
 }

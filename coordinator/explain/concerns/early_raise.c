@@ -28,21 +28,26 @@ static void say_still_raised(const struct facts *facts, uint32_t service, uint32
                       "its `standby` count"
                     : "%s is still raised for a failover that didn't come",
                 standby);
-    if (preview_move(facts, service, EXECUTION_STANDBY, region, 0, &lowering) == CORE_OK &&
-        lowering.failing != 0) {
+    bool is_blocked =
+        preview_move(facts, service, EXECUTION_STANDBY, region, 0, &lowering) == CORE_OK &&
+        lowering.failing != 0;
+    if (is_blocked) {
         concern_say(concern->text, ", and can't be lowered while the gate %s fails",
                     gate_word((enum gate)__builtin_ctz(lowering.failing)));
     }
-    concern_advise(concern, ADVICE(standby, name, standby));
+    concern_advise(concern, is_blocked ? ADVICE(capacity, name) : ADVICE(standby, name, standby));
     concern_say(concern->sentence, "%s's standby ", name);
-    concern_end_sentence(concern, concern->text, is_low ? "To clear this note" : "To lower it");
+    concern_end_sentence(concern, concern->text,
+                         is_blocked ? "The copies"
+                         : is_low   ? "To clear this note"
+                                    : "To lower it");
 }
 
 /* Names the first capacity that has trouble, such as a refused request or an exhausted quota. */
 static void say_rising(const struct facts *facts, uint32_t service, uint32_t region,
                        struct concern *concern) {
     const struct spec_service *spec = &facts->state->spec.services[service];
-    concern_say(concern->text, "%s is asked for its copies ahead of a failover",
+    concern_say(concern->text, "%s is being scaled up ahead of a failover",
                 document_region_name(facts->state, region));
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         struct copies_facts copies = document_read_copies(facts, service, c, region);

@@ -27,6 +27,21 @@ static void say_silent_nodes(const struct facts *facts, const char *before, char
     }
 }
 
+/* Ends both texts with the command that prints the emergency script. With several services, the
+ * reader must choose one. */
+static void offer_script(const struct facts *facts, struct concern *concern) {
+    static const char purpose[] = "If users can't wait, print a script that moves a service";
+    const struct state *state = facts->state;
+    if (state->spec.service_count == 0) {
+        concern_say(concern->sentence, ".");
+        return;
+    }
+    concern_advise(
+        concern, ADVICE(plan_shell, state->spec.service_count == 1 ? state->services[0].name : ""));
+    concern_say(concern->text, ". %s", purpose);
+    concern_offer(concern, purpose, concern->command);
+}
+
 bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     struct quorum quorum = document_quorum(facts, NONE_INDEX);
@@ -46,13 +61,14 @@ bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern
     }
     concern_say(concern->text,
                 ": %s sees %" PRIu32 " of %" PRIu32 " nodes. Nothing moves by itself, "
-                "%s.",
+                "%s",
                 facts->node, quorum.seen, quorum.total,
-                facts_give_routes(facts) ? "endpoints hold their last answers"
+                facts_give_routes(facts) ? "and the endpoints keep their last answers"
                                          : "and this node's endpoints answer 503");
-    say_silent_nodes(facts, " Start the silent nodes: ", concern->text);
-    concern_say(concern->sentence, "%s has no quorum, so nothing can move.", facts->node);
-    say_silent_nodes(facts, " Start the silent nodes: ", concern->sentence);
+    say_silent_nodes(facts, ". Start the silent nodes: ", concern->text);
+    concern_say(concern->sentence, "%s has no quorum, so nothing can move", facts->node);
+    say_silent_nodes(facts, ". Start the silent nodes: ", concern->sentence);
+    offer_script(facts, concern);
     return true;
 }
 
@@ -146,7 +162,7 @@ static void describe_override(const struct facts *facts, const struct override *
                               struct concern *concern) {
     bool of_all = override->service[0] == '\0';
     bool of_region = override->region[0] != '\0';
-    char until[CLOCK_TEXT_SIZE] = "it is taken back";
+    char until[CLOCK_TEXT_SIZE] = "somebody ends it";
     if (override->until_ms != 0) {
         (void)document_clock_or_date(facts, override->until_ms, until);
     }
@@ -166,7 +182,7 @@ static void describe_override(const struct facts *facts, const struct override *
     const char *end = is_veto ? (of_all ? advice_unveto_all : advice_unveto)
                               : (of_all ? advice_resume_all : advice_resume);
     concern_advise(concern, ADVICE_ROW(end, override->service));
-    concern_say(concern->sentence, "A %s holds every move of %s until %s.",
+    concern_say(concern->sentence, "A %s blocks every move of %s until %s.",
                 is_veto ? "veto" : "pause", of_all ? "all services" : override->service, until);
 }
 

@@ -12,6 +12,7 @@
 #include "explain/course.h"
 #include "explain/document_parts.h"
 #include "explain/ending.h"
+#include "explain/operation.h"
 #include "explain/promises.h"
 
 /* How long a DNS step may wait for an accepted change to reach all of the zone's name servers.
@@ -125,16 +126,14 @@ static void say_why_step_waits(const struct facts *facts, const struct service *
         concern_advise(concern,
                        pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
     } else if (moved_by_latch(s, step) && answers.result == ANSWERS_ELSEWHERE) {
-        concern_say(concern->text, "%s%s. The latch is written, but %s",
-                    trouble[0] == '\0' ? "" : ": ", trouble, answers.words);
+        concern_say(concern->text, "%s. The latch is written, but %s", trouble, answers.words);
         concern_advise(concern, ADVICE(ready, s->name));
     } else if (moved_by_latch(s, step)) {
         concern_say(concern->text,
-                    "%s%s. Traffic moved by latch; records follow when Route 53 answers",
-                    trouble[0] == '\0' ? "" : ": ", trouble);
+                    "%s. Traffic moved by latch; records follow when Route 53 answers", trouble);
     } else {
-        concern_say(concern->text, "%s%s. The step goes on once that is fixed",
-                    trouble[0] == '\0' ? " for its target" : ": ", trouble);
+        concern_say(concern->text, "%s. The step goes on once that is fixed",
+                    trouble[0] == '\0' ? " for its target" : trouble);
         concern_advise(concern, ADVICE(status, s->name));
     }
 }
@@ -148,9 +147,8 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
         return false;
     }
     const struct step *step = &s->execution.steps[waiting->step];
-    const char *trouble = facts->trouble == NULL
-                              ? ""
-                              : facts->trouble(facts->readings_context, s->name, waiting->step);
+    char trouble[CONCERN_TEXT_SIZE] = "";
+    (void)operation_say_trouble(facts, service, waiting->step, trouble);
     /* True if a DNS zone has accepted the step's change, and the step only waits for that change to
      * reach the name servers. Such a step may take longer before it counts as late. */
     bool awaits_sync = (step->phase == STEP_ACCEPTED || step->phase == STEP_CLOSING) &&
@@ -170,6 +168,8 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
     concern->region = region_left(&s->execution);
     concern->since_wall_ms = facts->wall_ms - waiting->for_ms;
     say_why_step_waits(facts, s, step, trouble, concern);
+    concern_say(concern->sentence, "The %s of %s makes no progress at step %s%s.",
+                operation_noun(s->execution.kind), s->name, step->name, trouble);
     if (is_move) {
         concern_say(concern->text, ". %s", course.users);
     }
@@ -196,6 +196,8 @@ static void say_moving(const struct facts *facts, uint32_t service, struct conce
     if (course_judge(facts, service, &course) && course.wait > COURSE_LEASE) {
         concern_say(words, has_promise ? ". The move waits: " : ", and waits: ");
         course_say(&course, words);
+    } else {
+        operation_say_wait(facts, service, words);
     }
     concern_advise(concern, ADVICE(cancel, s->name));
     concern_end_sentence(concern, words, "To stop it");

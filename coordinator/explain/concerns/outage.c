@@ -9,7 +9,7 @@
 #include "rows.h"
 #include "core/errors.h"
 #include "core/pace.h"
-#include "core/steady.h"
+#include "countdown.h"
 #include "explain/course.h"
 #include "explain/document_parts.h"
 #include "explain/outage.h"
@@ -79,20 +79,17 @@ static bool say_lost_majority(const struct facts *facts, const struct outage *ou
     return true;
 }
 
-/* Adds to the concern why the service doesn't move by itself, and which command would move it.
- * Returns false, and adds nothing, if nothing blocks the move. */
-static bool say_why_service_stays(const struct facts *facts, const struct outage *outage,
+/* Adds to the concern why the service doesn't move by itself, and which command would move it. */
+static void say_why_service_stays(const struct facts *facts, const struct outage *outage,
                                   struct concern *concern) {
     const char *name = outage_service_name(facts, outage);
     char why[CONCERN_TEXT_SIZE] = "";
-    if (!outage_say_why(facts, outage, why)) {
-        return false;
-    }
+    (void)outage_say_why(facts, outage, why);
     /* The replica set may have lost its majority. Don't report that while the confirm window is
      * still running, because the set may yet elect a primary by itself. */
     bool is_early = outage->stage == OUTAGE_CONFIRMING;
     if (!is_early && say_lost_majority(facts, outage, concern)) {
-        return true;
+        return;
     }
     bool moves = outage_find_way_out(facts, outage, concern->command);
     if (!moves) {
@@ -104,90 +101,44 @@ static bool say_why_service_stays(const struct facts *facts, const struct outage
                          moves              ? "To move it"
                          : outage->is_alone ? "The silent nodes"
                                             : "The choices");
-    return true;
-}
-
-static void say_approval(const struct facts *facts, const struct outage *outage,
-                         struct promise promise, struct concern *concern) {
-    const char *name = outage_service_name(facts, outage);
-    const char *to =
-        document_region_name(facts->state, preview_choose_destination(facts, outage->service));
-    concern_advise(concern, ADVICE(approve, name, to));
-    concern_say(concern->text, ", move%s%s", to[0] == '\0' ? "" : " to ", to);
-    concern_say(concern->sentence, ". %s moves when you approve, and then serves all users in ",
-                name);
-    promise.ms[PART_APPROVAL] = 0;
-    promise_say(&promise, concern->sentence);
-    concern_offer(concern, "", concern->command);
-}
-
-/* Returns the time that is left of a confirm window that has been open for `held_ms`. The result is
- * in milliseconds, but rounded up to whole seconds. */
-static uint64_t seconds_left_ms(uint64_t window_ms, uint64_t held_ms) {
-    return held_ms < window_ms ? (window_ms - held_ms + 999) / 1000 * 1000 : 0;
-}
-
-/* Appends how soon the failover will start: "in 20s", or a range such as "in 20s to 35s". There is
- * a range because the time depends on how the region fails. If it refuses the probes at once, the
- * failover starts at the earlier time, when the spec's `confirm` has passed. If the probes hang
- * until their timeout, it may start as late as the later time. A person who wants to veto the
- * failover needs to know the earlier time. */
-static void say_when_move_comes(uint64_t soonest_ms, uint64_t latest_ms,
-                                char text[CONCERN_TEXT_SIZE]) {
-    char soonest[DURATION_TEXT_SIZE];
-    char latest[DURATION_TEXT_SIZE];
-    (void)document_duration(soonest_ms, soonest);
-    (void)document_duration(latest_ms, latest);
-    if (latest_ms == 0) {
-        concern_say(text, "once that is confirmed");
-    } else if (soonest_ms == 0) {
-        concern_say(text, "within %s", latest);
-    } else if (soonest_ms < latest_ms) {
-        concern_say(text, "in %s to %s", soonest, latest);
-    } else {
-        concern_say(text, "in %s", latest);
-    }
 }
 
 /* Describes what happens next in an outage whose failover nothing blocks. Says when Noctua will ask
  * for approval, or when the service will move and serve its users. Gives the command that stops or
  * approves the move. */
 static void say_what_comes_next(const struct facts *facts, const struct outage *outage,
-                                struct concern *concern) {
-    const struct service *s = &facts->state->services[outage->service];
-    const struct spec_service *spec = &facts->state->spec.services[outage->service];
-    uint32_t destination = preview_choose_destination(facts, outage->service);
-    const char *to = document_region_name(facts->state, destination);
-    struct promise promise = promise_of_failover(facts, outage->service, destination);
-    bool asks = spec->mode == MODE_ADVISE && !(s->suspect.open && s->suspect.approved);
-    uint64_t held_ms = s->suspect.open ? document_confirming_ms(facts, outage->service) : 0;
-    uint64_t confirm_ms = steady_confirm_ms(facts->state, outage->service);
-    bool is_confirmed =
-        outage->stage == OUTAGE_ASKS || (held_ms != UINT64_MAX && held_ms >= confirm_ms);
-    if (asks && is_confirmed) {
-        say_approval(facts, outage, promise, concern);
-        return;
-    }
+                                const struct countdown *countdown, struct concern *concern) {
+    const char *name = outage_service_name(facts, outage);
+    struct promise promise = promise_of_failover(facts, outage->service, countdown->to);
     char next[CONCERN_TEXT_SIZE] = "";
-    concern_say(next, "%s to %s ", asks ? "asks for approval to move" : "moves", to);
-    say_when_move_comes(seconds_left_ms(confirm_ms, held_ms),
-                        seconds_left_ms(pace_window_ms(facts->state, outage->service), held_ms),
-                        next);
+    countdown_say(facts->state, countdown, next);
     concern_say(concern->text, "; the service %s", next);
-    concern_advise(concern, ADVICE(explain, s->name));
-    concern_say(concern->sentence, ". %s %s%s", s->name, next, asks ? "." : "");
-    if (!asks) {
-        concern_say(concern->sentence, ", and serves all users in ");
+    concern_advise(concern, ADVICE(explain, name));
+    if (countdown->event == COUNTDOWN_ASKS) {
+        concern_say(concern->sentence, ". %s %s.", name, next);
+    } else if (countdown->event == COUNTDOWN_MOVES) {
+        concern_say(concern->sentence, ". %s %s, and serves all users in ", name, next);
         promise_say(&promise, concern->sentence);
-        concern_offer(concern, "To stop it", ADVICE(veto, s->name));
+        concern_offer(concern, "To stop it", ADVICE(veto, name));
+    } else {
+        concern_advise(concern,
+                       ADVICE(approve, name, document_region_name(facts->state, countdown->to)));
+        concern_say(concern->sentence, ". %s moves when you approve, and then serves all users in ",
+                    name);
+        promise.ms[PART_APPROVAL] = 0;
+        promise_say(&promise, concern->sentence);
+        concern_offer(concern, "", concern->command);
     }
 }
 
 void concern_describe_outage(const struct facts *facts, const struct outage *outage,
                              struct concern *concern) {
     begin_outage_texts(facts, outage, concern);
-    if (!say_why_service_stays(facts, outage, concern)) {
-        say_what_comes_next(facts, outage, concern);
+    struct countdown countdown;
+    if (countdown_of_outage(facts, outage, &countdown)) {
+        say_what_comes_next(facts, outage, &countdown, concern);
+    } else {
+        say_why_service_stays(facts, outage, concern);
     }
 }
 

@@ -298,7 +298,7 @@ bool concern_not_ready(const struct facts *facts, uint32_t service, struct conce
         return false;
     }
     concern->page_after_ms = facts->page_after.not_ready_ms;
-    concern_say(concern->text, "a move would not go through now (%s)", why);
+    concern_say(concern->text, "a failover would not work now (failing: %s)", why);
     concern_advise(concern, ADVICE(ready, facts->state->services[service].name));
     return true;
 }

@@ -346,6 +346,14 @@ bool document_append_choices_after_force(const struct facts *facts, uint32_t ser
     return true;
 }
 
+void document_append_choices_without_quorum(const struct facts *facts, uint32_t service,
+                                            json_t *choices) {
+    document_offer(choices, "start the silent nodes", ADVICE(nodes));
+    document_offer(choices,
+                   "if users can't wait, print a script that moves the service without Noctua",
+                   ADVICE(plan_shell, facts->state->services[service].name));
+}
+
 /* Returns the first region in which a member could be promoted if the silent members were declared
  * dead, or NONE_INDEX. *ret gets the results of the gates for a move to that region. */
 static uint32_t find_region_to_force(const struct stuck *stuck, struct reading *ret) {

@@ -12,9 +12,11 @@
 #include "base/text.h"
 #include "concerns/rows.h"
 #include "core/errors.h"
+#include "countdown.h"
 #include "sections.h"
 #include "explain/course.h"
 #include "explain/ending.h"
+#include "explain/operation.h"
 #include "explain/outage.h"
 
 #define EVIDENCE_MAX 16
@@ -183,13 +185,14 @@ static json_t *ended_headline(const struct story *story) {
 }
 
 static json_t *window_headline(const struct story *story) {
-    uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
-    if ((story->failing & ~evidence) != 0) {
-        return gates_headline(story, "NOT MOVED");
+    struct countdown countdown;
+    char words[CONCERN_TEXT_SIZE] = "";
+    if (story->is_down && countdown_of_outage(story->facts, &story->outage, &countdown)) {
+        countdown_say(story->facts->state, &countdown, words);
+        return document_format("NOT MOVED YET: the service %s", words);
     }
-    char passed[CONFIRMING_TEXT_SIZE];
-    return document_format("NOT MOVED YET: confirming %s",
-                           document_confirming_text(story->facts, story->service, passed));
+    return story->failing != 0 ? gates_headline(story, "NOT MOVED")
+                               : document_text("NOT MOVED: the outage isn't confirmed");
 }
 
 static json_t *headline(const struct story *story) {
@@ -263,7 +266,7 @@ static void choices_of_open(const struct story *story, json_t *choices) {
         const struct step *step = &execution->steps[i];
         bool may_be_released = step_transition_find(step, ON_RELEASE) != NULL;
         if (may_be_released && step->attempts > 0 && execution->begun_index != 0) {
-            document_offer(choices, "its target is dead, and is settled later",
+            document_offer(choices, "if the step's target is lost for good, go on without the step",
                            ADVICE(release_step, name, step->name));
         }
     }
@@ -410,13 +413,19 @@ static json_t *choices_of(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
     json_t *choices = json_array();
+    if (document_is_cut_off(story->facts)) {
+        document_append_choices_without_quorum(story->facts, story->service, choices);
+        return choices;
+    }
     if (document_is_moving(s)) {
         choices_of_open(story, choices);
         return choices;
     }
     if (!service_is_managed(s)) {
         uint32_t active = s->adopted ? s->active : state->spec.services[story->service].home;
-        document_offer(choices, "", ADVICE(adopt_to, s->name, document_region_name(state, active)));
+        char command[CONCERN_TEXT_SIZE];
+        operation_advise_adoption(story->facts, story->service, active, command);
+        document_offer(choices, "", command);
         return choices;
     }
     bool refused = story->asked != NULL && story->asked->failing != 0;
@@ -522,9 +531,8 @@ static json_t *sent_sentence(const struct story *story) {
     }
     uint32_t raised = s->suspect.open ? s->suspect.raised : s->raised_early;
     if (attempts == 0 && raised != 0 && story->asked == NULL) {
-        return document_format(
-            "%s was asked for its copies ahead of a failover; nothing else was sent.",
-            document_region_name(state, (uint32_t)__builtin_ctz(raised)));
+        return document_format("%s was scaled up ahead of a failover; nothing else was sent.",
+                               document_region_name(state, (uint32_t)__builtin_ctz(raised)));
     }
     return attempts == 0 ? document_text("Nothing was sent to any target.")
                          : document_format("%" PRIu32 " request%s sent to targets.", attempts,

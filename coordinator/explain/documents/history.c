@@ -86,7 +86,7 @@ static json_t *event_sentence(const struct event *event) {
     case EVENT_UNSUSPECT:
         return document_format("%s: %s", event->region, event->detail);
     case EVENT_RAISING:
-        return document_format("%s is asked for copies ahead of a failover: %s", event->to,
+        return document_format("%s is being scaled up ahead of a failover: %s", event->to,
                                event->detail);
     case EVENT_WOULD_HAVE:
     case EVENT_ASKED:
@@ -113,7 +113,8 @@ static json_t *event_sentence(const struct event *event) {
     case EVENT_STEP_RELEASED:
         return document_format("%s by %s", event->subject, event->actor);
     case EVENT_SWITCHED:
-        return document_format("%s -> %s", event->region, event->to);
+        return document_format("%s%s%s", event->region, event->region[0] == '\0' ? "" : " -> ",
+                               event->to);
     case EVENT_MOVE_ENDED:
         return document_format("epoch %" PRIu64 ": %s", event->epoch,
                                execution_result_text((enum execution_result)event->value));

@@ -59,14 +59,14 @@ enum clock_trouble document_clock_line(const struct facts *facts, char *text, si
     if (!clocks.agree && clocks.spread_ms != UINT64_MAX) {
         (void)text_append(text, size, "no majority of the clocks agrees: ");
         (void)append_wrong_clocks(facts, &clocks, text, size);
-        (void)text_append(text, size, ": mend their NTP");
+        (void)text_append(text, size, ": fix their NTP");
         return CLOCKS_DIFFER;
     }
     uint32_t wrong = clocks.agree ? append_wrong_clocks(facts, &clocks, text, size) : 0;
     if (wrong == 0) {
         return CLOCKS_FINE;
     }
-    (void)text_append(text, size, ": mend %s NTP", wrong > 1 ? "their" : "its");
+    (void)text_append(text, size, ": fix %s NTP", wrong > 1 ? "their" : "its");
     return CLOCKS_WRONG;
 }
 
@@ -76,9 +76,9 @@ static const char *node_role(const struct facts *facts, uint32_t node) {
     if (facts->state->nodes[node].id == facts->leader_id) {
         return "leader";
     }
-    return !document_node_is_seen(facts, node) ? "silent"
-           : facts->links[node].joining        ? "joining"
-                                               : "follower";
+    return !document_node_is_present(facts, node) ? "silent"
+           : facts->links[node].joining           ? "joining"
+                                                  : "follower";
 }
 
 /* Returns, in milliseconds, how out of date the information in the row of `node` is:
@@ -180,9 +180,9 @@ static json_t *quorum_sentence(const struct facts *facts, const struct quorum *v
     }
     const char *why = why_automation_stopped(facts);
     if (why != NULL) {
-        return document_format("Quorum %" PRIu32 " of %" PRIu32 ". Automation has stopped: %s.%s",
-                               need, total, why,
-                               seen == need ? " Losing one more node stops commands, too." : "");
+        return document_format(
+            "Quorum %" PRIu32 " of %" PRIu32 ". No failover starts by itself: %s.%s", need, total,
+            why, seen == need ? " Losing one more node stops commands, too." : "");
     }
     if (seen == need) {
         return document_format(

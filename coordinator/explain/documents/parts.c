@@ -15,7 +15,6 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "core/move.h"
-#include "core/steady.h"
 #include "explain/document_memory.h"
 
 void document_set(json_t *object, const char *key, json_t *value) {
@@ -182,6 +181,10 @@ char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]) {
     return two_units(seconds / 86400, "d", 0, "", text);
 }
 
+char *document_whole_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]) {
+    return ms < 10000 ? two_units(ms / 1000, "s", 0, "", text) : document_duration(ms, text);
+}
+
 const struct policy_input *document_policy_input(const struct facts *facts,
                                                  struct policy_input *own_input) {
     if (facts->policy != NULL) {
@@ -231,6 +234,11 @@ bool document_node_is_seen(const struct facts *facts, uint32_t node) {
                                  : facts->links[node].up;
 }
 
+bool document_node_is_present(const struct facts *facts, uint32_t node) {
+    return text_equal(facts->state->nodes[node].name, facts->node) ||
+           (facts->links[node].up && document_node_is_seen(facts, node));
+}
+
 struct quorum document_quorum(const struct facts *facts, uint32_t without) {
     struct quorum quorum = {0};
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
@@ -243,10 +251,14 @@ struct quorum document_quorum(const struct facts *facts, uint32_t without) {
     return quorum;
 }
 
-bool document_lacks_quorum(const struct facts *facts) {
+bool document_is_cut_off(const struct facts *facts) {
     struct quorum quorum = document_quorum(facts, NONE_INDEX);
+    return quorum.seen < quorum.need || facts_age_ms(facts) > QUORUM_RECENT_MS;
+}
+
+bool document_lacks_quorum(const struct facts *facts) {
     bool electing = !facts->leads && facts->leader_id == 0;
-    return quorum.seen < quorum.need || electing || facts_age_ms(facts) > QUORUM_RECENT_MS;
+    return electing || document_is_cut_off(facts);
 }
 
 uint64_t document_confirming_ms(const struct facts *facts, uint32_t service) {
@@ -265,44 +277,10 @@ uint64_t document_confirming_ms(const struct facts *facts, uint32_t service) {
     return knows ? own->windows[service].age_ms : UINT64_MAX;
 }
 
-char *document_confirming_text(const struct facts *facts, uint32_t service,
-                               char text[CONFIRMING_TEXT_SIZE]) {
-    char done[DURATION_TEXT_SIZE], whole[DURATION_TEXT_SIZE];
-    uint64_t confirming_ms = document_confirming_ms(facts, service);
-    (void)snprintf(text, CONFIRMING_TEXT_SIZE, "%s of %s",
-                   confirming_ms == UINT64_MAX ? "?" : document_duration(confirming_ms, done),
-                   document_duration(steady_confirm_ms(facts->state, service), whole));
-    return text;
-}
-
 bool document_is_moving(const struct service *service) {
     const struct execution *execution = &service->execution;
     return move_holds_failover(service, true) ||
            (execution_is_open(execution) && !service->suspect.open);
-}
-
-bool document_waits_for_approval(const struct facts *facts, uint32_t service,
-                                 const struct move_preview *preview) {
-    const struct suspect *suspect = &facts->state->services[service].suspect;
-    /* Once the log records that the leader has asked for approval, ignore the gates `verdict` and
-     * `confirmed`, because they can fail for harmless reasons. Both need fresh reports from the
-     * nodes. A follower never receives those reports. The leader lacks them for a moment after each
-     * TICK entry, until the nodes have reported again. */
-    uint32_t renewed =
-        suspect->note == NOTE_ASKED ? GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) : 0;
-    return suspect->open && facts->state->spec.services[service].mode == MODE_ADVISE &&
-           preview->to != NONE_INDEX && (preview->failing & ~renewed) == GATE_BIT(GATE_MODE);
-}
-
-uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
-                              const struct move_preview *preview, uint64_t window_ms) {
-    uint64_t confirming_ms = document_confirming_ms(facts, service);
-    uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
-    bool held = (preview->failing & ~evidence) != 0;
-    if (confirming_ms == UINT64_MAX || preview->to == NONE_INDEX || held) {
-        return UINT64_MAX;
-    }
-    return elapsed_ms(confirming_ms, window_ms);
 }
 
 /* Formats `amount`, a gate's value or limit, as a duration or as a count, depending on the gate. */

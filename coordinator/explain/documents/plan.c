@@ -2,6 +2,7 @@
  * the move would do step by step, its gates, how long it should take, and its warnings. The plan
  * itself comes from explain/preview.h. */
 #include <assert.h>
+#include <inttypes.h>
 
 #include "base/text.h"
 #include "core/pace.h"
@@ -21,7 +22,10 @@ static json_t *text_before_step(const struct facts *facts, const struct move_pre
     uint32_t capacity = preview->plan.steps[i].zone - TARGET_NUMBER_OF_CAPACITY;
     switch (preview->plan.steps[i].kind) {
     case STEP_SETTLE:
-        return debt < s->debt_count ? document_format("%s may land", s->debts[debt].eid) : NULL;
+        return debt < s->debt_count
+                   ? document_format("a request of epoch %" PRIu64 " may still take effect",
+                                     s->debts[debt].epoch)
+                   : NULL;
     case STEP_LEASE:
         return document_format("held by %s", from);
     case STEP_SCALE:

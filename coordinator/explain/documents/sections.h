@@ -123,11 +123,26 @@ bool document_append_old_side_choices(const struct facts *facts, uint32_t servic
 bool document_append_choices_after_force(const struct facts *facts, uint32_t service,
                                          json_t *choices);
 
+/* Appends to `choices` what a person can do while the group has no quorum. Every command that
+ * changes something would be refused then. */
+void document_append_choices_without_quorum(const struct facts *facts, uint32_t service,
+                                            json_t *choices);
+
 /* --- status.c --- */
 
 /* Whether `status` predicts that the service would fail over to region `to` without a person, if
  * its active region died now. */
 bool document_would_fail_over(const struct facts *facts, uint32_t service, uint32_t to);
+
+/* --- calm.c and failed_over.c: the parts of the summary that aren't concerns --- */
+
+/* Writes calm->sentence, the summary of a group that has no concern. `rows` are the services' rows
+ * of `status`. Returns true if the sentence tells of something that isn't well. */
+bool document_say_calm(const struct facts *facts, const json_t *rows, struct concern *calm);
+
+/* Appends a sentence and a blank if services have failed over lately: "shop failed over to
+ * us-west-2 3m ago, and us-east-1 is still down. " `only` is a service, or NONE_INDEX for all. */
+void document_say_failovers(const struct facts *facts, uint32_t only, char text[CONCERN_TEXT_SIZE]);
 
 /* --- summary.c: the concerns at the top of `noctuactl status` --- */
 

@@ -10,7 +10,8 @@
 #include "base/text.h"
 #include "dns.h"
 #include "explain/backups.h"
-#include "core/pace.h"
+#include "concerns/rows.h"
+#include "countdown.h"
 #include "core/standing.h"
 #include "core/steady.h"
 #include "sections.h"
@@ -19,6 +20,7 @@
 #include "explain/course.h"
 #include "explain/ending.h"
 #include "explain/open_facts.h"
+#include "explain/operation.h"
 
 static json_t *opinions_row(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct state *state = facts->state;
@@ -82,12 +84,14 @@ static json_t *regions_of(const struct facts *facts, uint32_t service) {
     return rows;
 }
 
-/* Returns when the service will move, by this node's wall clock. Returns 0 if that isn't known, or
- * if the service won't move by itself. */
-static uint64_t moves_at_ms(const struct facts *facts, uint32_t service,
-                            const struct move_preview *preview, uint64_t window_ms) {
-    uint64_t in_ms = document_moves_in_ms(facts, service, preview, window_ms);
-    return in_ms == UINT64_MAX ? 0 : facts->wall_ms + in_ms;
+/* Returns the earliest time at which the service moves by itself, by this node's wall clock.
+ * Returns 0 if that isn't known, or if no failover is coming. */
+static uint64_t moves_at_ms(const struct facts *facts, uint32_t service) {
+    struct countdown countdown;
+    bool moves = countdown_of_service(facts, service, &countdown) &&
+                 countdown.event == COUNTDOWN_MOVES &&
+                 document_confirming_ms(facts, service) != UINT64_MAX;
+    return moves ? facts->wall_ms + countdown.soonest_ms : 0;
 }
 
 static const char *note_word(uint32_t note) {
@@ -110,47 +114,33 @@ static json_t *suspect_object(const struct facts *facts, uint32_t service,
     uint64_t confirm_ms = steady_confirm_ms(state, service);
     document_set(object, "confirm_ms", document_number(confirm_ms));
     document_set(object, "moves_to", document_region(state, preview->to));
-    document_set(object, "moves_at",
-                 document_time(moves_at_ms(facts, service, preview, confirm_ms)));
+    document_set(object, "moves_at", document_time(moves_at_ms(facts, service)));
     document_set(object, "note", document_text(note_word(suspect->note)));
     document_set(object, "rejected", document_bool(suspect->rejected));
     document_set(object, "approved_by", document_text(suspect->approved_by));
     return object;
 }
 
-static json_t *window_sentence(const struct facts *facts, uint32_t service,
-                               const struct move_preview *preview) {
-    const struct state *state = facts->state;
-    const struct spec_service *spec = &state->spec.services[service];
-    char passed[CONFIRMING_TEXT_SIZE];
+static json_t *window_sentence(const struct facts *facts, uint32_t service) {
+    const struct service *s = &facts->state->services[service];
+    struct outage outage;
+    struct countdown countdown;
+    char words[CONCERN_TEXT_SIZE] = "";
     char at[CLOCK_TEXT_SIZE];
-    (void)document_confirming_text(facts, service, passed);
-    uint64_t moves_ms = moves_at_ms(facts, service, preview, steady_confirm_ms(state, service));
-    uint64_t latest_ms = moves_at_ms(facts, service, preview, pace_window_ms(state, service));
-    const char *to = document_region_name(state, preview->to);
-    if (latest_ms / 1000 > moves_ms / 1000) {
-        char latest[CLOCK_TEXT_SIZE];
-        return document_format("Confirming %s. Moves to %s between %s and %s unless vetoed.",
-                               passed, to, document_clock(moves_ms, at),
-                               document_clock(latest_ms, latest));
+    if (!outage_judge(facts, service, &outage)) {
+        return json_null();
     }
-    if (moves_ms != 0) {
-        return document_format("Confirming %s. Moves to %s at %s unless vetoed.", passed, to,
-                               document_clock(moves_ms, at));
+    if (!countdown_of_outage(facts, &outage, &countdown)) {
+        (void)outage_say_why(facts, &outage, words);
+        return document_format("The service stays in %s: %s.",
+                               document_region_name(facts->state, s->active), words);
     }
-    if (spec->mode == MODE_OBSERVE) {
-        return document_format("Confirming %s. Mode observe: the move is only recorded.", passed);
+    countdown_say(facts->state, &countdown, words);
+    uint64_t at_ms = moves_at_ms(facts, service);
+    if (at_ms > facts->wall_ms) {
+        concern_say(words, ". A veto must come before %s", document_clock(at_ms, at));
     }
-    if (document_waits_for_approval(facts, service, preview)) {
-        return document_format("Confirmed. Waits for: %s", ADVICE(approve, spec->name, to));
-    }
-    if (preview->to == NONE_INDEX) {
-        return document_format("Confirming %s. Stays: no region can take the service.", passed);
-    }
-    uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
-    uint32_t failing = preview->failing & ~evidence;
-    return document_format("Confirming %s. Stays: gate %s fails.", passed,
-                           failing == 0 ? "a gate" : gate_word((enum gate)__builtin_ctz(failing)));
+    return document_format("The service %s.", words);
 }
 
 static json_t *half_moved_sentence(const struct state *state, uint32_t service) {
@@ -173,11 +163,14 @@ static json_t *half_moved_sentence(const struct state *state, uint32_t service) 
                            s->epoch, to, document_region_name(state, execution->from), lease);
 }
 
-static json_t *service_sentence(const struct facts *facts, uint32_t service,
-                                const struct move_preview *preview) {
+static json_t *service_sentence(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
+    char words[CONCERN_TEXT_SIZE] = "";
+    if (document_is_cut_off(facts)) {
+        return json_null(); /* nothing goes on, and the commands below would be refused */
+    }
     if (execution_is_preparing(execution) && document_is_moving(s)) {
         return document_format("Preparing %s: epoch %" PRIu64 " begins when it has enough ready. "
                                "%s",
@@ -186,9 +179,8 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service,
     }
     if ((execution_is_moving(execution) && !execution_kind_moves(execution->kind)) ||
         (execution_is_repairing(execution) && document_is_moving(s))) {
-        return document_format("Epoch %" PRIu64 " (%s) is %s, and moves nothing. %s",
-                               execution->epoch, execution_kind_text(execution->kind),
-                               execution_phase_text(execution->phase), ADVICE(watch, s->name));
+        operation_say_under_way(facts, service, words);
+        return document_format("The %s. To follow it: %s", words, ADVICE(watch, s->name));
     }
     if (execution_is_moving(execution) && document_is_moving(s)) {
         return document_format("Moving to %s: epoch %" PRIu64 ", %s. %s",
@@ -196,19 +188,20 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service,
                                execution_phase_text(execution->phase), ADVICE(watch, s->name));
     }
     if (!s->adopted) {
-        return document_format("Not adopted: the active region isn't known. %s",
-                               ADVICE(adopt, s->name));
+        operation_advise_adoption(facts, service, NONE_INDEX, words);
+        return document_format("Not adopted: the active region isn't known. %s", words);
     }
     if (s->released) {
+        operation_advise_adoption(facts, service, s->active, words);
         return document_format("Released: Noctua leaves the service alone; endpoints still answer. "
                                "Remove the service from the spec, or: %s",
-                               ADVICE(adopt, s->name, document_region_name(state, s->active)));
+                               words);
     }
     if (ending_left_half_moved(state, service)) {
         return half_moved_sentence(state, service);
     }
     if (s->suspect.open) {
-        return window_sentence(facts, service, preview);
+        return window_sentence(facts, service);
     }
     return json_null();
 }
@@ -361,14 +354,16 @@ static json_t *node_names(const struct state *state) {
 }
 
 /* Returns the choices (lines of advice, with commands) that `status SERVICE` shows itself, because
- * they are too urgent to wait until a person runs `explain`. They are about a replica set that has
- * lost its majority, or that was sent a forced reconfiguration whose result is unknown. Returns
- * JSON null if there are none. */
+ * they are too urgent to wait until a person runs `explain`. They are about a lost quorum, or a
+ * replica set that has lost its majority, or that was sent a forced reconfiguration whose result is
+ * unknown. Returns JSON null if there are none. */
 static json_t *urgent_choices(const struct facts *facts, const struct move_preview *preview) {
     const struct service *s = &facts->state->services[preview->service];
     json_t *choices = json_array();
-    if (service_is_managed(s) && !document_is_moving(s) &&
-        !document_append_choices_after_force(facts, preview->service, choices)) {
+    if (document_is_cut_off(facts)) {
+        document_append_choices_without_quorum(facts, preview->service, choices);
+    } else if (service_is_managed(s) && !document_is_moving(s) &&
+               !document_append_choices_after_force(facts, preview->service, choices)) {
         (void)document_append_set_choices(facts, preview, true, choices);
     }
     if (json_array_size(choices) > 0) {
@@ -414,7 +409,7 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "overrides", overrides_of(state, s->name));
     document_set(object, "debts", debts_of(s));
     document_set_choices(object, urgent_choices(facts, &preview));
-    document_set(object, "sentence", service_sentence(facts, service, &preview));
+    document_set(object, "sentence", service_sentence(facts, service));
     json_t *concerns = document_summarize_service(facts, service, object);
     document_append_unmade_checks(facts, service, true, concerns);
     document_set(object, "concerns", concerns);

@@ -10,6 +10,7 @@
 #include "core/pace.h"
 #include "core/steady.h"
 #include "concerns/target_advice.h"
+#include "countdown.h"
 #include "sections.h"
 #include "explain/course.h"
 #include "explain/ending.h"
@@ -108,22 +109,24 @@ static struct next moves_in(uint64_t seconds, bool asks) {
         asks ? "ask" : "move", NULL, seconds * 1000};
 }
 
-/* Finds what will happen when the service's open confirm window ends. Returns false if a gate
- * blocks the move, or if the time of the move isn't known. */
-static bool if_window_ends(const struct facts *facts, uint32_t service, struct next *ret) {
+static struct next next_of_countdown(const struct countdown *countdown) {
+    if (countdown->event == COUNTDOWN_WAITS) {
+        return (struct next){document_text("waits for approval"), "wait", NULL, UINT64_MAX};
+    }
+    bool asks = countdown->event == COUNTDOWN_ASKS;
+    char when[CONCERN_TEXT_SIZE] = "";
+    countdown_say_when(countdown, when);
+    return (struct next){document_format("%s %s", asks ? "asks for approval" : "moves", when),
+                         asks ? "ask" : "move", NULL, countdown_shown_ms(countdown)};
+}
+
+/* Returns the gate that blocks the failover in an outage that has no countdown. */
+static const char *obstacle_of_outage(const struct facts *facts, uint32_t service) {
+    const uint32_t in_time = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_CONFIRMED);
     struct move_preview preview;
     preview_automatic(facts, service, &preview);
-    if (document_waits_for_approval(facts, service, &preview)) {
-        *ret = (struct next){document_text("waits for approval"), "wait", NULL, UINT64_MAX};
-        return true;
-    }
-    uint64_t in_ms =
-        document_moves_in_ms(facts, service, &preview, pace_window_ms(facts->state, service));
-    if (in_ms == UINT64_MAX) {
-        return false;
-    }
-    *ret = moves_in((in_ms + 999) / 1000, false);
-    return true;
+    uint32_t failing = preview.failing & ~in_time;
+    return gate_word(failing == 0 ? GATE_VERDICT : (enum gate)__builtin_ctz(failing));
 }
 
 static bool has_critical_check(const struct spec_service *spec) {
@@ -140,7 +143,9 @@ static struct next if_active_died(const struct facts *facts, uint32_t service, u
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct service *s = &facts->state->services[service];
     if (!s->adopted) {
-        return stays("not_adopted", "would only watch: not adopted");
+        return stays("not_adopted", execution_is_open(&s->execution)
+                                        ? "would only watch: the adoption is under way"
+                                        : "would only watch: not adopted");
     }
     if (s->released) {
         return stays("released", "nothing: released");
@@ -158,19 +163,24 @@ static struct next if_active_died(const struct facts *facts, uint32_t service, u
         return stays("maintenance", "nothing: in maintenance");
     }
     if (to == NONE_INDEX) {
-        return stays("no_target", "stays: no target is fit");
+        return stays("no_target", "stays: no region can take over");
     }
     if (facts->state->feature_level >= 4 && !has_critical_check(spec) &&
         !spec_promotes(&spec->mongo)) {
         return stays("no_check", "stays: no check would notice");
     }
-    struct next window;
-    if (s->suspect.open && if_window_ends(facts, service, &window)) {
-        return window;
+    struct outage outage;
+    struct countdown countdown;
+    bool is_down = outage_judge(facts, service, &outage);
+    if (is_down && countdown_of_outage(facts, &outage, &countdown)) {
+        return next_of_countdown(&countdown);
     }
     struct rehearsal rehearsal;
     rehearse(facts, service, NONE_INDEX, &rehearsal);
     const char *obstacle = rehearsal_obstacle(&rehearsal);
+    if (obstacle == NULL && is_down) {
+        obstacle = obstacle_of_outage(facts, service);
+    }
     if (obstacle != NULL) {
         return (struct next){document_format("blocked: %s", obstacle), "stay", obstacle,
                              UINT64_MAX};
@@ -399,7 +409,7 @@ static const char *automation_word(const struct facts *facts) {
 static json_t *nodes_seen(const struct facts *facts) {
     uint32_t seen = 0;
     for (uint32_t i = 0; i < facts->state->node_count; i++) {
-        seen += document_node_is_seen(facts, i);
+        seen += document_node_is_present(facts, i);
     }
     return json_pack("{s:o, s:o}", "seen", document_number(seen), "total",
                      document_number(facts->state->node_count));

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <limits.h>
+#include <string.h>
 
 #include "base/advice.h"
 #include "concerns/rows.h"
@@ -123,36 +124,22 @@ static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT
     }
 }
 
-/* Writes the summary that `status` shows when there is no concern at all. The text goes into
- * calm->sentence. */
-static void say_calm(const struct state *state, struct concern *calm) {
-    uint32_t managed = 0;
-    uint32_t last = 0;
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        managed += service_is_managed(&state->services[s]);
-        last = service_is_managed(&state->services[s]) ? s : last;
-    }
-    if (state->spec.service_count == 0) {
-        concern_say(calm->sentence, "The group runs, and has no service yet.");
-    } else if (managed == 0) {
-        concern_say(calm->sentence, "No service is adopted, so Noctua only watches");
-        concern_offer(calm, "Next", ADVICE(adopt, state->services[0].name));
-    } else if (state->spec.service_count == 1) {
-        concern_say(calm->sentence, "All is well: %s serves from %s.", state->services[last].name,
-                    document_region_name(state, state->services[last].active));
-    } else if (managed < state->spec.service_count) {
-        concern_say(calm->sentence,
-                    "All is well. Noctua manages %" PRIu32 " of %" PRIu32 " services.", managed,
-                    state->spec.service_count);
-    } else {
-        concern_say(calm->sentence, "All is well with all %" PRIu32 " services.", managed);
-    }
+/* Whether the concern matters more than a failover that has ended. */
+static bool comes_before_failovers(const struct concern *concern) {
+    const uint64_t pressing = ALARM_BIT(ALARM_NO_QUORUM) | ALARM_BIT(ALARM_MOVING) |
+                              ALARM_BIT(ALARM_MOVE_STOPPED) | ALARM_BIT(ALARM_ERRORS) |
+                              ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_APPROVAL_WANTED);
+    return concern->region != NONE_INDEX || (pressing & ALARM_BIT(concern->alarm)) != 0;
 }
 
-static json_t *summary_sentence(const struct summary *summary) {
-    char before[CONCERN_TEXT_SIZE] = "";
-    say_all_urgent(summary, before);
-    return document_format("%s%s", before, summary->first.sentence);
+/* Writes the sentences that stand before that of the most important concern. `only` is a service,
+ * or NONE_INDEX for all. */
+static void say_opening(const struct summary *summary, uint32_t only,
+                        char text[CONCERN_TEXT_SIZE]) {
+    if (!summary->has_first || !comes_before_failovers(&summary->first)) {
+        document_say_failovers(summary->facts, only, text);
+    }
+    say_all_urgent(summary, text);
 }
 
 static json_t *summary_level(const struct summary *summary) {
@@ -168,8 +155,8 @@ json_t *document_outlook(const struct facts *facts) {
         return document_text("Too few regions vote: until more do, each failover needs a person.");
     }
     if (spare == 0) {
-        return document_text("No vote to spare: if a region besides the active one stops voting, a "
-                             "failover needs a person.");
+        return document_text("An automatic failover needs the vote of every region that still "
+                             "votes, except the active one.");
     }
     return document_format("Failovers still start by themselves if %d more region%s voting.", spare,
                            spare == 1 ? " stops" : "s stop");
@@ -177,13 +164,15 @@ json_t *document_outlook(const struct facts *facts) {
 
 void document_summarize(const struct facts *facts, json_t *status) {
     struct summary summary = {.facts = facts, .rows = json_array()};
-    concerns_each(facts, add_concern_row, &summary);
-    if (!summary.has_first) {
-        say_calm(facts->state, &summary.first);
-    }
     char before[CONCERN_TEXT_SIZE] = "";
-    say_all_urgent(&summary, before);
-    document_set(status, "summary", summary_sentence(&summary));
+    concerns_each(facts, add_concern_row, &summary);
+    say_opening(&summary, NONE_INDEX, before);
+    if (!summary.has_first) {
+        summary.first.level = CONCERN_KNOW;
+        summary.has_first =
+            document_say_calm(facts, json_object_get(status, "services"), &summary.first);
+    }
+    document_set(status, "summary", document_format("%s%s", before, summary.first.sentence));
     document_set(status, "summary_parts", sentence_parts(before, &summary.first));
     document_set(status, "level", summary_level(&summary));
     document_set(status, "concerns", summary.rows);
@@ -191,8 +180,13 @@ void document_summarize(const struct facts *facts, json_t *status) {
 
 json_t *document_summarize_service(const struct facts *facts, uint32_t service, json_t *object) {
     struct summary summary = {.facts = facts, .rows = json_array()};
+    char before[CONCERN_TEXT_SIZE] = "";
     concerns_of_service(facts, service, add_concern_line, &summary);
-    document_set(object, "summary", summary.has_first ? summary_sentence(&summary) : NULL);
+    say_opening(&summary, service, before);
+    if (!summary.has_first && before[0] != '\0') {
+        before[strlen(before) - 1] = '\0'; /* no sentence follows the blank */
+    }
+    document_set(object, "summary", document_format("%s%s", before, summary.first.sentence));
     document_set(object, "level", summary_level(&summary));
     return summary.rows;
 }

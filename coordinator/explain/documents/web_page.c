@@ -113,7 +113,8 @@ static json_t *operation_of(const struct facts *facts, uint32_t service) {
         uint64_t ms = is_measured ? usual_ms[i] : step_kinds[execution->steps[i].kind].usual_ms;
         document_set(json_array_get(steps, i), "usual_ms", ms == 0 ? NULL : document_known(ms));
     }
-    bool may_cancel = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
+    bool may_cancel = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING &&
+                      !document_is_cut_off(facts);
     document_set(operation, "steps", steps);
     document_set(operation, "usual_at", is_measured ? document_time(earlier->wall_ms) : NULL);
     document_set(operation, "cancel", may_cancel ? document_text(ADVICE(cancel, s->name)) : NULL);

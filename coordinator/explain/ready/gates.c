@@ -9,6 +9,7 @@
 #include "explain/reach.h"
 #include "base/text.h"
 #include "ready.h"
+#include "yaml/control.h"
 
 /* Returns a failing gate's value, followed by the time `end_ms` at which the gate will pass again:
  * "14s, until 03:37:20Z (in 29m46s)". */
@@ -28,10 +29,24 @@ static bool is_alive(enum opinion_value value) {
     return value == OPINION_UP || value == OPINION_DEGRADED;
 }
 
+/* Appends why a node's opinion isn't "up". A check whose last probe has succeeded is no cause by
+ * itself: the node is then cut off, or needs more probes. */
+static void append_cause(const struct report *report, const struct report_opinion *opinion,
+                         struct buffer *line) {
+    if (opinion->value == OPINION_UNKNOWN &&
+        report->control_reachable < control_need(report->control_total)) {
+        buffer_append_text(line, " (it reaches too few of its `control` hosts)");
+    } else if (text_equal(opinion->worst_code, "ok")) {
+        buffer_append_format(line, " (check %s needs more probes)", opinion->worst_check);
+    } else if (opinion->worst_check[0] != '\0') {
+        buffer_append_format(line, " (check %s: %s)", opinion->worst_check, opinion->worst_code);
+    }
+}
+
 /* Appends a phrase for each surviving node whose opinion of `region` would hinder the move. A node
- * without an opinion always hinders it: "; n3 can't judge us-west-2". If `must_be_alive` is true,
- * as for the destination, so does a node that sees the region down: "; n3 sees us-west-2 down
- * (check web: status)". */
+ * without an opinion always hinders it: "; n3 can't tell whether us-west-2 is up". If
+ * `must_be_alive` is true, as for the destination, so does a node that sees the region down: "; n3
+ * sees us-west-2 down (check web: status)". */
 static void append_dissent(const struct ready *ready, uint32_t region, bool must_be_alive,
                            struct buffer *line) {
     const struct state *state = ready->facts->state;
@@ -41,16 +56,12 @@ static void append_dissent(const struct ready *ready, uint32_t region, bool must
             (value == OPINION_DOWN && !must_be_alive)) {
             continue;
         }
-        buffer_append_format(line,
-                             value == OPINION_DOWN ? "; %s sees %s down" : "; %s can't judge %s",
-                             state->nodes[n].name, document_region_name(state, region));
+        buffer_append_format(
+            line, value == OPINION_DOWN ? "; %s sees %s down" : "; %s can't tell whether %s is up",
+            state->nodes[n].name, document_region_name(state, region));
         const struct report *report = document_current_report(ready->facts, n);
         if (report != NULL) {
-            const struct report_opinion *opinion = &report->opinions[ready->service][region];
-            if (opinion->worst_check[0] != '\0') {
-                buffer_append_format(line, " (check %s: %s)", opinion->worst_check,
-                                     opinion->worst_code);
-            }
+            append_cause(report, &report->opinions[ready->service][region], line);
         }
     }
 }
@@ -286,7 +297,7 @@ static void add_maintenance(struct ready *ready) {
     char at[CLOCK_TEXT_SIZE];
     if (held != NULL) {
         ready_warn(ready, "maintenance", "no", "%s, until %s", region,
-                   held->until_ms == 0 ? "it is taken back"
+                   held->until_ms == 0 ? "somebody ends it"
                                        : document_clock_or_date(ready->facts, held->until_ms, at));
     }
 }

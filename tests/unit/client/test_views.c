@@ -33,8 +33,7 @@ TEST(test_status) {
           "prod  leader n2  nodes 3/3  automation on\n"
           "SERVICE    ACTIVE     EPOCH  MODE     STATE        TARGET     LAG   IF ACTIVE DIED NOW\n"
           "nocturnal  us-east-1  7      auto     ok           us-west-2  0.4s  moves in ~40s\n"
-          "reports    -          0      observe  not adopted  -          -     -\n"
-          "No vote to spare.\n");
+          "reports    -          0      observe  not adopted  -          -     -\n");
     shows(view_status,
           "{\"cluster\": \"prod\", \"leader\": null, \"nodes\": {\"seen\": 1, \"total\": 3},"
           " \"automation\": \"off\", \"spare_observers\": -1, \"stale\": true, \"age_ms\": 51000}",

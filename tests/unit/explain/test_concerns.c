@@ -49,9 +49,10 @@ TEST(test_no_quorum, SHOWN) {
     facts.quorum_contact_ms = facts.now_ms - 192000;
     keep(document_status(&facts));
     EXPECT_CONCERNS({"NO QUORUM", "",
-                     "for 3m12s: n1 sees 1 of 3 nodes. Nothing moves by itself, endpoints hold "
-                     "their last answers. Start the silent nodes: n2, n3",
-                     ""});
+                     "for 3m12s: n1 sees 1 of 3 nodes. Nothing moves by itself, and the endpoints "
+                     "keep their last answers. Start the silent nodes: n2, n3. If users can't "
+                     "wait, print a script that moves a service",
+                     "noctuactl plan nocturnal --shell"});
     expect_text("automation", "off");
     expect_text("services.0.state", "unknown");
     expect_text("services.0.if_active_died", "nothing: no quorum");
@@ -62,7 +63,8 @@ TEST(test_approval, SHOWN) {
     let_east_die(35000);
     for (uint32_t node = 1; node < 3; node++) { /* a follower sees it, too */
         show_status(node);
-        EXPECT_CONCERNS({"WAITS FOR APPROVAL", "nocturnal", "us-east-1 is down, move to us-west-2",
+        EXPECT_CONCERNS({"WAITS FOR APPROVAL", "nocturnal",
+                         "us-east-1 is down; the service moves to us-west-2 when you approve",
                          "noctuactl approve nocturnal --to us-west-2"});
         expect_text("services.0.if_active_died", "waits for approval");
     }
@@ -100,7 +102,7 @@ TEST(test_votes_are_the_same_everywhere, SHOWN) {
         struct facts facts;
         scene_facts(&group, node, &facts);
         keep(document_explain(&facts, 0, NULL));
-        expect_text("headline", "NOT MOVED YET: confirming 12s of 30s");
+        expect_text("headline", "NOT MOVED YET: the service moves to us-west-2 in 18s");
         expect_text("gates.4.gate", "verdict");
         expect_text("gates.4.value", "down, votes 2");
         show_service(document_service, node);
@@ -118,7 +120,7 @@ TEST(test_overrides, SHOWN) {
         {"HALF MOVED", "nocturnal", "epoch 1 is between two regions", "noctuactl status nocturnal"},
         {"vetoed", "nocturnal", "by alice until 22:14:23Z, \"bad deploy\"",
          "noctuactl unveto nocturnal"},
-        {"paused", "nocturnal", "by alice until it is taken back", "noctuactl resume nocturnal"});
+        {"paused", "nocturnal", "by alice until somebody ends it", "noctuactl resume nocturnal"});
     for (uint32_t i = 0; i < group.state->override_count; i++) {
         group.state->overrides[i].service[0] = '\0';
     }
@@ -145,7 +147,7 @@ TEST(test_foreign_change, SHOWN) {
     keep(document_status(&facts));
     EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: is and should be: A 1, A 2",
                      "noctuactl repair nocturnal"},
-                    {"not ready", "nocturnal", "a move would not go through now (zone Z1)",
+                    {"not ready", "nocturnal", "a failover would not work now (failing: zone Z1)",
                      "noctuactl ready nocturnal"});
     facts.readings_context = &(enum target_remedy){TARGET_REMEDY_ADOPT};
     keep(document_status(&facts));
@@ -312,7 +314,7 @@ TEST(test_records_that_can_not_be_moved, SHOWN) {
     facts.target = immovable;
     keep(document_status(&facts));
     EXPECT_CONCERNS({"CAN'T MOVE", "nocturnal", "zone Z1: no move to us-west-2", ""},
-                    {"not ready", "nocturnal", "a move would not go through now (zone Z1)",
+                    {"not ready", "nocturnal", "a failover would not work now (failing: zone Z1)",
                      "noctuactl ready nocturnal"});
     expect_text("level", "soon");
     facts.is_paged = is_paged;
@@ -440,7 +442,7 @@ TEST(test_a_standby_that_is_raised_early, SHOWN) {
     let_east_die(2000);
     show_status(LEADER_PLACE);
     expect_text("concerns.0.word", "SUSPECT");
-    expect_text("concerns.1.text", "us-west-2 is asked for its copies ahead of a failover");
+    expect_text("concerns.1.text", "us-west-2 is being scaled up ahead of a failover");
     (void)group_run(&group, EVERYBODY, all_up, 40, 1000, NULL);
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.copies = tell_copies;
@@ -471,8 +473,7 @@ TEST(test_a_standby_that_is_raised_early, SHOWN) {
 TEST(test_a_cold_standby_that_starts_early_is_still_offered, SHOWN) {
     let_cold_west_start();
     explain();
-    expect_text("sent",
-                "us-west-2 was asked for its copies ahead of a failover; nothing else was sent.");
+    expect_text("sent", "us-west-2 was scaled up ahead of a failover; nothing else was sent.");
     expect_text("choices.2", "noctuactl failover nocturnal --to us-west-2 --reason \"...\"");
 }
 
@@ -594,7 +595,7 @@ TEST(test_clocks, SHOWN) {
     group.ahead_ms[0] = 3600000;
     group_report(&group, EVERYBODY, all_up);
     show_status(LEADER_PLACE);
-    EXPECT_CONCERNS({"CLOCK WRONG", "", "n1's clock is 1h ahead of the others': mend its NTP", ""});
+    EXPECT_CONCERNS({"CLOCK WRONG", "", "n1's clock is 1h ahead of the others': fix its NTP", ""});
     group.ahead_ms[2] = 7200000;
     group_report(&group, EVERYBODY, all_up);
     show_status(LEADER_PLACE);

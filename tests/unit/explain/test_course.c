@@ -363,8 +363,9 @@ TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
         "BLOCKED",
         "The move of nocturnal to us-west-2 waits: us-west-2 is down, and alice vetoed moves. "
         "Users are in us-east-1, which is up; no region has the lease; before_switch may have made "
-        "us-west-2 writable. Noctua undoes the move, back to us-east-1, when nothing holds that "
-        "any more. To allow it: noctuactl unveto nocturnal");
+        "us-west-2 writable. Noctua undoes the move, back to us-east-1, as soon as nothing blocks "
+        "that"
+        ". To allow it: noctuactl unveto nocturnal");
 }
 
 TEST(test_a_redirection, SHOWN) {
@@ -550,7 +551,7 @@ TEST(test_only_the_leader_knows_the_gates_of_a_replica_set, SHOWN) {
     pass(west_down, 5);
     group_service(&group)->down_ms[WEST] = DOWN_FOR_LONG;
     group.state->spec.services[0].mongo.used = true;
-    expect_course_part(0, "back to us-east-1, unless a gate of the replica set holds that");
+    expect_course_part(0, "back to us-east-1, unless a gate of the replica set blocks that");
 }
 
 TEST(test_a_cold_standby_gets_the_users_of_a_dead_region, SHOWN) {
@@ -603,6 +604,7 @@ TEST(test_a_store_that_may_be_writable, SHOWN) {
     group_carry_out(&group);
     expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
     expect_status("STORE WRITABLE",
+                  "nocturnal failed over to us-west-2 0s ago, and us-east-1 is still down. "
                   "nocturnal: before_switch may have left the store writable in us-east-1, and the "
                   "active region is us-west-2. Runbook prepare must succeed from us-east-1 to "
                   "us-west-2. To put it right: noctuactl run nocturnal prepare");

@@ -15,7 +15,7 @@ TEST(test_explain_headlines, SHOWN) {
     expect_text("headline", "ADOPTED: epoch 1, us-east-1, done in 0s");
     let_east_die(12000);
     explain();
-    expect_text("headline", "NOT MOVED YET: confirming 12s of 30s");
+    expect_text("headline", "NOT MOVED YET: the service moves to us-west-2 in 18s");
     expect_text("failing.0", "confirmed");
     expect_text("sent", "Nothing was sent to any target.");
     expect_text("choices.1", "noctuactl veto nocturnal --for 30m --reason \"...\"");
@@ -64,7 +64,7 @@ TEST(test_explain_both_down, SHOWN) {
     expect_null("to");
     show(document_status, LEADER_PLACE);
     expect_text("services.0.state", "blocked");
-    expect_text("services.0.if_active_died", "stays: no target is fit");
+    expect_text("services.0.if_active_died", "stays: no region can take over");
 }
 
 TEST(test_explain_false_alarm, SHOWN) {

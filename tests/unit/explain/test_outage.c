@@ -59,7 +59,7 @@ TEST(test_all_is_well, SHOWN) {
     expect_alarms(EU, 0);
     expect_text("summary", "All is well: nocturnal serves from us-east-1.");
     expect_null("level");
-    expect_within("outlook", "No vote to spare");
+    expect_within("outlook", "needs the vote of every region");
 }
 
 /* The wait for `down` runs from the start, or the page would come a minute after the suspicion. */
@@ -120,8 +120,9 @@ TEST(test_the_witness_is_away, SHOWN) {
     expect_alarms(EAST, 0);
     expect_text("concerns.0.word", "too few observers");
     show(document_nodes, LEADER_PLACE);
-    expect_text("sentence", "Quorum 2 of 3. Automation has stopped: too few regions vote. Losing "
-                            "one more node stops commands, too.");
+    expect_text("sentence",
+                "Quorum 2 of 3. No failover starts by itself: too few regions vote. Losing "
+                "one more node stops commands, too.");
     pass_seconds(WITHOUT_WITNESS, east_down, 40);
     expect_alarms(EAST, ALARM_BIT(ALARM_DOWN));
     expect_text("services.0.state", "looks-down");
@@ -270,7 +271,7 @@ TEST(test_cooldown, SHOWN) {
     pass_seconds(EVERYBODY, all_up, 10);
     pass_seconds(EVERYBODY, west_down, 40);
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_BLOCKED));
-    expect_within("summary", "cooldown holds the move until 22:");
+    expect_within("summary", "gate cooldown blocks the move until 22:");
     expect_within("concerns.0.command", "failover nocturnal --to us-east-1 --reason");
 }
 

@@ -139,7 +139,7 @@ TEST(test_what_passes_is_done) {
         {moved_often, "flapping", "warning", "2, until ", false},
         {flap, "flapping", "pass", "", true},
         {flapped, "flapping", "pass", "", true},
-        {leaders_clock, "clock", "FAIL", "n2's clock is 1h ahead of the others': mend its NTP",
+        {leaders_clock, "clock", "FAIL", "n2's clock is 1h ahead of the others': fix its NTP",
          false},
         {followers_clock, "clock", "FAIL", "n3's clock is 1h ahead of the others'", true},
         {clock_of_the_active_region, "clock", "pass", "", true},
@@ -184,7 +184,7 @@ TEST(test_no_majority_of_clocks, SHOWN) {
     assert_false(is_ready());
     assert_string_equal(result_of("clock", &value), "FAIL");
     assert_string_equal(value, "no majority of the clocks agrees: n1's clock is 2h ahead of n2's, "
-                               "n3's clock is 1h ahead of n2's: mend their NTP");
+                               "n3's clock is 1h ahead of n2's: fix their NTP");
 }
 
 TEST(test_an_unread_secret_is_named, SHOWN) {

@@ -151,7 +151,8 @@ TEST(test_the_dying_node_is_not_needed, WELL) {
 TEST(test_a_survivor_that_cannot_judge, WELL) {
     assert_int_equal(group_opinion(&group, EU, EAST, OPINION_UNKNOWN), CORE_OK);
     assert_false(is_ready());
-    expect_row("observers", "FAIL", "too few without us-east-1; n3 can't judge us-east-1");
+    expect_row("observers", "FAIL",
+               "too few without us-east-1; n3 can't tell whether us-east-1 is up");
     expect_text(
         "summary",
         "nocturnal could not be moved to us-west-2 now by itself; a person still can move it.");

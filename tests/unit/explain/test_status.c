@@ -30,6 +30,19 @@ TEST(test_status_well, SHOWN) {
     expect_text("services.0.if_active_died", "moves in ~40s");
 }
 
+/* The leader still has a recent report of a node that has just ended. */
+TEST(test_a_node_without_a_link_is_not_counted, SHOWN) {
+    struct facts facts;
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.links[0].up = false;
+    keep(document_status(&facts));
+    expect_number("nodes.seen", 2);
+    expect_text("summary", "n1 is silent, but the group has a quorum. The nodes: noctuactl nodes");
+    expect_text("level", "know");
+    keep(document_nodes(&facts));
+    expect_text("nodes.0.role", "silent");
+}
+
 /* What `evacuate` goes by. */
 TEST(test_status_of_moves, SHOWN) {
     (void)spec_add_capacity(&group.state->spec, "app");
@@ -78,7 +91,7 @@ static void expect_state(const char *word) {
 TEST(test_status_words, SHOWN) {
     assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-west-2", 0), CORE_OK);
     expect_state("ok"); /* the target's maintenance isn't the service's state */
-    expect_text("services.0.if_active_died", "stays: no target is fit");
+    expect_text("services.0.if_active_died", "stays: no region can take over");
     assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-east-1", 0), CORE_OK);
     expect_state("maintenance");
     assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
@@ -109,7 +122,7 @@ TEST(test_a_suspicion_comes_before_a_preparation, SHOWN) {
     let_east_die(12000);
     expect_state("confirming");
     show_service(document_service, LEADER_PLACE);
-    assert_true(text_starts_with(json_string_value(at("sentence")), "Confirming 12s of 30s"));
+    assert_true(text_starts_with(json_string_value(at("sentence")), "The service moves to"));
     set_mode(MODE_ADVISE);
     (void)group_run(&group, WITHOUT_EAST, east_down, 25, 1000, NULL);
     explain();
@@ -121,7 +134,7 @@ TEST(test_status_of_a_suspicion, SHOWN) {
     expect_state("confirming");
     expect_text("services.0.suspect_region", "us-east-1");
     expect_number("services.0.confirming_ms", 12000);
-    expect_text("services.0.if_active_died", "moves in ~18s");
+    expect_text("services.0.if_active_died", "moves in 18s");
     /* Votes that are missing only pause the window. */
     (void)group_run(&group, BIT(WEST), east_down, 8, 1000, NULL);
     expect_state("suspect");
@@ -134,11 +147,11 @@ TEST(test_status_of_slow_probes, SHOWN) {
     expect_text("services.0.if_active_died", "moves in ~85s");
     let_east_die(12000);
     show(document_status, LEADER_PLACE);
-    expect_text("services.0.if_active_died", "moves in ~28s");
+    expect_text("services.0.if_active_died", "moves in 18s to 28s");
     assert_non_null(strstr(json_string_value(at("summary")), "to us-west-2 in 18s to 28s, "));
     show_service(document_service, LEADER_PLACE);
-    expect_text("sentence", "Confirming 12s of 30s. Moves to us-west-2 between 22:13:54Z and "
-                            "22:14:04Z unless vetoed.");
+    expect_text("sentence",
+                "The service moves to us-west-2 in 18s to 28s. A veto must come before 22:13:54Z.");
     group.state->spec.services[0].policy.confirm_ms = 10000;
     show(document_status, LEADER_PLACE);
     assert_non_null(strstr(json_string_value(at("summary")), "to us-west-2 within 28s, "));
@@ -147,6 +160,7 @@ TEST(test_status_of_slow_probes, SHOWN) {
 TEST(test_status_not_adopted, SHOWN) {
     group_close(&group);
     group_open(&group);
+    group_report(&group, EVERYBODY, all_up);
     expect_state("not-adopted");
     expect_null("services.0.active");
     expect_null("spare_observers");
@@ -187,15 +201,15 @@ TEST(test_service, SHOWN) {
     expect_number("suspect.confirming_ms", 12000);
     expect_text("suspect.moves_to", "us-west-2");
     expect_text("sentence",
-                "Confirming 12s of 30s. Moves to us-west-2 at 22:13:54Z unless vetoed.");
+                "The service moves to us-west-2 in 18s. A veto must come before 22:13:54Z.");
     /* A follower knows its own stopwatch, and no clocks. */
     show_service(document_service, 2);
     expect_number("suspect.confirming_ms", 12000);
     expect_text("sentence",
-                "Confirming 12s of 30s. Moves to us-west-2 at 22:13:54Z unless vetoed.");
+                "The service moves to us-west-2 in 18s. A veto must come before 22:13:54Z.");
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 60000), CORE_OK);
     show_service(document_service, LEADER_PLACE);
-    expect_text("sentence", "Confirming 12s of 30s. Stays: gate vetoed fails.");
+    expect_text("sentence", "The service stays in us-east-1: alice vetoed moves 0s ago.");
     expect_text("overrides.0.kind", "veto");
     expect_text("overrides.0.until_at", "2023-11-14T22:14:36.000Z");
 }
@@ -210,9 +224,9 @@ TEST(test_modes, SHOWN) {
     let_east_die(35000);
     show_service(document_service, LEADER_PLACE);
     expect_text("suspect.note", "approval-wanted");
-    expect_text("sentence", "Confirmed. Waits for: noctuactl approve nocturnal --to us-west-2");
+    expect_text("sentence", "The service moves to us-west-2 when you approve.");
     explain();
-    expect_text("headline", "NOT MOVED: mode fails (14 of 15 gates pass)");
+    expect_text("headline", "NOT MOVED YET: the service moves to us-west-2 when you approve");
     expect_text("choices.0", "noctuactl approve nocturnal --to us-west-2");
     set_mode(MODE_OBSERVE);
     (void)group_run(&group, WITHOUT_EAST, east_down, 1, 1000, NULL);

@@ -217,7 +217,7 @@ static const char *tell_name(const void *context, const char *service, uint32_t 
     return service;
 }
 
-/* Of two services that wait for copies, each tells its own. */
+/* Of two services that wait for copies, each tells the problem of each step once. */
 TEST(test_watch_tells_progress_once, set_up, tear_down) {
     static struct tester tester;
     Noctua__WatchRequest watch;
@@ -238,7 +238,7 @@ TEST(test_watch_tells_progress_once, set_up, tear_down) {
     node.boottime_ms += OPERATOR_WATCH_HEARTBEAT_MS;
     UNTIL(tester.count == 2);
     kinds_of(&tester, words, sizeof words);
-    assert_string_equal(words, "progress progress ");
+    assert_string_equal(words, "progress waiting waiting progress waiting waiting ");
     leave(&tester);
 }
 

@@ -68,6 +68,8 @@ static inline bool is_recent(const struct facts *facts, uint64_t wall_ms, uint64
 /* Formats a duration for people, rounded down: "420ms", "1.8s", "44s", "3m20s", "2h5m", "3d". */
 #define DURATION_TEXT_SIZE 32
 char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
+/* Like document_duration, but without fractions of a second. */
+char *document_whole_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
 
 /* Formats the time of day in UTC: "03:07:41Z". */
 char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
@@ -86,6 +88,9 @@ const struct policy_input *document_policy_input(const struct facts *facts,
 /* Returns whether this node hears from `node`. On the leader, that means that it has a recent
  * report from `node`. On other nodes, it means that the link to `node` is up. */
 bool document_node_is_seen(const struct facts *facts, uint32_t node);
+/* Returns whether people should be told that `node` is there. That also needs its link, because the
+ * report of a node that has ended stays recent for some seconds. */
+bool document_node_is_present(const struct facts *facts, uint32_t node);
 #define NODE_LEAST 3 /* a group with fewer voters can't survive the loss of one */
 /* How many voting nodes there are, how many of them this node hears from, and how many a quorum
  * needs. */
@@ -98,6 +103,8 @@ struct quorum document_quorum(const struct facts *facts, uint32_t without);
 /* Returns whether, as far as this node knows, the group has no quorum and so can't decide anything.
  * The state that this node shows is then out of date, or soon will be. */
 bool document_lacks_quorum(const struct facts *facts);
+/* Like document_lacks_quorum, but false during an ordinary election, which a command outlasts. */
+bool document_is_cut_off(const struct facts *facts);
 /* Returns the last report of `node`, or NULL if this node has none or it has expired. */
 const struct report *document_node_report(const struct facts *facts, uint32_t node);
 /* Returns the last report of `node`, like document_node_report. But it returns NULL if the node
@@ -130,28 +137,10 @@ bool document_append_restart_warnings(const struct facts *facts, const struct ru
  * down, and an automatic failover would be allowed to replace that operation. */
 bool document_is_moving(const struct service *service);
 
-/* Returns how long it will be until the service's confirm window ends, at which point Noctua
- * decides on the automatic failover in `preview`. `window_ms` is the window's whole length. Returns
- * UINT64_MAX if the remaining time is unknown, or if that failover has no destination or is blocked
- * by a gate. */
-uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
-                              const struct move_preview *preview, uint64_t window_ms);
-
-/* Returns whether, in mode advise, the outage is confirmed and only a person's approval is missing.
- * `preview` is the move that the policy would make. */
-bool document_waits_for_approval(const struct facts *facts, uint32_t service,
-                                 const struct move_preview *preview);
-
 /* Returns how long the service's confirm window has been open, or UINT64_MAX if that is unknown.
  * The leader returns the time that a majority of the nodes has measured. Another node returns the
  * time that it has measured itself. */
 uint64_t document_confirming_ms(const struct facts *facts, uint32_t service);
-
-/* Writes how much of the service's confirm window has passed: "12s of 40s", or "? of 40s" if that
- * is unknown. Returns `text`. */
-#define CONFIRMING_TEXT_SIZE (2 * DURATION_TEXT_SIZE + 4)
-char *document_confirming_text(const struct facts *facts, uint32_t service,
-                               char text[CONFIRMING_TEXT_SIZE]);
 
 /* How many gates pass, and how many apply to the move. */
 struct gate_count {

@@ -17,7 +17,8 @@
  *           summary, summary_parts {statement, purpose, command}, level, outlook,
  *           concerns [{word, service, sentence, sentence_parts {..}, text, command, level, alarm,
  *           since_at}]}
- *           summary: the most urgent concern, as a sentence. level: its level (now, soon or know)
+ *           summary: the last failover, and the most urgent concern, as sentences.
+ *           level: that concern's level (now, soon or know); null if all is well
  *           served: the time until the last user is served in the new region (explain/promises.h);
  *           null if the service would stay, or if its move can't go on
  *           outlook: the value of spare_observers (see below), explained in a sentence
@@ -213,7 +214,7 @@ enum clock_trouble {
     CLOCKS_DIFFER /* no majority agrees, so nothing moves automatically */
 };
 /* Writes what a person must know about the nodes' clocks, such as "n2's clock is 1h ahead of the
- * others': mend its NTP". Writes "" if the clocks are fine or this node doesn't lead. */
+ * others': fix its NTP". Writes "" if the clocks are fine or this node doesn't lead. */
 enum clock_trouble document_clock_line(const struct facts *facts, char *text, size_t size);
 
 /* Returns the word for the service's state that `status` shows. */

@@ -57,8 +57,8 @@ void outage_say_down(const struct facts *facts, const struct outage *outage,
  * api: status 503)". Appends nothing if this node knows of no failing check. */
 void outage_say_evidence(const struct facts *facts, const struct outage *outage,
                          char text[CONCERN_TEXT_SIZE]);
-/* Appends why the service doesn't move, such as "alice vetoed moves 5m ago; cooldown holds the move
- * until 03:37:20Z". Returns false if nothing blocks the move. */
+/* Appends why the service doesn't move, such as "alice vetoed moves 5m ago; gate cooldown blocks
+ * the move until 03:37:20Z". Returns false if nothing blocks the move. */
 bool outage_say_why(const struct facts *facts, const struct outage *outage,
                     char text[CONCERN_TEXT_SIZE]);
 

@@ -1,0 +1,149 @@
+/* The summary of `status` while there is no concern. It says "All is well" only if none of the
+ * remarks in this file applies. A remark is about something that needs no alarm, but that a person
+ * wouldn't call well, such as a silent node. See sections.h. */
+#include "sections.h"
+
+#include <inttypes.h>
+
+#include "base/json.h"
+#include "base/text.h"
+#include "concerns/rows.h"
+#include "explain/operation.h"
+#include "explain/outage.h"
+
+/* One service, and what `status` has already found out about it. */
+struct subject {
+    const struct facts *facts;
+    uint32_t service;
+    const struct service *s;
+    const char *active;
+    const json_t *row; /* the service's row of `status` */
+};
+
+/* If the remark applies to the service, writes calm->sentence and returns true. */
+typedef bool remark(const struct subject *subject, struct concern *calm);
+
+static bool operation_is_open(const struct subject *subject, struct concern *calm) {
+    char words[CONCERN_TEXT_SIZE] = "The ";
+    if (!execution_is_open(&subject->s->execution)) {
+        return false;
+    }
+    operation_say_under_way(subject->facts, subject->service, words);
+    concern_advise(calm, ADVICE(watch, subject->s->name));
+    concern_end_sentence(calm, words, "To follow it");
+    return true;
+}
+
+static bool step_was_given_up(const struct subject *subject, struct concern *calm) {
+    const struct service *s = subject->s;
+    if (!service_is_managed(s) || s->debt_count == 0) {
+        return false;
+    }
+    concern_say(calm->sentence,
+                "A step of %s was given up in epoch %" PRIu64
+                ", so Noctua doesn't know whether its change was made",
+                s->name, s->debts[0].epoch);
+    concern_offer(calm, "To check", ADVICE(ready, s->name));
+    return true;
+}
+
+static bool node_is_silent(const struct subject *subject, struct concern *calm) {
+    const struct state *state = subject->facts->state;
+    uint32_t count = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if (!document_node_is_present(subject->facts, n)) {
+            concern_say(calm->sentence, "%s%s", count++ == 0 ? "" : ", ", state->nodes[n].name);
+        }
+    }
+    if (count > 0) {
+        concern_say(calm->sentence, " %s silent, but the group has a quorum",
+                    count == 1 ? "is" : "are");
+        concern_offer(calm, "The nodes", ADVICE(nodes));
+    }
+    return count > 0;
+}
+
+static bool region_is_unwell(const struct subject *subject, struct concern *calm) {
+    const struct state *state = subject->facts->state;
+    const char *name = subject->s->name;
+    const char *verdict = json_member_text(subject->row, "verdict");
+    if (!service_is_managed(subject->s)) {
+        return false;
+    }
+    if (text_equal(verdict, opinion_text(OPINION_DEGRADED))) {
+        concern_say(calm->sentence, "%s serves from %s, but a check fails there", name,
+                    subject->active);
+    }
+    for (uint32_t r = 0; r < state->spec.region_count && calm->sentence[0] == '\0'; r++) {
+        if (spec_may_serve(&state->spec, subject->service, r) &&
+            outage_looks_down(subject->facts, subject->service, r)) {
+            concern_say(calm->sentence, "%s serves from %s, but its standby %s is down", name,
+                        subject->active, document_region_name(state, r));
+        }
+    }
+    if (calm->sentence[0] == '\0') {
+        return false;
+    }
+    concern_offer(calm, "The checks", ADVICE(status, name));
+    return true;
+}
+
+/* Mode `observe` is a person's choice, and no fault. */
+static bool would_stay(const struct subject *subject, struct concern *calm) {
+    const char *obstacle = json_member_text(json_object_get(subject->row, "next"), "obstacle");
+    if (!service_is_managed(subject->s) || obstacle[0] == '\0' || text_equal(obstacle, "observe")) {
+        return false;
+    }
+    concern_say(calm->sentence, "%s serves from %s, but would not fail over by itself now",
+                subject->s->name, subject->active);
+    concern_offer(calm, "The reason", ADVICE(ready, subject->s->name));
+    return true;
+}
+
+/* Tries each remark on all services, the most important remark first. */
+static bool find_remark(const struct facts *facts, const json_t *rows, struct concern *calm) {
+    static remark *const remarks[] = {operation_is_open, step_was_given_up, node_is_silent,
+                                      region_is_unwell, would_stay};
+    const struct state *state = facts->state;
+    for (size_t i = 0; i < ARRAY_LENGTH(remarks); i++) {
+        for (uint32_t service = 0; service < state->spec.service_count; service++) {
+            const struct service *s = &state->services[service];
+            const struct subject subject = {facts, service, s,
+                                            document_region_name(state, s->active),
+                                            json_array_get(rows, service)};
+            if (remarks[i](&subject, calm)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool document_say_calm(const struct facts *facts, const json_t *rows, struct concern *calm) {
+    const struct state *state = facts->state;
+    uint32_t total = state->spec.service_count;
+    uint32_t managed = 0;
+    if (find_remark(facts, rows, calm)) {
+        return true;
+    }
+    for (uint32_t s = 0; s < total; s++) {
+        managed += service_is_managed(&state->services[s]);
+    }
+    if (total == 0) {
+        concern_say(calm->sentence, "The group runs, and has no service yet.");
+    } else if (managed == 0) {
+        operation_advise_adoption(facts, 0, NONE_INDEX, calm->command);
+        concern_end_sentence(calm, "No service is adopted, so Noctua only watches", "Next");
+    } else if (managed < total) {
+        concern_say(calm->sentence,
+                    "Noctua manages %" PRIu32 " of %" PRIu32
+                    " services, and would not move the others.",
+                    managed, total);
+    } else if (total == 1) {
+        concern_say(calm->sentence, "All is well: %s serves from %s.", state->services[0].name,
+                    document_region_name(state, state->services[0].active));
+    } else {
+        concern_say(calm->sentence, "All is well with all %" PRIu32 " services.", total);
+    }
+    return false;
+}

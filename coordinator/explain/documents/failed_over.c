@@ -1,0 +1,100 @@
+/* The sentence about failovers that have ended, with which `status` begins. A failover is often
+ * over before the paged person has a terminal, and that person must first learn what has happened.
+ * See sections.h. */
+#include "sections.h"
+
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "concerns/rows.h"
+#include "explain/ending.h"
+#include "explain/outage.h"
+
+/* A failover is told for this long, and beyond that while the region that it left is down. */
+#define FAILOVER_TOLD_MS (UINT64_C(12) * 3600 * 1000)
+#define NAMED_MAX 3
+
+struct failover {
+    const struct move *move; /* NULL if there is none to tell */
+    uint32_t from;
+    uint64_t ended_wall_ms;
+    bool is_down; /* the region that the failover left looks down */
+};
+
+/* Returns the service's last move that has ended, or NULL. Operations that move nothing, such as a
+ * repair, are passed over, and so are moves that never began. */
+static const struct move *find_last_move(const struct state *state, const char *service) {
+    for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
+        const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
+        if (execution_kind_moves(move->kind) && !move->would_have &&
+            move->result != RESULT_LAPSED && text_equal(move->service, service)) {
+            return move;
+        }
+    }
+    return NULL;
+}
+
+static struct failover find_failover(const struct facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    const struct move *move = find_last_move(state, s->name);
+    if (move == NULL || move->kind != EXECUTION_FAILOVER || !service_is_managed(s) ||
+        (move->result != RESULT_DONE && move->result != RESULT_RELEASED) ||
+        !text_equal(move->to, document_region_name(state, s->active)) ||
+        ending_of_epoch(state, s->name, move->epoch - 1).kind == ENDING_UNDONE) {
+        return (struct failover){0};
+    }
+    struct failover found = {.from = spec_find_region(&state->spec, move->from),
+                             .ended_wall_ms = move->wall_ms + move->took_ms};
+    if (found.from != NONE_INDEX && found.from != s->active) {
+        found.is_down = outage_looks_down(facts, service, found.from);
+        bool is_told = found.is_down || is_recent(facts, found.ended_wall_ms, FAILOVER_TOLD_MS);
+        found.move = is_told ? move : NULL;
+    }
+    return found;
+}
+
+static bool matters_more(const struct failover *a, const struct failover *b) {
+    if (a->move == NULL || b->move == NULL) {
+        return a->move != NULL;
+    }
+    return a->is_down != b->is_down ? a->is_down : a->ended_wall_ms > b->ended_wall_ms;
+}
+
+void document_say_failovers(const struct facts *facts, uint32_t only,
+                            char text[CONCERN_TEXT_SIZE]) {
+    const struct state *state = facts->state;
+    struct failover all[SERVICE_MAX] = {{0}};
+    struct failover first = {0};
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if (only == NONE_INDEX || s == only) {
+            all[s] = find_failover(facts, s);
+            first = matters_more(&all[s], &first) ? all[s] : first;
+        }
+    }
+    if (first.move == NULL) {
+        return;
+    }
+    uint32_t count = 0;
+    const char *to = first.move->to;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if (all[s].move == NULL || all[s].from != first.from) {
+            continue;
+        }
+        to = text_equal(all[s].move->to, to) ? to : "other regions";
+        if (count++ < NAMED_MAX) {
+            concern_say(text, "%s%s", count == 1 ? "" : ", ", state->services[s].name);
+        }
+    }
+    if (count > NAMED_MAX) {
+        concern_say(text, " and %" PRIu32 " more", count - NAMED_MAX);
+    }
+    char age[DURATION_TEXT_SIZE];
+    (void)document_whole_duration(elapsed_ms(first.ended_wall_ms, facts->wall_ms), age);
+    if (first.is_down) {
+        concern_say(text, " failed over to %s %s ago, and %s is still down. ", to, age,
+                    first.move->from);
+    } else {
+        concern_say(text, " failed over from %s to %s %s ago. ", first.move->from, to, age);
+    }
+}
