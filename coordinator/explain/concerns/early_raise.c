@@ -28,12 +28,18 @@ static void say_still_raised(const struct facts *facts, uint32_t service, uint32
                       "its `standby` count"
                     : "%s is still raised for a failover that didn't come",
                 standby);
-    bool is_blocked =
-        preview_move(facts, service, EXECUTION_STANDBY, region, 0, &lowering) == CORE_OK &&
-        lowering.failing != 0;
+    uint32_t failing =
+        preview_move(facts, service, EXECUTION_STANDBY, region, 0, &lowering) == CORE_OK
+            ? lowering.failing
+            : 0;
+    /* The preview leaves this gate out, but state_apply tests it. */
+    if (state_override(facts->state, OVERRIDE_MAINTENANCE, name, standby) != NULL) {
+        failing |= GATE_BIT(GATE_TARGET_MAINTENANCE);
+    }
+    bool is_blocked = failing != 0;
     if (is_blocked) {
         concern_say(concern->text, ", and can't be lowered while the gate %s fails",
-                    gate_word((enum gate)__builtin_ctz(lowering.failing)));
+                    gate_word((enum gate)__builtin_ctz(failing)));
     }
     concern_advise(concern, is_blocked ? ADVICE(capacity, name) : ADVICE(standby, name, standby));
     concern_say(concern->sentence, "%s's standby ", name);

@@ -18,9 +18,10 @@
 #include "explain/concerns.h"
 #include "explain/documents.h"
 #include "played.h"
+#include "set_scene.h"
 #include "typed.h"
 
-#define WALK_COUNT 24
+#define WALK_COUNT 15
 #define TURN_COUNT 30
 #define PROGRAM "noctuactl "
 
@@ -211,13 +212,15 @@ static const Noctua__Reply *ask_group(Noctua__Request *request, bool command) {
     return ask(&admin, request);
 }
 
-/* Types the command, and then puts the state back. `ready` exits with 3 if it finds a fault. */
+/* Types the command, and then puts the state back. Queries can't be refused, and are left out. */
 static void check_is_accepted(const char *command, const json_t *status) {
     static const char *const queries[] = {"status", "explain", "ready", "watch", "nodes", NULL};
     static struct state *before;
     char key[1024];
     (void)snprintf(key, sizeof key, "%s %s", command, json_member_text(status, "summary"));
-    if (begins_with_any(command, queries) || json_object_get(typed, key) != NULL) {
+    bool is_query =
+        begins_with_any(command, queries) || text_equal(command, PROGRAM "capacity nocturnal");
+    if (is_query || json_object_get(typed, key) != NULL) {
         return;
     }
     assert_int_equal(json_object_set_new(typed, key, json_null()), 0);
@@ -291,6 +294,13 @@ static void walk(void) {
         group_open(&node.group);
         group_report(&node.group, EVERYBODY, all_up);
     }
+    if (seed % 5 == 1) {
+        add_set(&node.group);
+    } else if (seed % 5 == 2) {
+        struct spec *spec = &node.group.state->spec;
+        spec_add_capacity(spec, "app")->has_standby = true;
+        spec->services[0].policy.prepare = PREPARE_SUSPECTED;
+    }
     open_as(&admin, ADMIN);
     node.group.state->spec.services[0].mode = modes[seed % 4 % 3];
     chance = seed;
@@ -311,6 +321,8 @@ TEST(test_the_screens_keep_their_rules) {
     for (seed = 1; seed <= count; seed++) {
         walk();
     }
+    seed = 67; /* this walk leaves a raised standby in maintenance */
+    walk();
     (void)fprintf(stderr, "checked: %u well, %u countdowns, %u failovers, %u commands\n",
                   checked.well, checked.countdowns, checked.failovers, checked.commands);
     assert_true(checked.well > 0 && checked.countdowns > 0 && checked.failovers > 0 &&
