@@ -57,7 +57,7 @@ static void on_components(void *context, const struct http_response *response) {
         (void)snprintf(
             words, sizeof words,
             is_whole
-                ? "the page has no component %s; mend `components`"
+                ? "the page has no component %s; correct `components`"
                 : "the key and the page are right; the page has too many components to check %s",
             missing);
     }

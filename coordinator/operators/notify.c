@@ -25,7 +25,7 @@ static void on_tried(void *context, const struct receiver_answer *answers, uint3
         answer.exit_code = EXIT_CODE_REFUSED;
         answer.error_code = "NOT_READY";
         answer_say(&answer,
-                   "%u of %u receivers can't be reached: mend the spec's `notify`, or the "
+                   "%u of %u receivers can't be reached: correct the spec's `notify`, or the "
                    "secret that it names",
                    (unsigned)failed, (unsigned)count);
     }

@@ -60,7 +60,7 @@ static uint32_t find_heir(struct operator_request *request, const struct facts *
                      heir_entries_behind(facts, heir), ADVICE(nodes));
     } else if (heir_has_wrong_clock(facts, heir)) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
-                     "the clock of %s is wrong, so it would hand leadership on at once: mend "
+                     "the clock of %s is wrong, so it would hand leadership on at once: fix "
                      "its NTP",
                      to);
     } else {

@@ -239,20 +239,26 @@ bool document_node_is_present(const struct facts *facts, uint32_t node) {
            (facts->links[node].up && document_node_is_seen(facts, node));
 }
 
-struct quorum document_quorum(const struct facts *facts, uint32_t without) {
+static struct quorum count_voters(const struct facts *facts, uint32_t without,
+                                  bool (*counts)(const struct facts *, uint32_t)) {
     struct quorum quorum = {0};
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (n != without && !facts->links[n].joining) {
             quorum.total++;
-            quorum.seen += document_node_is_seen(facts, n);
+            quorum.seen += counts(facts, n);
         }
     }
     quorum.need = quorum.total / 2 + 1;
     return quorum;
 }
 
+struct quorum document_quorum(const struct facts *facts, uint32_t without) {
+    return count_voters(facts, without, document_node_is_present);
+}
+
+/* A leader whose links are only reconnecting still has its quorum, so recent reports count here. */
 bool document_is_cut_off(const struct facts *facts) {
-    struct quorum quorum = document_quorum(facts, NONE_INDEX);
+    struct quorum quorum = count_voters(facts, NONE_INDEX, document_node_is_seen);
     return quorum.seen < quorum.need || facts_age_ms(facts) > QUORUM_RECENT_MS;
 }
 

@@ -41,6 +41,7 @@ TEST(test_a_node_without_a_link_is_not_counted, SHOWN) {
     expect_text("level", "know");
     keep(document_nodes(&facts));
     expect_text("nodes.0.role", "silent");
+    expect_number("quorum.seen", 2);
 }
 
 /* What `evacuate` goes by. */
