@@ -17,14 +17,14 @@ bool countdown_of_outage(const struct facts *facts, const struct outage *outage,
     bool asks = state->spec.services[outage->service].mode == MODE_ADVISE &&
                 !(suspect->open && suspect->approved);
     uint64_t held_ms = suspect->open ? document_confirming_ms(facts, outage->service) : 0;
-    uint64_t confirm_ms = steady_confirm_ms(state, outage->service);
+    uint64_t end_ms = steady_confirm_ms(state, outage->service);
     bool is_confirmed =
-        outage->stage == OUTAGE_ASKS || (held_ms != UINT64_MAX && held_ms >= confirm_ms);
+        outage->stage == OUTAGE_ASKS || (held_ms != UINT64_MAX && held_ms >= end_ms);
     *ret = (struct countdown){.event = !asks          ? COUNTDOWN_MOVES
                                        : is_confirmed ? COUNTDOWN_WAITS
                                                       : COUNTDOWN_ASKS,
                               .to = preview_choose_destination(facts, outage->service),
-                              .soonest_ms = elapsed_ms(held_ms, confirm_ms),
+                              .soonest_ms = elapsed_ms(held_ms, end_ms),
                               .latest_ms =
                                   elapsed_ms(held_ms, pace_window_ms(state, outage->service))};
     return true;

@@ -16,8 +16,8 @@
 
 struct failover {
     const struct move *move; /* NULL if there is none to tell */
-    uint32_t from;
     uint64_t ended_wall_ms;
+    uint32_t from;
     bool is_down; /* the region that the failover left looks down */
 };
 
