@@ -79,6 +79,10 @@ void request_queue_note_account(struct request_queue *queue, const struct queued
     }
 }
 
+const char *request_queue_own_account(const struct request_queue *queue) {
+    return queue->budget == NULL ? "" : queue->budget->own_account;
+}
+
 void request_queue_note_throttled(struct request_queue *queue,
                                   const struct queued_request *request) {
     if (queue->budget != NULL) {

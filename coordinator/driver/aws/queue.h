@@ -43,6 +43,8 @@ void request_queue_expire(struct request_queue *queue, struct queued_request *re
 /* Notes that the reply to the request has described an object of this account, which may be "". */
 void request_queue_note_account(struct request_queue *queue, const struct queued_request *request,
                                 const char *account);
+/* The account of the node's own identity, or "" if no reply has shown it. */
+const char *request_queue_own_account(const struct request_queue *queue);
 void request_queue_note_throttled(struct request_queue *queue,
                                   const struct queued_request *request);
 /* Notes that the request's operation has succeeded. */

@@ -48,6 +48,8 @@ struct operation {
     struct operation *next_act;
     bool is_held;          /* it waits for an earlier operation on the same object */
     const char *withdrawn; /* why it must send no further request, or NULL */
+    uint64_t sent_ms;      /* when its change left (CLOCK_BOOTTIME), or 0 */
+    bool is_in_effect;     /* a look has shown its change, although the reply hasn't come */
     struct aws_location location;
     /* Set if the capacity's settings can't be read. The operation's first call to AWS then sends
      * nothing, and ends with this error. */
@@ -77,34 +79,6 @@ struct operation {
 
 /* --- what follows from a reading --- */
 
-static uint32_t greater(uint32_t a, uint32_t b) {
-    return a > b ? a : b;
-}
-
-bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim aim,
-                        uint32_t number, struct scaler_numbers *ret) {
-    bool has_floor = reading->floor != NONE_INDEX;
-    *ret = (struct scaler_numbers){NONE_INDEX, NONE_INDEX, NONE_INDEX};
-    if (aim == CAPACITY_LOWERED) {
-        if (has_floor && reading->floor > number) {
-            ret->floor = number;
-        }
-        if (!reading->is_scaled && reading->desired > number) {
-            ret->desired = number;
-        }
-    } else if (has_floor && (reading->floor < number || reading->desired < number)) {
-        ret->floor = greater(reading->floor, number);
-        /* Whenever the minimum (`floor`) or the maximum (`ceiling`) is written, AWS removes the
-         * copies above the maximum. So raise the maximum too, if it is below the desired count or
-         * the new minimum. */
-        uint32_t most = greater(reading->desired, ret->floor);
-        ret->ceiling = reading->ceiling < most ? most : NONE_INDEX;
-    } else if (!has_floor && reading->desired < number) {
-        ret->desired = number;
-    }
-    return ret->floor != NONE_INDEX || ret->desired != NONE_INDEX;
-}
-
 /* Whether the latest restart of all copies began at or after the time when a restart was requested
  * (op->asked_ms). It doesn't matter who began it. For example, somebody else's deployment replaces
  * all copies too, and so fulfils the request. */
@@ -122,15 +96,6 @@ static bool aim_holds(const struct operation *op) {
      * up, both the autoscaler's minimum and the desired count must be high enough. The minimum
      * alone doesn't suffice, because a deployment may set ECS's desired count below it. */
     return !scaler_find_change(reading, op->aim, op->number, &numbers);
-}
-
-bool scaler_would_count_early(const struct scaler_reading *reading) {
-    return reading->counts_early != NULL && reading->balancers == NULL &&
-           reading->rehearsed > reading->desired;
-}
-
-enum error_code scaler_lacks_number(const char *key, struct error *error) {
-    return error_set(error, ERROR_PROTOCOL, "the answer has no number for %s", key);
 }
 
 /* Whether AWS's message says that a quota is exhausted. AWS has no error code for that, so this
@@ -206,19 +171,33 @@ static void fill_capacity_seen(const struct operation *op, struct capacity_seen 
 
 static void queue_request(struct operation *op);
 
-/* The node's own identity may belong to any account. */
-static bool may_be_same_object(const struct aws_location *a, const struct aws_location *b) {
+static void find_account(const struct operation *op, char ret[AWS_ACCOUNT_SIZE]) {
+    const char *role = op->location.role;
+    if (role[0] == '\0') {
+        (void)snprintf(ret, AWS_ACCOUNT_SIZE, "%s", request_queue_own_account(op->scaler->queue));
+    } else {
+        aws_account_of_arn(role, ret);
+    }
+}
+
+/* An unknown account may be any account. */
+static bool may_be_same_object(const struct operation *a, const struct operation *b) {
     char a_account[AWS_ACCOUNT_SIZE], b_account[AWS_ACCOUNT_SIZE];
-    aws_account_of_arn(a->role, a_account);
-    aws_account_of_arn(b->role, b_account);
-    return text_equal(a->name, b->name) && text_equal(a->cluster, b->cluster) &&
-           text_equal(a->region, b->region) &&
-           (a->role[0] == '\0' || b->role[0] == '\0' || text_equal(a_account, b_account));
+    find_account(a, a_account);
+    find_account(b, b_account);
+    return text_equal(a->location.name, b->location.name) &&
+           text_equal(a->location.cluster, b->location.cluster) &&
+           text_equal(a->location.region, b->location.region) &&
+           (a_account[0] == '\0' || b_account[0] == '\0' || text_equal(a_account, b_account));
+}
+
+static bool may_still_change(const struct operation *op) {
+    return op->sent_ms == 0 ? op->withdrawn == NULL : !op->is_in_effect;
 }
 
 static bool is_first_on_object(const struct operation *op) {
     const struct operation *first = op->scaler->acts;
-    while (!may_be_same_object(&first->location, &op->location)) {
+    while (first != op && !(may_still_change(first) && may_be_same_object(first, op))) {
         first = first->next_act;
     }
     return first == op;
@@ -236,6 +215,20 @@ static void release_held_acts(struct scaler *scaler) {
             op = op->next_act;
         }
     }
+}
+
+/* If the reply to a lowering is lost, a raise would wait for it until REQUEST_TIMEOUT_MS. But a
+ * step looks before it raises, and a look that shows the lower numbers is as good as the reply. */
+static void note_lowerings_in_effect(const struct operation *look) {
+    struct scaler_numbers numbers;
+    for (struct operation *op = look->scaler->acts; op != NULL; op = op->next_act) {
+        if (op->aim == CAPACITY_LOWERED && op->sent_ms != 0 && op->sent_ms < look->begun_ms &&
+            text_equal(op->location.role, look->location.role) && may_be_same_object(op, look) &&
+            !scaler_find_change(&look->reading, op->aim, op->number, &numbers)) {
+            op->is_in_effect = true;
+        }
+    }
+    release_held_acts(look->scaler);
 }
 
 /* A change that has already left takes its course. */
@@ -404,6 +397,7 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     request->timeout_ms = REQUEST_TIMEOUT_MS;
     request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
     request->effect = is_changing(op);
+    op->sent_ms = request->effect ? clock_boottime_ms(op->scaler->clock) : 0;
     /* This flag lets the AWS client resend the request with new credentials if AWS refuses the old
      * ones. Resending is safe, because AWS has not applied the refused request. Noctua's rule to
      * send a change only once is for targets with a fence, and a capacity has none. */
@@ -422,6 +416,7 @@ static bool prepare_change(struct operation *op) {
     if (op->on_look != NULL) {
         struct capacity_seen seen;
         fill_capacity_seen(op, &seen);
+        note_lowerings_in_effect(op);
         end_look(op, NULL, &seen);
         return false;
     }
@@ -521,7 +516,7 @@ static void act_on_capacity(struct driver *driver, const struct capacity_target 
     struct operation **link = &op->scaler->acts;
     for (; *link != NULL; link = &(*link)->next_act) {
         if (aim == CAPACITY_RAISED && (*link)->aim == CAPACITY_LOWERED &&
-            may_be_same_object(&(*link)->location, &op->location)) {
+            may_be_same_object(*link, op)) {
             withdraw_act(*link, "a later raise needs the copies");
         }
     }

@@ -29,7 +29,10 @@ static struct {
     unsigned tasks; /* of the service `api` */
     /* Called once, when a change of `api` has reached AWS but isn't in effect yet. */
     void (*on_change)(void);
+    /* Called once, when a read of `api` has reached AWS. */
+    void (*on_read)(void);
     struct outcome first, second, other;
+    bool has_raise_begun;
 } scene;
 
 static uint64_t played_ms(void *context) {
@@ -43,13 +46,14 @@ static bool answer(void *context, const struct stub_request *request, struct buf
     bool is_api = strstr(request->body, "\"api\"") != NULL;
     const char *count = strstr(request->body, "\"desiredCount\":");
     (void)context;
+    void (**hook)(void) = count != NULL ? &scene.on_change : &scene.on_read;
+    if (is_api && *hook != NULL) {
+        void (*call)(void) = *hook;
+        *hook = NULL;
+        call();
+        return true; /* it stays unanswered */
+    }
     if (is_api && count != NULL) {
-        void (*on_change)(void) = scene.on_change;
-        scene.on_change = NULL;
-        if (on_change != NULL) {
-            on_change();
-            return true; /* it stays unanswered */
-        }
         scene.tasks = (unsigned)strtoul(strchr(count, ':') + 1, NULL, 10);
     }
     (void)snprintf(body, sizeof body,
@@ -159,20 +163,47 @@ TEST(test_all_changes_that_wait_can_be_withdrawn, begin, end) {
     assert_int_equal(scene.tasks, 9);
 }
 
-static bool has_raise_begun;
-
 static void begin_raise(void) {
     start_act(API, CAPACITY_RAISED, 6, &scene.second);
-    has_raise_begun = true;
+    scene.has_raise_begun = true;
 }
 
-TEST(test_a_raise_waits_for_a_lowering_that_was_sent, begin, end) {
+static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
+    assert_true(error == NULL && seen != NULL);
+    *(bool *)context = true;
+}
+
+/* A step `scale` does this before each raise. */
+static void look_at_api(void) {
+    struct capacity_target target = {.region = "us-west-2", .number = 6, .settings = API};
+    bool has_looked = false;
+    capacity_look(scene.driver, &target, CAPACITY_RAISED, "s/1.8/scale", on_look, &has_looked);
+    run_until(&scene.loop, &has_looked);
+}
+
+TEST(test_a_raise_does_not_wait_for_the_lost_read_of_a_lowering, begin, end) {
+    scene.on_read = begin_raise;
+    start_act(API, CAPACITY_LOWERED, 2, &scene.first);
+    expect(&scene.second, DRIVER_REPLY_ACCEPTED);
+    assert_false(scene.first.is_known);
+}
+
+TEST(test_a_raise_waits_for_a_sent_lowering_only_until_a_look_shows_it, begin, end) {
     scene.on_change = begin_raise;
     scene.now_ms += 1000;
     start_act(API, CAPACITY_LOWERED, 2, &scene.first);
-    run_until(&scene.loop, &has_raise_begun);
+    run_until(&scene.loop, &scene.has_raise_begun);
+    scene.now_ms += 1000;
+    look_at_api();
     settle();
     assert_false(scene.second.is_known);
+
+    scene.tasks = 2;
+    scene.now_ms += 1000;
+    look_at_api();
+    expect(&scene.second, DRIVER_REPLY_ACCEPTED);
+    assert_false(scene.first.is_known);
+    assert_int_equal(scene.tasks, 6);
 }
 
 TEST(test_a_smaller_raise_does_not_undo_a_larger_one, begin, end) {
@@ -203,6 +234,14 @@ TEST(test_the_node_shares_its_quota_with_the_roles_of_its_account, begin, end) {
     expect(&scene.second, DRIVER_REPLY_ACCEPTED);
     settle();
     assert_false(scene.first.is_known);
+    scene.now_ms += 1000;
+    expect(&scene.first, DRIVER_REPLY_ACCEPTED);
+}
+
+TEST(test_a_raise_in_another_account_does_not_withdraw_a_lowering_of_the_node, begin, end) {
+    start_act(API, CAPACITY_LOWERED, 2, &scene.first);
+    start_act(API "role arn:aws:iam::444455556666:role/a\n", CAPACITY_RAISED, 12, &scene.second);
+    expect(&scene.second, DRIVER_REPLY_ACCEPTED);
     scene.now_ms += 1000;
     expect(&scene.first, DRIVER_REPLY_ACCEPTED);
 }
