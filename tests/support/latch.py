@@ -148,6 +148,12 @@ def in_spec(text):
     return text.replace(zone, f"{zone}      latch: {{{REGION}: {BUCKET}}}\n")
 
 
+def spare_quota():
+    """Pauses between two runs of `dns prepare`. Each sends several requests to Route 53, and fails if one is
+    throttled. Asked more often than the quota refills, it would never succeed again."""
+    time.sleep(1)
+
+
 def prepare(group, directory):
     """As an admin does it: runs what `noctuactl dns prepare` prints, and asks again until it says `prepared`.
     Returns the scripts."""
@@ -161,7 +167,7 @@ def prepare(group, directory):
             ran = subprocess.run(["sh", "-c", done.stdout], env=shell(group.world, directory),
                                  capture_output=True, text=True, timeout=300, check=False)
             assert ran.returncode == 0, ran.stdout + ran.stderr
-        return "prepared: " in done.stdout + done.stderr
+        return "prepared: " in done.stdout + done.stderr or spare_quota()
 
     try:
         noctua.wait_until(is_prepared, 120, "prepared")
