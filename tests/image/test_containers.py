@@ -56,7 +56,7 @@ def test_the_image_is_small_and_whole():
     image, base = json.loads(shell(f"podman image inspect noctua {os.environ['BASE']}"))
     print(f"{(image['Size'] - base['Size']) / 1e6:.1f} MB above the base")
     assert image["Size"] - base["Size"] <= 70e6
-    assert shell("podman run --rm noctua id -u") == "10001\n"
+    assert shell("podman run --rm noctua id") == "uid=10001(noctua) gid=10001(noctua) groups=10001(noctua)\n"
     shell("podman run --rm noctua cat /etc/ssl/certs/ca-certificates.crt /usr/share/zoneinfo/America/New_York "
           "/usr/share/doc/noctua/examples/nocturnal.yaml >/dev/null")
 
