@@ -19,6 +19,11 @@ config:
 # The networks of the other nodes and of your operators. The default admits every address.
 # peerService: {loadBalancerSourceRanges: [10.0.0.0/8]}
 
+# Lets only the pods of the namespace shop reach the HTTP endpoints.
+# networkPolicy:
+#   enabled: true
+#   httpFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: shop}}}]
+
 # If runbooks start programs, such as a backup: room for their files in /var/tmp, and memory for them and the node.
 # work: {size: 50Gi}
 # resources: {requests: {memory: 2Gi}, limits: {memory: 2Gi}}

@@ -1,12 +1,16 @@
 """The Helm chart and the probes of docs/topics/http.md, under the Pod Security level `restricted`. No pod runs."""
 
 import copy
+import json
 import os
 import re
+import shutil
 import subprocess
 
+import manual
 import noctua
 import pytest
+import released
 import yaml
 
 pytestmark = pytest.mark.real
@@ -53,6 +57,102 @@ def test_lint(tmp_path):
     helm(tmp_path, "lint", "--strict", CHART, "--values", VALUES)
     assert "set config.region" in helm(tmp_path, "template", CHART, "--values", VALUES, "--set", "config.region=",
                                        status=1)
+
+
+def render(tmp_path, values, *more, chart=CHART, status=0):
+    """What Helm makes of the example's values and these."""
+    (tmp_path / "own.yaml").write_text(values)
+    return helm(tmp_path, "template", "noctua", chart, "--values", VALUES, "--values", tmp_path / "own.yaml", *more,
+                status=status)
+
+
+def objects(text):
+    return {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(text) if item}
+
+
+def test_stray_values_are_refused(tmp_path):
+    for values, word in [("alarm: {pagerduty: 'file:pagerduty'}", "alarm"),
+                         ("loadBalancerSourceRanges: [10.0.0.0/8]", "loadBalancerSourceRanges"),
+                         ("volume: {storageClass: gp3}", "storageClass"),
+                         ("config: {alarm: {pagerdutty: 'file:pagerduty'}}", "pagerdutty"),
+                         ("networkPolicy: {httpFrom: [{podSelector: {app: shop}}]}", "app"),
+                         ("image: {tag: 1.10}", "tag")]:
+        said = render(tmp_path, values, status=1)
+        assert "schema" in said and word in said
+
+
+def test_a_number_is_a_tag(tmp_path):
+    assert '/noctua:20261226"' in render(tmp_path, "image: {tag: 20261226}")
+    assert '/noctua:20261226"' in render(tmp_path, "{}", "--set", "image.tag=20261226")
+    assert '/noctua:1.10"' in render(tmp_path, "image: {tag: '1.10'}")
+
+
+EVERY_RELEASED_VALUE = """
+image: {repository: registry.test/noctua, tag: 7, pullPolicy: Always}
+imagePullSecrets: [{name: registry}]
+config: {first_start: join, listen: {public: "0.0.0.0:7603"}, raft: {snapshot_threshold: 64}, alarm: {url: "file:a"}}
+tlsSecret: 1
+filesSecret: files
+env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: a}}}]
+serviceAccount: {create: false, name: other, annotations: null}
+peerService: {type: NodePort, loadBalancerSourceRanges: [10.0.0.0/8], annotations: {a: b}}
+volume: {size: 5, storageClassName: gp3}
+resources: {requests: {cpu: 1, ephemeral-storage: 1Gi}, limits: null}
+podAnnotations: {a: b}
+priorityClassName: high
+nodeSelector: {a: b}
+tolerations: [{operator: Exists}]
+affinity: {podAntiAffinity: {}}
+"""
+
+
+def test_the_released_values_have_the_same_effect(tmp_path):
+    old = released.chart(tmp_path / "released")
+    assert yaml.safe_load(EVERY_RELEASED_VALUE).keys() == yaml.safe_load((old / "values.yaml").read_text()).keys()
+    then, now = (objects(render(tmp_path, EVERY_RELEASED_VALUE, chart=chart)) for chart in (old, CHART))
+    pod = now["StatefulSet", "noctua"]["spec"]["template"]["spec"]
+    for items in (pod["volumes"], pod["containers"][0]["volumeMounts"]):
+        items[:] = [item for item in items if item["name"] != "work"]
+    assert now == then
+
+
+def test_it_is_a_subchart(tmp_path):
+    parent = tmp_path / "parent"
+    shutil.copytree(CHART, parent / "charts" / "noctua")
+    (parent / "Chart.yaml").write_text("{apiVersion: v2, name: parent, version: 1.0.0,\n"
+                                       " dependencies: [{name: noctua, version: '*', condition: noctua.enabled}]}")
+    values = {"global": {"team": "web"}, "noctua": {"enabled": True, **yaml.safe_load(VALUES.read_text())}}
+    (parent / "values.yaml").write_text(yaml.safe_dump(values))
+    assert ("StatefulSet", "noctua") in objects(helm(tmp_path, "template", "noctua", parent))
+
+
+def test_the_schema_has_the_keys_of_the_chart_and_of_the_node():
+    def paths(schema):
+        return {f"{key}.{inner}" if inner else key
+                for key, value in schema.get("properties", {}).items() for inner in paths(value) or [""]}
+
+    schema = json.loads((CHART / "values.schema.json").read_text())
+    reference = manual.section(manual.read("reference/configuration.md"), "noctuad.yaml")
+    assert paths(schema["properties"]["config"]) == set(re.findall(r"^\| `([\w.]+)` \|", reference, re.M))
+    assert schema["properties"].keys() == {"global", "enabled", *yaml.safe_load((CHART / "values.yaml").read_text())}
+
+
+def test_the_network_policy(server, pod, tmp_path):
+    def rules(values):
+        policy = objects(render(tmp_path, values)).get(("NetworkPolicy", "noctua"))
+        if policy is None:
+            return None
+        path = "/apis/networking.k8s.io/v1/namespaces/noctua/networkpolicies?dryRun=All&fieldValidation=Strict"
+        spec = server.do("POST", path, policy)["spec"]
+        assert spec["podSelector"]["matchLabels"].items() <= pod["metadata"]["labels"].items()
+        assert spec["policyTypes"] == ["Ingress"]
+        return {port["port"]: rule.get("from", "everybody") for rule in spec["ingress"] for port in rule["ports"]}
+
+    assert rules("{}") is None and rules("networkPolicy: null") is None
+    assert rules("networkPolicy: {enabled: true}") == {7600: "everybody", 7601: "everybody"}
+    networks, pods = [{"ipBlock": {"cidr": "10.0.0.0/8"}}], [{"podSelector": {}}]
+    values = {"networkPolicy": {"enabled": True, "peersFrom": networks, "httpFrom": pods}}
+    assert rules(yaml.safe_dump(values)) == {7600: networks, 7601: networks, 7602: pods}
 
 
 def test_the_pod_is_restricted(server, pod):

@@ -12,14 +12,29 @@ ALL = sorted((noctua.ROOT / "tests" / "released").glob("[0-9]*"),
 FIRST, LAST = ALL[0], ALL[-1]
 
 
-def noctuad(release=LAST):
-    """Built once, into build/released. Without the sources the test is skipped."""
+def commit_of(release):
+    """Without the sources the test is skipped."""
     commit = (release / "commit").read_text().strip()
     known = subprocess.run(["git", "-C", noctua.ROOT, "cat-file", "-e", f"{commit}^{{commit}}"],
                            capture_output=True, text=True, check=False) if shutil.which("git") else None
     if known is None or known.returncode != 0:
         pytest.skip(f"git has no commit {commit[:7]} (release {release.name}) here: no .git, or a shallow "
                     f"clone (git fetch --unshallow). {known.stderr.strip() if known else 'No git'}")
+    return commit
+
+
+def chart(directory):
+    """Unpacks the Helm chart of the last release into a new directory."""
+    archive = subprocess.run(["git", "-C", noctua.ROOT, "archive", f"{commit_of(LAST)}:deploy/helm/noctua"],
+                             capture_output=True, check=True).stdout
+    directory.mkdir()
+    subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
+    return directory
+
+
+def noctuad(release=LAST):
+    """Built once, into build/released."""
+    commit = commit_of(release)
     directory = noctua.ROOT / "build" / "released" / release.name
     program = directory / "build" / "coordinator" / "main" / "noctuad"
     directory.parent.mkdir(parents=True, exist_ok=True)

@@ -1,8 +1,9 @@
 # One release is one node. deploy/examples/helm-values.yaml has the values that you must set.
+# values.schema.json refuses keys that the chart or the node doesn't know.
 
 image:
   repository: ""        # where you have pushed the image of `make image`
-  tag: ""               # default: the chart's version
+  tag: ""               # default: the chart's version. Write a tag such as "1.10" in quotes
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -14,7 +15,7 @@ config:
     http: 0.0.0.0:7602
 
 # Secrets that you create in the release's namespace.
-tlsSecret: noctua-tls           # ca.pem, node.pem, node.key, crl.pem
+tlsSecret: noctua-tls           # ca.pem, node.pem, node.key, crl.pem; or cert-manager's ca.crt, tls.crt, tls.key
 filesSecret: noctua-secrets     # the files that `file:NAME` names; it may be missing
 
 env: []                 # as in a container, for example for `env:NAME` or HTTPS_PROXY
@@ -36,6 +37,17 @@ peerService:
     service.beta.kubernetes.io/aws-load-balancer-scheme: internal
     service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
     service.beta.kubernetes.io/aws-load-balancer-attributes: load_balancing.cross_zone.enabled=true
+
+# Limits the connections into the pod, if the cluster's network enforces policies. Both lists are written like
+# `from` in a NetworkPolicy. Outgoing connections aren't limited, and the kubelet's probes always pass.
+networkPolicy:
+  enabled: false
+  # Who may reach the ports of nodes and of noctuactl. An empty list admits everybody; both ports require a
+  # certificate. If you list networks, include those of the load balancer, for its health checks.
+  peersFrom: []
+  # Who may reach the HTTP endpoints, such as your pollers, Prometheus, and applications that need leases.
+  # An empty list admits nobody.
+  httpFrom: []          # for example [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: shop}}}]
 
 # Block storage with ext4 or xfs, such as EBS.
 volume:

@@ -12,3 +12,9 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "noctua.serviceAccount" -}}
 {{ .Values.serviceAccount.name | default .Release.Name | quote }}
 {{- end }}
+
+{{- /* Helm reads a number in a file as a float, and would print 20261226 as 2.0261226e+07. */}}
+{{- define "noctua.tag" -}}
+{{- $tag := .Values.image.tag | default .Chart.AppVersion }}
+{{- kindIs "float64" $tag | ternary (int64 $tag) $tag }}
+{{- end }}

@@ -36,7 +36,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: noctuad
-          image: "{{ required "set image.repository: see deploy/examples/helm-values.yaml" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ required "set image.repository: see deploy/examples/helm-values.yaml" .Values.image.repository }}:{{ include "noctua.tag" . }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env: {{- toYaml .Values.env | nindent 12 }}
           ports:
