@@ -2,14 +2,13 @@
  * group. The longer commands have their own files. An argument that was left out is NULL. */
 #include "commands.h"
 
-#include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/advice.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "net/tls.h"
 #include "views.h"
 
 #define LATCH_WITHIN_MS 30000   /* the leader sends several requests to S3 and Route 53 */
@@ -72,20 +71,14 @@ static int run_nodes(const struct options *options) {
     return ask_query(options, "nodes", NULL, ASK_ANY_NODE, view_nodes);
 }
 
-/* Without a certificate, a user can only ask for the version of this program. */
-static bool lacks_certificate(const struct options *options) {
-    char path[PATH_MAX];
-    int length = snprintf(path, sizeof path, "%s/user.pem", options->tls);
-    return length > 0 && length < (int)sizeof path && access(path, F_OK) != 0 && errno == ENOENT;
-}
-
 static void show_own_version(const struct options *options) {
     view_version(NULL, output_for_words(options));
     output_result(options, json_pack("{ss}", "client_version", NOCTUA_VERSION), NULL);
 }
 
 static int run_version(const struct options *options) {
-    if (options->endpoints[0] == '\0' || lacks_certificate(options)) {
+    /* Without a certificate, a user can only ask for the version of this program. */
+    if (options->endpoints[0] == '\0' || !tls_directory_may_hold(options->tls, TLS_KIND_USER)) {
         show_own_version(options);
         return EXIT_DONE;
     }
@@ -254,6 +247,8 @@ const struct client_command client_commands[] = {
      "add NEW, and remove OLD once NEW has a vote", .run = run_nodes_replace},
     {"nodes accept-regions", "", 0, 0, TAKES(OPTION_REASON),
      "take the nodes' regions from their files", .run = run_nodes_accept_regions},
+    {"nodes prepare-stop", "NODE", 1, 1, TAKES(OPTION_WAIT),
+     "wait until NODE can stop safely (5 minutes at most)", .run = run_nodes_prepare_stop},
     {"ready", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_GATES),
      "rehearses a failover (exit 3: it would not work)", .run = run_ready},
     {"plan", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_SKIP, OPTION_DEAD, OPTION_SHELL),

@@ -260,7 +260,8 @@ int run_nodes_accept_regions(const struct options *options);
 int run_nodes_add(const struct options *options);
 int run_nodes_remove(const struct options *options);
 int run_nodes_replace(const struct options *options);
-int run_transfer_leader(const struct options *options); /* in nodes_commands.c */
+int run_nodes_prepare_stop(const struct options *options); /* in stop_command.c */
+int run_transfer_leader(const struct options *options);    /* in nodes_commands.c */
 
 int run_run(const struct options *options);
 int run_runs(const struct options *options);

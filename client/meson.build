@@ -21,6 +21,7 @@ client_command_deps = [
   proto_dep,
   codec_dep,
   yaml_dep,
+  net_dep,
   pki_dep,
   driver_by_hand_dep,
   driver_needs_dep,
@@ -48,6 +49,8 @@ client_commands = static_library(
   'spec_diff.c',
   'spec_needs.c',
   'spec_source.c',
+  'stop_command.c',
+  'stop_obstacle.c',
   dependencies: client_command_deps,
 )
 
@@ -57,7 +60,7 @@ noctuactl = executable(
   'lines.c',
   'noctuactl.c',
   link_with: [client_commands, client_render],
-  dependencies: [client_command_deps, net_dep, uv_dep],
+  dependencies: [client_command_deps, uv_dep],
   install: true,
 )
 

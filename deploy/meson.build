@@ -18,6 +18,7 @@ install_data(
   'aws/latch.json',
   'aws/route53.json',
   'aws/vcpu-quota.json',
+  'examples/cert-manager.yaml',
   'examples/noctuad.yaml',
   'examples/nocturnal.yaml',
   'kubernetes/rbac.yaml',

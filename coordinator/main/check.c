@@ -183,7 +183,7 @@ static int check_identity(struct noctuad *node, const char *user) {
     if (days < CERTIFICATE_WARNING_DAYS) {
         (void)fprintf(stderr,
                       "%s: warning: tls: the certificate or the revocation list ends in "
-                      "%lld days: renew it, then send SIGHUP\n",
+                      "%lld days: renew it\n",
                       node->config_path, (long long)days);
     }
     return EXIT_SUCCESS;

@@ -157,6 +157,7 @@ static int run_daemon(struct noctuad *node, const char *path) {
     int status = EXIT_SUCCESS;
     enum error_code code = node_first_start(node, &error);
     if (code == ERROR_OK) {
+        node_watch_certificates(node);
         status = node_run(node);
     } else if (code != ERROR_CANCELLED) {
         node_log_and_page_failure(node, &error);

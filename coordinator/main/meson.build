@@ -12,6 +12,7 @@ noctuad_simulated_sources = files(
   'wiring.c',
 )
 noctuad_process_sources = files(
+  'certificate_watch.c',
   'check.c',
   'container_init.c',
   'data_directory.c',

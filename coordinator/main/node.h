@@ -139,6 +139,10 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     uint64_t logged_event_count;
     char logged_trouble[NODE_FILE_TEXT_SIZE]; /* what was last logged about this node's file */
 
+    /* certificate_watch.c */
+    /* Why the node doesn't use the certificate files on its disk, or "". */
+    char certificate_trouble[REASON_SIZE];
+
     /* supervisor.c */
     uv_timer_t watchdog_timer;
     char told_status[128];
@@ -264,7 +268,15 @@ void node_spare_own_ports(struct node_config *config, bool is_locked);
  * issued for this node. */
 enum error_code node_load_identity(const struct node_config *config,
                                    struct tls_identity **ret_identity, struct error *error);
+/* Makes new connections use `identity`, and closes the open ones that it doesn't trust. Takes over
+ * the caller's reference. */
+void node_use_identity(struct noctuad *node, struct tls_identity *identity);
 void node_on_reload_signal(uv_signal_t *signal, int number);
+
+/* --- certificate_watch.c --- */
+
+/* Makes the node load changed certificate files by itself. Call this once, before node_run. */
+void node_watch_certificates(struct noctuad *node);
 
 /* --- supervisor.c --- */
 

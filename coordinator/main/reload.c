@@ -27,6 +27,13 @@ enum error_code node_load_identity(const struct node_config *config,
     return ERROR_OK;
 }
 
+void node_use_identity(struct noctuad *node, struct tls_identity *identity) {
+    replica_set_identity(node->replica, identity);
+    operator_server_set_identity(node->server, identity);
+    tls_identity_unref(node->identity);
+    node->identity = identity;
+}
+
 static bool read_config(const struct noctuad *node, struct node_config *ret, struct error *error) {
     struct spec_findings *findings = allocate_zeroed(sizeof *findings);
     bool good = config_read_file(node->config_path, ret, findings) == ERROR_OK;
@@ -46,10 +53,7 @@ static void apply_reloaded_config(struct noctuad *node, const struct node_config
                                   struct tls_identity *identity) {
     const char *key = "";
     bool whole = config_can_reload(&node->config, next, &key);
-    replica_set_identity(node->replica, identity);
-    operator_server_set_identity(node->server, identity);
-    tls_identity_unref(node->identity);
-    node->identity = identity;
+    node_use_identity(node, identity);
     node->config.alarm = next->alarm;
     node->config.heartbeat = next->heartbeat;
     alarms_configure(&node->alarms);

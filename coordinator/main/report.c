@@ -85,6 +85,7 @@ static void report_own_troubles(const struct noctuad *node, struct report *repor
     uint32_t level = node->state->feature_level;
     int64_t days = tls_identity_days_left(node->identity, report->wall_ms);
     report->certificate_days = days < 0 ? 0 : (uint32_t)days;
+    (void)TEXT_COPY(report->certificate_trouble, level >= 4 ? node->certificate_trouble : "");
     (void)TEXT_COPY(report->unread_secret, level >= 2 ? node->alarms.unread_secret : "");
     report->unwritable_latches = level >= 2 ? latch_watch_unwritable(node->latch_watch) : 0;
     report->disk_is_full = level >= 3 && replica_disk_is_full(node->replica);

@@ -15,6 +15,7 @@ net_dep = declare_dependency(
     'stream_bio.c',
     'tls.c',
     'tls_certificate.c',
+    'tls_files.c',
     include_directories: include_directories('include'),
     dependencies: [base_dep, uv_dep, openssl_dep, thread_dep],
   ),

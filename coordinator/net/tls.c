@@ -2,11 +2,10 @@
  * net/tls.h). */
 #include "net/tls.h"
 
-#include <limits.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include <openssl/err.h>
@@ -32,16 +31,9 @@ struct tls_identity {
     X509_STORE *store; /* owned by `context` */
     struct tls_peer self;
     int64_t crl_end_ms; /* when the revocation list expires; INT64_MAX if there is none */
+    uint64_t stamp;
+    bool has_crl, hides_another;
 };
-
-/* "<directory>/<name>.<ending>" */
-static enum error_code name_file(char path[PATH_MAX], const char *directory, const char *name,
-                                 const char *ending, struct error *error) {
-    int length = snprintf(path, PATH_MAX, "%s/%s.%s", directory, name, ending);
-    return length < 0 || length >= PATH_MAX
-               ? error_set(error, ERROR_LIMIT, "path of %s.%s is too long", name, ending)
-               : ERROR_OK;
-}
 
 /* Empties OpenSSL's queue of errors, and returns `code`. If a failure was caused by a lack of
  * memory, replaces the error, whose message would blame a good certificate. */
@@ -60,12 +52,14 @@ static void ignore_broken_pipes(void) {
     }
 }
 
-static enum error_code load_ca(struct tls_identity *identity, const char *directory,
+static const char *file_name(const char *path) {
+    return strrchr(path, '/') + 1;
+}
+
+static enum error_code load_ca(struct tls_identity *identity, const char *path,
                                struct error *error) {
-    char path[PATH_MAX];
     STACK_OF(X509) *authorities = NULL;
-    enum error_code code = name_file(path, directory, "ca", "pem", error);
-    code = code == ERROR_OK ? pem_read_certificates(path, &authorities, error) : code;
+    enum error_code code = pem_read_certificates(path, &authorities, error);
     if (code == ERROR_OK && sk_X509_num(authorities) > AUTHORITIES_MAX) {
         code =
             error_set(error, ERROR_LIMIT, "%s: more than %d certificates", path, AUTHORITIES_MAX);
@@ -96,12 +90,11 @@ static bool crl_is_ours(struct tls_identity *identity, X509_CRL *crl) {
     return ours;
 }
 
-static enum error_code load_crl(struct tls_identity *identity, const char *directory,
+static enum error_code load_crl(struct tls_identity *identity, const struct tls_files *files,
                                 struct error *error) {
-    char path[PATH_MAX];
+    const char *path = files->crl;
     BIO *bio = NULL;
-    enum error_code code = name_file(path, directory, "crl", "pem", error);
-    code = code == ERROR_OK ? pem_open(path, &bio, error) : code;
+    enum error_code code = pem_open(path, &bio, error);
     if (code != ERROR_OK) {
         return code == ERROR_NOT_FOUND ? ERROR_OK : code;
     }
@@ -110,7 +103,8 @@ static enum error_code load_crl(struct tls_identity *identity, const char *direc
     while (code == ERROR_OK && (crl = PEM_read_bio_X509_CRL(bio, NULL, NULL, NULL))) {
         int64_t end_ms = tls_time_ms(X509_CRL_get0_nextUpdate(crl));
         if (++count > AUTHORITIES_MAX || !crl_is_ours(identity, crl)) {
-            code = error_set(error, ERROR_INVALID, "%s: not signed by a CA in ca.pem", path);
+            code = error_set(error, ERROR_INVALID, "%s: not signed by a CA in %s", path,
+                             file_name(files->ca));
         } else if (X509_cmp_current_time(X509_CRL_get0_nextUpdate(crl)) < 0) {
             code = error_set(error, ERROR_INVALID,
                              "%s has expired: renew it with '%s' and copy it here", path,
@@ -131,18 +125,19 @@ static enum error_code load_crl(struct tls_identity *identity, const char *direc
     }
     if (code == ERROR_OK) {
         X509_STORE_set_flags(identity->store, X509_V_FLAG_CRL_CHECK);
+        identity->has_crl = true;
     }
     BIO_free(bio);
     return code;
 }
 
-static enum error_code load_key(struct tls_identity *identity, const char *directory,
-                                const char *name, struct error *error) {
-    char path[PATH_MAX];
+static enum error_code load_key(struct tls_identity *identity, const struct tls_files *files,
+                                struct error *error) {
+    const char *path = files->key;
     struct stat status;
     EVP_PKEY *key = NULL;
-    enum error_code code = name_file(path, directory, name, "key", error);
-    if (code == ERROR_OK && stat(path, &status) == 0 && (status.st_mode & S_IRWXO) != 0) {
+    enum error_code code = ERROR_OK;
+    if (stat(path, &status) == 0 && (status.st_mode & S_IRWXO) != 0) {
         code = error_set(error, ERROR_INVALID, "%s is open to every user: chmod 600 it", path);
     }
     if (code == ERROR_OK) {
@@ -157,7 +152,8 @@ static enum error_code load_key(struct tls_identity *identity, const char *direc
         return code;
     }
     if (X509_check_private_key(SSL_CTX_get0_certificate(identity->context), key) != 1) {
-        code = error_set(error, ERROR_INVALID, "%s doesn't belong to %s.pem", path, name);
+        code = error_set(error, ERROR_INVALID, "%s doesn't belong to %s", path,
+                         file_name(files->certificate));
     } else if (SSL_CTX_use_PrivateKey(identity->context, key) != 1) {
         code = error_set(error, ERROR_INVALID, "%s can't be used", path);
     }
@@ -165,8 +161,9 @@ static enum error_code load_key(struct tls_identity *identity, const char *direc
     return code;
 }
 
-static enum error_code verify_for(struct tls_identity *identity, X509 *certificate, int purpose,
-                                  struct error *error) {
+/* Verifies the certificate against the CAs in `store`, with the chain of `identity`. */
+static enum error_code verify_for(X509_STORE *store, struct tls_identity *identity,
+                                  X509 *certificate, int purpose, struct error *error) {
     X509_STORE_CTX *check = X509_STORE_CTX_new();
     if (check == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory to verify a certificate");
@@ -174,7 +171,7 @@ static enum error_code verify_for(struct tls_identity *identity, X509 *certifica
     STACK_OF(X509) *chain = NULL;
     SSL_CTX_get0_chain_certs(identity->context, &chain);
     enum error_code code = ERROR_OK;
-    if (X509_STORE_CTX_init(check, identity->store, certificate, chain) != 1 ||
+    if (X509_STORE_CTX_init(check, store, certificate, chain) != 1 ||
         X509_STORE_CTX_set_purpose(check, purpose) != 1) {
         code = error_set(error, ERROR_INTERNAL, "OpenSSL can't verify");
     } else if (X509_verify_cert(check) != 1) {
@@ -188,22 +185,21 @@ static enum error_code verify_for(struct tls_identity *identity, X509 *certifica
 enum error_code tls_identity_verify(struct tls_identity *identity, X509 *certificate,
                                     struct error *error) {
     struct tls_peer peer;
-    enum error_code code = verify_for(identity, certificate, X509_PURPOSE_SSL_CLIENT, error);
+    enum error_code code =
+        verify_for(identity->store, identity, certificate, X509_PURPOSE_SSL_CLIENT, error);
     if (code == ERROR_OK) {
         code = tls_certificate_read(certificate, &peer, error);
     }
     if (code == ERROR_OK && peer.kind == TLS_KIND_NODE) {
-        code = verify_for(identity, certificate, X509_PURPOSE_SSL_SERVER, error);
+        code = verify_for(identity->store, identity, certificate, X509_PURPOSE_SSL_SERVER, error);
     }
     return end_errors(code, error);
 }
 
-static enum error_code load_certificate(struct tls_identity *identity, const char *directory,
-                                        const char *name, struct error *error) {
-    char path[PATH_MAX];
+static enum error_code load_certificate(struct tls_identity *identity, const char *path,
+                                        struct error *error) {
     STACK_OF(X509) *chain = NULL;
-    enum error_code code = name_file(path, directory, name, "pem", error);
-    code = code == ERROR_OK ? pem_read_chain(path, &chain, error) : code;
+    enum error_code code = pem_read_chain(path, &chain, error);
     for (int i = 0; code == ERROR_OK && i < sk_X509_num(chain); i++) {
         X509 *certificate = sk_X509_value(chain, i);
         bool used = i == 0 ? SSL_CTX_use_certificate(identity->context, certificate) == 1
@@ -276,47 +272,38 @@ static enum error_code make_context(struct tls_identity *identity, struct error 
     return ERROR_OK;
 }
 
-/* A file is missing. Says so in other words if a user's files were copied to a node, or a node's
- * files were given to noctuactl. */
-static void tell_of_other_kind(const char *directory, enum tls_kind kind, struct error *error) {
-    const char *wanted = kind == TLS_KIND_NODE ? "node" : "user";
-    const char *other = kind == TLS_KIND_NODE ? "user" : "node";
-    char path[PATH_MAX];
-    struct stat status;
-    if (name_file(path, directory, wanted, "pem", NULL) == ERROR_OK && stat(path, &status) != 0 &&
-        name_file(path, directory, other, "pem", NULL) == ERROR_OK && stat(path, &status) == 0) {
-        (void)error_set(error, ERROR_NOT_FOUND, "%s holds a %s's certificate, and no %s.pem",
-                        directory, other, wanted);
-    }
-}
-
 enum error_code tls_identity_load(const char *directory, enum tls_kind kind, const char *cluster,
                                   struct tls_identity **ret_identity, struct error *error) {
-    const char *name = kind == TLS_KIND_NODE ? "node" : "user";
+    struct tls_files files;
     struct error unused;
     error = error != NULL ? error : &unused;
     ignore_broken_pipes();
     struct tls_identity *identity = allocate_zeroed(sizeof *identity);
     atomic_init(&identity->references, 1);
     identity->crl_end_ms = INT64_MAX;
+    identity->stamp = tls_directory_stamp(directory, kind);
     enum error_code code = ERROR_OK;
-    if (make_context(identity, error) != ERROR_OK ||
-        load_ca(identity, directory, error) != ERROR_OK ||
-        load_crl(identity, directory, error) != ERROR_OK ||
-        load_certificate(identity, directory, name, error) != ERROR_OK ||
-        load_key(identity, directory, name, error) != ERROR_OK) {
+    if (tls_files_choose(directory, kind, &files, error) != ERROR_OK ||
+        make_context(identity, error) != ERROR_OK ||
+        load_ca(identity, files.ca, error) != ERROR_OK ||
+        load_crl(identity, &files, error) != ERROR_OK ||
+        load_certificate(identity, files.certificate, error) != ERROR_OK ||
+        load_key(identity, &files, error) != ERROR_OK) {
         code = error->code;
+    } else {
+        identity->hides_another =
+            tls_files_hide_another(&files, SSL_CTX_get0_certificate(identity->context));
     }
     if (code == ERROR_NOT_FOUND) {
-        tell_of_other_kind(directory, kind, error);
+        tls_files_tell_of_other_kind(directory, kind, error);
     }
     if (code == ERROR_OK && identity->self.kind != kind) {
-        code = error_set(error, ERROR_INVALID, "%s/%s.pem is a %s's certificate", directory, name,
+        code = error_set(error, ERROR_INVALID, "%s is a %s's certificate", files.certificate,
                          kind == TLS_KIND_NODE ? "user" : "node");
     }
     if (code == ERROR_OK && cluster != NULL && !text_equal(cluster, identity->self.cluster)) {
-        code = error_set(error, ERROR_INVALID, "%s/%s.pem is of cluster '%s', not '%s'", directory,
-                         name, identity->self.cluster, cluster);
+        code = error_set(error, ERROR_INVALID, "%s is of cluster '%s', not '%s'", files.certificate,
+                         identity->self.cluster, cluster);
     }
     code = end_errors(code, error); /* OpenSSL queues an error at the end of each PEM file */
     if (code != ERROR_OK) {
@@ -341,6 +328,39 @@ void tls_identity_unref(struct tls_identity *identity) {
 
 const struct tls_peer *tls_identity_self(const struct tls_identity *identity) {
     return &identity->self;
+}
+
+uint64_t tls_identity_stamp(const struct tls_identity *identity) {
+    return identity->stamp;
+}
+
+bool tls_identity_hides_another(const struct tls_identity *identity) {
+    return identity->hides_another;
+}
+
+static bool trusts(struct tls_identity *identity, struct tls_identity *other) {
+    struct error unused;
+    enum error_code code =
+        verify_for(identity->store, other, SSL_CTX_get0_certificate(other->context),
+                   X509_PURPOSE_SSL_CLIENT, &unused);
+    return end_errors(code, &unused) == ERROR_OK;
+}
+
+enum error_code tls_identity_check_successor(struct tls_identity *running,
+                                             struct tls_identity *next, struct error *error) {
+    if (!trusts(running, running)) {
+        return ERROR_OK;
+    }
+    if (!trusts(running, next)) {
+        return error_set(error, ERROR_DENIED,
+                         "the CA and revocation list in use don't accept the new certificate, so "
+                         "the other nodes would probably refuse it");
+    }
+    if (running->has_crl && !next->has_crl) {
+        return error_set(error, ERROR_DENIED,
+                         "crl.pem is missing, so revoked certificates would work again");
+    }
+    return ERROR_OK;
 }
 
 int64_t tls_identity_days_left(const struct tls_identity *identity, uint64_t wall_ms) {

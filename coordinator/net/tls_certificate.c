@@ -226,8 +226,8 @@ enum error_code tls_certificate_describe(int verify_code, X509 *certificate, str
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-        return error_set(error, ERROR_DENIED, "certificate %s is not signed by our CA (ca.pem)",
-                         subject);
+        return error_set(error, ERROR_DENIED,
+                         "certificate %s is not signed by our CA (ca.pem or ca.crt)", subject);
     default:
         return error_set(error, ERROR_DENIED, "certificate %s: %s", subject,
                          X509_verify_cert_error_string(verify_code));

@@ -3,6 +3,8 @@
 #ifndef NET_TLS_PRIVATE_H
 #define NET_TLS_PRIVATE_H
 
+#include <limits.h>
+
 #include <openssl/ssl.h>
 
 #include "base/error.h"
@@ -14,6 +16,21 @@ struct tls_check {
     struct tls_peer peer; /* valid when the handshake succeeded */
     struct error error;   /* why the certificate was refused; ERROR_OK if it wasn't */
 };
+
+/* The paths of the files that make up a directory's identity. */
+struct tls_files {
+    char ca[PATH_MAX], crl[PATH_MAX], certificate[PATH_MAX], key[PATH_MAX];
+    char unused_certificate[PATH_MAX]; /* a tls.crt beside node.pem or user.pem, or "" */
+};
+
+/* Chooses among the names that net/tls.h lists. The chosen files needn't exist. */
+enum error_code tls_files_choose(const char *directory, enum tls_kind kind, struct tls_files *ret,
+                                 struct error *error);
+/* Call this if a file is missing. It says so in other words if a user's files were copied to a
+ * node, or a node's files were given to noctuactl. */
+void tls_files_tell_of_other_kind(const char *directory, enum tls_kind kind, struct error *error);
+/* Returns whether the unused certificate differs from `used`, but is of the same holder. */
+bool tls_files_hide_another(const struct tls_files *files, X509 *used);
 
 /* A session for one connection; takes its own reference of what it needs of the identity. */
 SSL *tls_session_create(struct tls_identity *identity, bool server, struct tls_check *check);

@@ -43,7 +43,8 @@ static const struct value_row config_rows[] = {
             "new group, once every peer has answered that it is empty too. `join`: it waits to be "
             "added to a running group"},
     {"tls", VALUE_PATH, AT(tls), .standard = "/etc/noctua/tls",
-     .doc = "directory with ca.pem, node.pem, node.key and, if you revoke certificates, crl.pem"},
+     .doc = "directory with ca.pem, node.pem, node.key (or ca.crt, tls.crt, tls.key) and "
+            "optionally crl.pem"},
     {"secrets", VALUE_PATH, AT(secrets), .standard = "/etc/noctua/secrets",
      .doc = "directory of the files that `file:NAME` names"},
     {"programs", VALUE_PATH, AT(programs), .standard = "/etc/noctua/programs",

@@ -42,7 +42,7 @@ def test_words_of_the_tables(shell, tmp_path):
         "": {command.split()[0] for command in commands},
         "fail": {"failover"},
         "spec ": {command.split()[1] for command in commands if command.startswith("spec ")},
-        "-o json nodes ": {"add", "remove", "replace"},
+        "-o json nodes ": {"add", "remove", "replace", "accept-regions", "prepare-stop"},
         "nodes add n4 --re": {"--reason"},
         "failover shop --t": {"--to", "--tls", "--timeout"},
         "veto --t": {"--tls", "--timeout"},
@@ -51,7 +51,7 @@ def test_words_of_the_tables(shell, tmp_path):
         "failover shop --skip cool": set(),  # holds no operator's move
         "status -o ": {"table", "json", "yaml"},
         "completion ": {"bash", "zsh"},
-        "help nodes ": {"add", "remove", "replace"},
+        "help nodes ": {"add", "remove", "replace", "accept-regions", "prepare-stop"},
         "spec apply ": {"a-file"},
         "spec diff x --against ": {"a-file"},
         # No node answers, or only the user knows: no files instead.

@@ -56,6 +56,7 @@ IDLE = ["adopt nocturnal --yes --dry-run", "approve nocturnal", f"reject nocturn
         f"resume-automation {WHY}", "nodes add n9", "nodes accept-regions",
         f"selftest {noctua.ZONE} --dry-run"]
 MEMBERS = [("transfer-leader n1", 0, 1), ("nodes replace n1 n5 --wait 60", 0, 1),
+           ("nodes prepare-stop n4", 0, 1),
            # Three regions remain, so nobody is asked.
            (f"nodes remove n4 {WHY}", 0, 1)]
 

@@ -59,7 +59,7 @@ def ctl(*arguments):
 
 def commands_and_options():
     """Each command with its own options, as the reference has them."""
-    rows = re.findall(r"^\| `([a-z][a-z-]*(?: [a-z]+(?=[ `]))?).*\|([^|]*)\|$",
+    rows = re.findall(r"^\| `([a-z][a-z-]*(?: [a-z-]+(?=[ `]))?).*\|([^|]*)\|$",
                       ctl("reference", "markdown").stdout.partition("## Options")[0], re.M)
     assert len(rows) > 40
     return {command: set(re.findall(r"--[a-z-]+", options)) for command, options in rows}

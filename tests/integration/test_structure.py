@@ -168,16 +168,18 @@ def test_stored_messages_are_read_through_the_ports_filter():
     systems (explain/open_facts.h). So each read of such a message is counted here. The first three files are the
     filter, and the port shows nothing that the others make of a message."""
     allowed = {"open_facts.c": 4, "withheld.c": 6, "history.c": 9, "explain.c": 2, "outage_news.c": 5,
-               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "runs.c": 1}
+               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "runs.c": 1, "group.c": 1}
     found = collections.Counter()
     for path in (p for module in ("explain", "endpoints") for p in (noctua.ROOT / "coordinator" / module).rglob("*.c")):
         code = re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
-        found[path.name] += len(re.findall(r"(?:->|\.)(?:detail|cause|held_error|unserved)\b(?!\[0\]| [!=]=)", code))
+        found[path.name] += len(re.findall(
+            r"(?:->|\.)(?:detail|cause|held_error|unserved|certificate_trouble)\b(?!\[0\]| [!=]=)", code))
     assert +found == allowed, "use DETAIL_OF or DETAIL_OF_RUN"
     headers = "".join(path.read_text() for path in (noctua.ROOT / "coordinator/core/include/core").glob("*.h"))
     members = set(re.findall(r"^    char (?:.*, )?(\w+)\[REASON_SIZE\];", headers, re.M))
     # `words` is only in the leader's readings, `reason` is a person's, and `plan` holds the names of steps.
-    assert members == {"detail", "cause", "held_error", "unserved", "words", "reason", "plan"}, "count the new one"
+    assert members == {"detail", "cause", "held_error", "unserved", "words", "reason", "plan",
+                       "certificate_trouble"}, "count the new one"
 
 
 def test_the_product_still_writes_the_phrases_that_the_port_shows():

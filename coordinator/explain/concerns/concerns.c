@@ -168,6 +168,9 @@ static const struct row rows[] = {
     ROW("missed run",          SERVICE,  SOON, NONE,              run_missed,        "has missed a run of a runbook",
         "A scheduled run didn't begin.",
         "{runs}"),
+    ROW("certificate files",   NODE,     SOON, NONE,              certificate_files, NULL,
+        "A node doesn't use its new files.",
+        "[Correct them](../security.md#certificates)."),
 #undef ROW
 };
 /* clang-format on */

@@ -117,7 +117,7 @@ bool concern_certificate(const struct facts *facts, uint32_t node, struct concer
     if (!text_equal(name, facts->node)) {
         concern->alarm = ALARM_NONE;
     }
-    concern_say(concern->text, "of %s: %" PRIu32 " days left: renew it, then send SIGHUP", name,
+    concern_say(concern->text, "of %s: %" PRIu32 " days left: renew it", name,
                 report->certificate_days);
     concern_say(concern->sentence, "The certificate or revocation list of %s expires soon.", name);
     return true;
@@ -131,6 +131,21 @@ bool concern_misconfigured(const struct facts *facts, uint32_t node, struct conc
     concern_say(concern->text, "%s. %s", trouble.what, trouble.cure);
     concern_advise(concern, trouble.command);
     concern_say(concern->sentence, "%s.", trouble.what);
+    return true;
+}
+
+/* Whether a node has certificate files that it doesn't use. This pages nobody, because the node
+ * still works; the concern above pages before its certificate expires. The cause quotes the files,
+ * so the HTTP port doesn't show it. */
+bool concern_certificate_files(const struct facts *facts, uint32_t node, struct concern *concern) {
+    const char *name = facts->state->nodes[node].name;
+    const struct report *report = document_node_report(facts, node);
+    if (report == NULL || report->certificate_trouble[0] == '\0') {
+        return false;
+    }
+    concern_say(concern->text, "of %s aren't in use: %s", name,
+                facts->for_http ? "its log says why" : report->certificate_trouble);
+    concern_say(concern->sentence, "%s doesn't use its new certificate files.", name);
     return true;
 }
 

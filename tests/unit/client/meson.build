@@ -13,7 +13,7 @@ foreach name : ['post_mortem', 'render', 'views', 'yaml']
   )
 endforeach
 
-foreach name : ['advice', 'evacuate', 'lost_answer']
+foreach name : ['advice', 'evacuate', 'lost_answer', 'stop']
   test(
     'client_' + name,
     executable(

@@ -153,6 +153,7 @@ TEST(the_largest_report_fits) {
     for (uint32_t p = 0; p < REPORT_PROGRAM_MAX; p++) {
         memset(report->programs[p].detail, 'x', REASON_SIZE - 1);
     }
+    memset(report->certificate_trouble, 'x', REASON_SIZE - 1);
     report->program_fault_count = REPORT_PROGRAM_FAULT_MAX;
     for (uint32_t f = 0; f < REPORT_PROGRAM_FAULT_MAX; f++) {
         memset(report->program_faults[f].name, 'x', URL_SIZE - 1);

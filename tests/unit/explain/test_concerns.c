@@ -584,10 +584,18 @@ TEST(test_runs, SHOWN) {
 TEST(test_a_certificate_in_its_last_week, SHOWN) {
     group.reports[0]->certificate_days = 6;
     show_status(LEADER_PLACE);
-    EXPECT_CONCERNS({"CERTIFICATE", "", "of n1: 6 days left: renew it, then send SIGHUP", ""});
+    EXPECT_CONCERNS({"CERTIFICATE", "", "of n1: 6 days left: renew it", ""});
     expect_null("concerns.0.alarm");
     show_status(0);
     expect_text("concerns.0.alarm", "certificate");
+}
+
+TEST(test_certificate_files_that_a_node_doesnt_use, SHOWN) {
+    (void)TEXT_COPY(group.reports[0]->certificate_trouble, "tls.key doesn't belong to tls.crt");
+    show_status(LEADER_PLACE);
+    EXPECT_CONCERNS(
+        {"certificate files", "", "of n1 aren't in use: tls.key doesn't belong to tls.crt", ""});
+    expect_null("concerns.0.alarm");
 }
 
 TEST(test_clocks, SHOWN) {

@@ -120,6 +120,109 @@ TEST(test_load_bad_files) {
     expect_load("bad", ERROR_INVALID, "chmod 600");
 }
 
+static void copy_as_secret(const char *source, const char *stem, const char *target) {
+    char certificate[16], key[16];
+    (void)snprintf(certificate, sizeof certificate, "%s.pem", stem);
+    (void)snprintf(key, sizeof key, "%s.key", stem);
+    (void)mkdir(kit_directory(target), 0700);
+    copy(source, "ca.pem", target, "ca.crt");
+    copy(source, certificate, target, "tls.crt");
+    copy(source, key, target, "tls.key");
+}
+
+TEST(test_the_names_of_a_kubernetes_secret) {
+    static const char *const files[] = {"ca.crt", "tls.crt", "tls.key"};
+    for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
+        copy_as_secret("n1", "node", "secret");
+        expect_load("secret", ERROR_OK, "");
+        assert_int_equal(unlink(file("secret", files[i])), 0);
+        expect_load("secret", ERROR_NOT_FOUND, files[i]);
+    }
+    copy("n2", "node.key", "secret", "tls.key");
+    expect_load("secret", ERROR_INVALID, "tls.key doesn't belong to tls.crt");
+    assert_false(tls_directory_may_hold(kit_directory("secret"), TLS_KIND_USER));
+    copy_as_secret("alice", "user", "secret");
+    expect_load("secret", ERROR_INVALID, "tls.crt is a user's certificate");
+    assert_true(tls_directory_may_hold(kit_directory("secret"), TLS_KIND_USER));
+    tls_identity_unref(kit_load("secret", TLS_KIND_USER));
+}
+
+static bool hides_another(const char *directory) {
+    struct tls_identity *identity = kit_load(directory, TLS_KIND_NODE);
+    bool hides = tls_identity_hides_another(identity);
+    assert_int_equal(tls_identity_days_left(identity, clock_wall_ms(&clock_system)), 9);
+    tls_identity_unref(identity);
+    return hides;
+}
+
+TEST(test_our_own_names_take_precedence) {
+    copy_node("both");
+    copy("n2", "node.pem", "both", "node.pem");
+    copy("n2", "node.key", "both", "node.key");
+    copy_as_secret("n2", "node", "both");
+    assert_false(hides_another("both"));
+    copy_as_secret("alice", "user", "both");
+    assert_false(hides_another("both"));
+    copy_as_secret("foreign", "node", "both");
+    assert_true(hides_another("both"));
+    assert_int_equal(unlink(file("both", "node.key")), 0);
+    expect_load("both", ERROR_NOT_FOUND, "node.key");
+}
+
+TEST(test_the_stamp_follows_every_file) {
+    static const char *const files[] = {"ca.pem", "crl.pem", "node.pem", "node.key",
+                                        "ca.crt", "tls.crt", "tls.key"};
+    copy_node("stamped");
+    struct tls_identity *identity = kit_load("stamped", TLS_KIND_NODE);
+    uint64_t stamp = tls_identity_stamp(identity);
+    tls_identity_unref(identity);
+    write_text(file("stamped", "node.pem.new"), "not yet in its place");
+    for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
+        assert_true(tls_directory_stamp(kit_directory("stamped"), TLS_KIND_NODE) == stamp);
+        write_text(file("stamped", files[i]), "changed");
+        uint64_t next = tls_directory_stamp(kit_directory("stamped"), TLS_KIND_NODE);
+        assert_true(next != stamp);
+        stamp = next;
+    }
+}
+
+/* Checks what may follow *running, and puts it in its place if it may. */
+static void expect_successor(struct tls_identity **running, const char *refusal) {
+    struct tls_identity *next = kit_load("next", TLS_KIND_NODE);
+    struct error error = {.message = ""};
+    bool may = tls_identity_check_successor(*running, next, &error) == ERROR_OK;
+    assert_true(may == (refusal == NULL));
+    assert_true(refusal == NULL || strstr(error.message, refusal) != NULL);
+    tls_identity_unref(may ? *running : next);
+    *running = may ? next : *running;
+}
+
+TEST(test_what_may_replace_an_identity_without_a_person) {
+    struct tls_identity *running = kit_load("n1", TLS_KIND_NODE);
+    copy_node("next");
+    expect_successor(&running, NULL);
+    assert_int_equal(unlink(file("next", "crl.pem")), 0);
+    expect_successor(&running, "crl.pem is missing");
+    tls_identity_unref(running);
+    running = kit_load("next", TLS_KIND_NODE);
+    copy("foreign", "ca.pem", "next", "ca.pem");
+    copy("foreign", "node.pem", "next", "node.pem");
+    copy("foreign", "node.key", "next", "node.key");
+    expect_successor(&running, "other nodes would probably refuse it");
+
+    /* A CA is replaced in three steps: trust both, change the certificate, trust the new one. */
+    copy("n1", "node.pem", "next", "node.pem");
+    copy("n1", "node.key", "next", "node.key");
+    transfer("n1", "ca.pem", "next", "ca.pem", "a");
+    expect_successor(&running, NULL);
+    copy("foreign", "node.pem", "next", "node.pem");
+    copy("foreign", "node.key", "next", "node.key");
+    expect_successor(&running, NULL);
+    copy("foreign", "ca.pem", "next", "ca.pem");
+    expect_successor(&running, NULL);
+    tls_identity_unref(running);
+}
+
 TEST(test_load_bad_content) {
     copy_node("bad");
     copy("n2", "node.key", "bad", "node.key");

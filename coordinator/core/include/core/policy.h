@@ -130,6 +130,9 @@ struct report {
     char version[24];
     uint32_t control_reachable, control_total;
     uint32_t certificate_days;
+    /* Why the node doesn't use the certificate files on its disk, or "". From feature level 4 on.
+     */
+    char certificate_trouble[REASON_SIZE];
     char unread_secret[32]; /* the configuration key whose secret the node can't read, or "" */
     /* A node asks the leader for leases through its reports. This number identifies the request,
      * and is 0 if the report contains none. Each new request has a higher number, until the daemon

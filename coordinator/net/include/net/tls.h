@@ -11,6 +11,8 @@
  *     ca.pem               the trusted CAs (several while the CA is being replaced)
  *     node.pem, node.key   or, for a user, user.pem and user.key
  *     crl.pem              an optional revocation list. If it has expired, all are refused.
+ * The names in a Kubernetes TLS Secret work too: ca.crt if there is no ca.pem, and tls.crt with
+ * tls.key if there is no node.pem (or user.pem).
  *
  * An identity is immutable and reference-counted. To renew it, load the directory again and pass
  * the new identity to its users. Open connections keep the old identity, but peers_set_identity
@@ -55,6 +57,22 @@ enum error_code tls_identity_load(const char *directory, enum tls_kind kind, con
                                   struct tls_identity **ret_identity, struct error *error);
 struct tls_identity *tls_identity_ref(struct tls_identity *identity);
 void tls_identity_unref(struct tls_identity *identity); /* takes NULL; safe from any thread */
+
+/* Returns a number that changes when a file of the directory's identity is written, replaced,
+ * added or removed. It follows symbolic links, and reads no file's content. */
+uint64_t tls_directory_stamp(const char *directory, enum tls_kind kind);
+/* Returns false if the directory surely has no certificate of this kind. */
+bool tls_directory_may_hold(const char *directory, enum tls_kind kind);
+/* Returns the stamp that the identity's directory had just before it was loaded. */
+uint64_t tls_identity_stamp(const struct tls_identity *identity);
+/* Returns true if the directory also held a different tls.crt for the same holder. Whoever renews
+ * that file probably believes that it is in use. */
+bool tls_identity_hides_another(const struct tls_identity *identity);
+/* Checks that `next` may replace `running` without a person's order. The CAs of `running` must
+ * trust it, because the other nodes probably have the same CAs. And it must not lack a revocation
+ * list that `running` has. If `running` is no longer valid, any identity may replace it. */
+enum error_code tls_identity_check_successor(struct tls_identity *running,
+                                             struct tls_identity *next, struct error *error);
 
 /* Our own certificate. Valid as long as the identity. */
 const struct tls_peer *tls_identity_self(const struct tls_identity *identity);

@@ -1,0 +1,186 @@
+/* `noctuactl nodes prepare-stop`: waits until a node can be stopped without harm to the group.
+ *
+ * The documents show only the leader's links. If the leader itself stopped, the other nodes would
+ * need links to each other, which may be down. So the command first makes another node lead, and
+ * then judges by that node's links. */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "commands.h"
+#include "stop_obstacle.h"
+
+#define WAIT_DEFAULT_MS 300000
+#define LOOK_EVERY_MS 250
+/* Nothing must be in the way for this long. The leader counts a report as on time for 2 s, so every
+ * other voter has then reported since the command began. */
+#define STEADY_MS 3000
+/* A node's last report may be 2 s old, so it is compared with the leader's log of this many looks
+ * ago. */
+#define LOOKS_KEPT 9
+#define TOLD_MAX 64
+
+struct stop_wait {
+    const struct options *options;
+    const char *node;
+    struct connection *connection;
+    int failure; /* the exit code of a failure that ends the wait, or EXIT_DONE */
+    char leader[64];
+    uint64_t applied_indexes[LOOKS_KEPT]; /* a ring: the leader's index at the last looks */
+    uint64_t look_count;
+    struct {
+        enum stop_cause cause;
+        char subject[64];
+    } told[TOLD_MAX];
+    uint32_t told_count;
+};
+
+/* Sends a request to the leader, and returns whether it succeeded. `ret_document` may be NULL. A
+ * failure is described in `why`. It is printed only if it ends the wait. */
+static bool ask_leader(struct stop_wait *wait, Noctua__Request *request, json_t **ret_document,
+                       char why[GUESS_SIZE]) {
+    bool is_command = request->body_case != NOCTUA__REQUEST__BODY_QUERY;
+    Noctua__Reply *reply = NULL;
+    struct error error = {ERROR_OK, ""};
+    if (is_command) {
+        connection_next_command(wait->connection);
+    }
+    if (connection_call(wait->connection, request, is_command, false, &reply, &error) != ERROR_OK) {
+        (void)text_copy(why, GUESS_SIZE, error.message);
+        wait->failure = error.code == ERROR_DENIED ? complain(&error) : EXIT_DONE;
+        return false;
+    }
+    /* The first release doesn't know the question `runs`. It has no runs, so that is no failure. */
+    int status = text_equal(reply->error_code, "NOT_SUPPORTED") && !is_command
+                     ? EXIT_DONE
+                     : (int)reply->exit_code;
+    (void)text_copy(why, GUESS_SIZE, text_make_line(reply->message));
+    if (status == EXIT_NOT_AUTHORISED) {
+        wait->failure = complain_with(status, "%s", why);
+    } else if (status == EXIT_DONE && ret_document != NULL) {
+        *ret_document = json_loads(reply->document, 0, NULL);
+    }
+    noctua__reply__free_unpacked(reply, NULL);
+    return status == EXIT_DONE;
+}
+
+static bool fetch(struct stop_wait *wait, const char *what, json_t **ret_document,
+                  char why[GUESS_SIZE]) {
+    Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;
+    Noctua__Request request = NOCTUA__REQUEST__INIT;
+    query.what = request_text(what);
+    request.body_case = NOCTUA__REQUEST__BODY_QUERY;
+    request.query = &query;
+    return ask_leader(wait, &request, ret_document, why);
+}
+
+static bool hand_over(struct stop_wait *wait, char why[GUESS_SIZE]) {
+    Noctua__TransferLeaderRequest transfer = NOCTUA__TRANSFER_LEADER_REQUEST__INIT;
+    Noctua__Request request = NOCTUA__REQUEST__INIT;
+    transfer.reason = request_text("the node is about to stop");
+    request.body_case = NOCTUA__REQUEST__BODY_TRANSFER_LEADER;
+    request.transfer_leader = &transfer;
+    return ask_leader(wait, &request, NULL, why);
+}
+
+/* Notes the leader's index, and returns the one of LOOKS_KEPT looks ago, or else of the first. */
+static uint64_t remember_index(struct stop_wait *wait, uint64_t applied_index) {
+    for (uint32_t i = 0; wait->look_count == 0 && i < LOOKS_KEPT; i++) {
+        wait->applied_indexes[i] = applied_index;
+    }
+    uint64_t *place = &wait->applied_indexes[wait->look_count++ % LOOKS_KEPT];
+    uint64_t earlier = *place;
+    *place = applied_index;
+    return earlier;
+}
+
+static struct stop_obstacle look(struct stop_wait *wait) {
+    struct stop_documents documents = {NULL};
+    struct stop_obstacle found = {.cause = STOP_NO_LEADER};
+    if (fetch(wait, "status", &documents.status, found.words) &&
+        fetch(wait, "runs", &documents.runs, found.words) &&
+        fetch(wait, "nodes", &documents.nodes, found.words)) {
+        uint64_t index = remember_index(wait, field_u64(documents.status, "applied_index"));
+        found = stop_find_obstacle(&documents, wait->node, index);
+        (void)TEXT_COPY(wait->leader, field_text(documents.status, "leader"));
+    }
+    json_decref(documents.status);
+    json_decref(documents.runs);
+    json_decref(documents.nodes);
+    return found;
+}
+
+/* Prints each obstacle only the first time that it is found. */
+static void tell(struct stop_wait *wait, const struct stop_obstacle *found) {
+    for (uint32_t i = 0; i < wait->told_count; i++) {
+        if (wait->told[i].cause == found->cause &&
+            text_equal(wait->told[i].subject, found->subject)) {
+            return;
+        }
+    }
+    if (wait->told_count < TOLD_MAX) {
+        wait->told[wait->told_count].cause = found->cause;
+        (void)TEXT_COPY(wait->told[wait->told_count].subject, found->subject);
+        wait->told_count++;
+        (void)fprintf(output_for_words(wait->options), "Waiting: %s\n", found->words);
+        (void)fflush(output_for_words(wait->options));
+    }
+}
+
+static int wait_until_safe(struct stop_wait *wait) {
+    const struct options *options = wait->options;
+    uint64_t limit_ms = options->wait_ms > 0 ? options->wait_ms : WAIT_DEFAULT_MS;
+    uint64_t began_ms = clock_boottime_ms(&clock_system);
+    uint64_t safe_since_ms = 0;
+    for (;; (void)usleep(LOOK_EVERY_MS * 1000)) {
+        uint64_t asked_ms = clock_boottime_ms(&clock_system);
+        struct stop_obstacle found = look(wait);
+        uint64_t now_ms = clock_boottime_ms(&clock_system);
+        if (found.cause == STOP_SAFE) {
+            safe_since_ms = safe_since_ms == 0 ? now_ms : safe_since_ms;
+            if (asked_ms >= safe_since_ms + STEADY_MS) {
+                return EXIT_DONE;
+            }
+            continue;
+        }
+        safe_since_ms = 0;
+        if (found.cause == STOP_NO_SUCH_NODE || found.cause == STOP_TOO_FEW_NODES) {
+            return complain_with(found.cause == STOP_NO_SUCH_NODE ? EXIT_USAGE : EXIT_REFUSED, "%s",
+                                 found.words);
+        }
+        if (wait->failure == EXIT_DONE && now_ms - began_ms >= limit_ms) {
+            return complain_with(EXIT_STILL_RUNNING, "don't stop %s yet: %s", wait->node,
+                                 found.words);
+        }
+        if (found.cause == STOP_LEADS) {
+            tell(wait, &found);
+            found.cause = hand_over(wait, found.words) ? STOP_LEADS : STOP_STILL_LEADS;
+        }
+        if (wait->failure != EXIT_DONE) {
+            return wait->failure;
+        }
+        tell(wait, &found);
+    }
+}
+
+static void view_safe(const json_t *document, FILE *out) {
+    (void)fprintf(out, "%s can stop now: %s leads, and all other voting nodes are up to date.\n",
+                  field_text(document, "node"), field_text(document, "leader"));
+}
+
+int run_nodes_prepare_stop(const struct options *options) {
+    struct stop_wait wait = {.options = options, .node = options->arguments[0]};
+    struct error error = {ERROR_OK, ""};
+    if (connection_create(options->endpoints, options->tls, NULL, options->timeout_ms,
+                          &wait.connection, &error) != ERROR_OK) {
+        return complain(&error);
+    }
+    int status = wait_until_safe(&wait);
+    connection_destroy(wait.connection);
+    if (status == EXIT_DONE) {
+        output_result(options, json_pack("{ssss}", "node", wait.node, "leader", wait.leader),
+                      view_safe);
+    }
+    return status;
+}

@@ -1,0 +1,45 @@
+/* Decides from the leader's documents whether a node can be stopped now, for
+ * `noctuactl nodes prepare-stop`. It reads only JSON keys that the releases have too, because an
+ * upgrade begins with their nodes. */
+#ifndef CLIENT_STOP_OBSTACLE_H
+#define CLIENT_STOP_OBSTACLE_H
+
+#include <jansson.h>
+#include <stdint.h>
+
+#include "base/guess.h"
+
+/* The leader's documents of these names. `runs` may be NULL. */
+struct stop_documents {
+    json_t *status, *runs, *nodes;
+};
+
+enum stop_cause {
+    STOP_SAFE,
+    /* Waiting doesn't remove the next two. */
+    STOP_NO_SUCH_NODE,
+    STOP_TOO_FEW_NODES,
+
+    STOP_NO_LEADER,
+    STOP_NODE_AWAY,
+    STOP_NODE_BEHIND,
+    STOP_MOVE_OPEN,
+    STOP_FAILOVER_PENDING,
+    STOP_PROGRAM_RUNS,
+    /* The node leads, and nothing else is in the way. */
+    STOP_LEADS,
+    STOP_STILL_LEADS, /* the command has failed to hand the leadership over */
+};
+
+struct stop_obstacle {
+    enum stop_cause cause;
+    char subject[64]; /* the node or service that is in the way, or "" */
+    char words[GUESS_SIZE];
+};
+
+/* Returns the first obstacle to stopping `node`. Every other voter must have applied the log up to
+ * `applied_index`. Nodes report once a second, so pass an index that the leader had a while ago. */
+struct stop_obstacle stop_find_obstacle(const struct stop_documents *documents, const char *node,
+                                        uint64_t applied_index);
+
+#endif

@@ -1,0 +1,111 @@
+/* Loads renewed certificate files without a signal.
+ *
+ * Every second, a thread of libuv's pool looks at the files, because a disk may hang. Changed files
+ * are loaded once two looks in a row have found them the same, so a copy of several files can end
+ * first. Files that can't be used are tried again at each look, because a certificate may become
+ * valid by waiting. Meanwhile the node keeps its identity, and reports the cause. */
+#include "node.h"
+
+#include "base/log.h"
+#include "base/text.h"
+
+#define LOOK_EVERY_MS 1000
+
+/* From on_timer until on_looked, the members below `work` belong to the pool's thread. */
+struct certificate_watch {
+    struct noctuad *node;
+    uv_timer_t timer;
+    uv_work_t work;
+
+    struct tls_identity *running; /* a reference to the node's identity when the look began */
+    uint64_t stamp;               /* of the files at the last look */
+    enum { FILES_IN_USE, FILES_CHANGING, FILES_LOADED, FILES_REFUSED } result;
+    struct tls_identity *loaded; /* with FILES_LOADED */
+    struct error error;          /* with FILES_REFUSED */
+};
+
+/* Runs on the pool's thread. Of the configuration, it reads only keys that no reload changes. */
+static void look(uv_work_t *work) {
+    struct certificate_watch *watch = work->data;
+    const struct node_config *config = &watch->node->config;
+    uint64_t last_stamp = watch->stamp;
+    watch->stamp = tls_directory_stamp(config->tls, TLS_KIND_NODE);
+    if (watch->stamp == tls_identity_stamp(watch->running)) {
+        watch->result = FILES_IN_USE;
+        return;
+    }
+    watch->result = FILES_CHANGING;
+    if (watch->stamp != last_stamp) {
+        return;
+    }
+    enum error_code code = node_load_identity(config, &watch->loaded, &watch->error);
+    if (code == ERROR_OK) {
+        code = tls_identity_check_successor(watch->running, watch->loaded, &watch->error);
+        if (code != ERROR_OK) {
+            (void)TEXT_APPEND(watch->error.message, ". If that is intended, reload the node");
+        }
+    }
+    /* Files that changed while they were read may have been a mixture of old and new ones. */
+    if (tls_directory_stamp(config->tls, TLS_KIND_NODE) == watch->stamp) {
+        watch->result = code == ERROR_OK ? FILES_LOADED : FILES_REFUSED;
+    }
+}
+
+/* Logs each cause once. The node's next report carries it to the leader. */
+static void set_trouble(struct noctuad *node, const char *trouble) {
+    if (!text_equal(node->certificate_trouble, trouble) && trouble[0] != '\0') {
+        LOG_EVENT(CERTIFICATES_NOT_USED, LOG_TEXT("why", trouble));
+    }
+    (void)TEXT_COPY(node->certificate_trouble, trouble);
+}
+
+static void take_result(struct certificate_watch *watch) {
+    struct noctuad *node = watch->node;
+    if (watch->result == FILES_LOADED) {
+        node_use_identity(node, tls_identity_ref(watch->loaded));
+        int64_t days = tls_identity_days_left(node->identity, clock_wall_ms(node->clock));
+        LOG_EVENT(CERTIFICATES_RELOADED,
+                  LOG_U64("certificate_days", days < 0 ? 0 : (uint64_t)days));
+    }
+    if (watch->result == FILES_REFUSED) {
+        set_trouble(node, text_clean(text_make_line(watch->error.message)));
+    } else if (watch->result != FILES_CHANGING) {
+        set_trouble(node, tls_identity_hides_another(node->identity)
+                              ? "tls.crt differs from node.pem, which takes precedence. Delete "
+                                "the one that you don't renew"
+                              : "");
+    }
+}
+
+static void on_timer(uv_timer_t *timer);
+
+static void on_looked(uv_work_t *work, int status) {
+    struct certificate_watch *watch = work->data;
+    (void)status; /* nothing cancels the work */
+    /* A SIGHUP during the look may have loaded newer files. */
+    if (!watch->node->stopping && watch->node->identity == watch->running) {
+        take_result(watch);
+    }
+    tls_identity_unref(watch->running);
+    tls_identity_unref(watch->loaded);
+    watch->running = watch->loaded = NULL;
+    (void)uv_timer_start(&watch->timer, on_timer, LOOK_EVERY_MS, 0);
+}
+
+static void on_timer(uv_timer_t *timer) {
+    struct certificate_watch *watch = timer->data;
+    if (!watch->node->stopping) {
+        watch->running = tls_identity_ref(watch->node->identity);
+        (void)uv_queue_work(watch->node->loop, &watch->work, look, on_looked);
+    }
+}
+
+void node_watch_certificates(struct noctuad *node) {
+    static struct certificate_watch watch;
+    watch.node = node;
+    (void)uv_timer_init(node->loop, &watch.timer);
+    watch.timer.data = watch.work.data = &watch;
+    /* The timer doesn't keep the loop running, so the shutdown needn't close it. */
+    uv_unref((uv_handle_t *)&watch.timer);
+    (void)uv_timer_start(&watch.timer, on_timer, LOOK_EVERY_MS, 0);
+}
