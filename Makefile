@@ -17,7 +17,7 @@ REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernete
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
+.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-kubelet test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default); outside Debian, RAFT_SOURCE=FOLDER names libraft's source
 	@deploy/bootstrap/configure release
@@ -95,6 +95,9 @@ test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clus
 	@deploy/bootstrap/configure debug
 	@$(NINJA) -C build/debug $(REAL_TARGETS)
 	@deploy/bootstrap/servers kubernetes helm -- $(PYTEST) tests/k8s
+
+test-kubelet: ## the Helm chart under a real kubelet, as root: install, renewal, failover, lost volume, upgrade
+	@tests/run kubelet
 
 test-moto: ## all tests of ECS, Auto Scaling, CloudWatch and the recovery plan's AWS programs, on moto_server
 	@deploy/bootstrap/install test-real
