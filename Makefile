@@ -80,14 +80,14 @@ test: ## every part of the product, in some minutes: format, unit, simulator, in
 test-all: ## what `make test` leaves out, half an hour: linters, coverage, models, sanitizers, long simulations, a fresh Debian
 	@tests/run --rest
 
-test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, some minutes; installs them from conda-forge; LONG=1 adds the AWS provider (1.3 GB)
+test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, some minutes; installs them from conda-forge, and mongosh from npm; LONG=1 adds the AWS provider (1.3 GB)
 	@tests/run real $(if $(filter 1,$(LONG)),real-long)
 
 test-mongo: ## all tests with replica sets, the test world's and real ones; MONGO="7.0 8.0 8.3" chooses versions (8.0)
 	@deploy/bootstrap/install test
 	@deploy/bootstrap/configure debug
 	@$(NINJA) -C build/debug integration
-	@NOCTUA_MONGO=all deploy/bootstrap/servers mongodb -- $(PYTEST) \
+	@NOCTUA_MONGO=all deploy/bootstrap/servers mongodb mongosh -- $(PYTEST) \
 	    tests/integration/test_mongo_*.py tests/integration/test_world_mongo.py -n 2
 
 test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clusters, on a real control plane

@@ -5,9 +5,6 @@ only the names of the config. The nodes n1 and n2 are outside, and know only the
 """
 
 import contextlib
-import json
-import shutil
-import subprocess
 
 import mongod
 import noctua
@@ -110,23 +107,6 @@ def reaches_all(node):
     return 'noctua_mongo_members_answering{service="nocturnal"} 3' in node.get("/metrics")[1]
 
 
-def heir_of_script(group, member, folder):
-    """Whom `plan --shell` asks to step up, if mongosh runs outside. Node.js plays mongosh."""
-    replies = {"config": member.command("replSetGetConfig")["config"], "status": member.command("replSetGetStatus"),
-               "hello": {"me": outside(member)}}
-    mongosh = folder / "mongosh"
-    mongosh.write_text(f"""#!{shutil.which("node")}
-const replies = {json.dumps(replies, default=str)};
-const rs = {{conf: () => replies.config, status: () => replies.status}}, db = {{adminCommand: () => replies.hello}};
-if (process.env.HEIR) eval(require("fs").readFileSync(process.argv.at(-1), "utf8")); else console.log(process.argv[2]);
-""")
-    mongosh.chmod(0o755)
-    script = group.ask("plan", "nocturnal", "--shell")["script"]
-    said = subprocess.run(["sh", "-c", script, "move.sh", "promote"], capture_output=True, text=True, check=True,
-                          env={"PATH": f"{folder}:/usr/bin:/bin"}).stdout
-    return said.split("mongodb://")[1].split("/")[0]
-
-
 def test_a_config_is_steered_from_both_sides(tmp_path, world, version):
     with on_both_sides(tmp_path, world, version, "config") as (group, replica_set):
         east, west, eu = replica_set.members
@@ -167,8 +147,6 @@ def test_a_failover_from_outside_after_a_restart(tmp_path, world, version):
         east, west, _ = replica_set.members
         noctua.wait_until(lambda: any(node.logged("mongo_members_stored") for node in group.nodes.values()), 20,
                           "the roster is stored")
-        if shutil.which("node"):
-            assert heir_of_script(group, east, tmp_path) == outside(west)
         for node in group.nodes.values():
             node.kill()
         world.region(EAST, "refuse")

@@ -37,6 +37,7 @@ def put_conda(tmp_path, status):
     ("mongodb", {}, "set NOCTUA_MONGOD"), ("kubernetes", {}, "install micromamba"),
     ("mongodb", {"MONGO": "9.9"}, "not one of: 7.0 8.0 8.3"),
     ("mongo-tools", {"NOCTUA_MONGO_TOOLS": "/nothing"}, "/nothing/mongodump is not a program"),
+    ("mongosh", {}, "set NOCTUA_MONGOSH"),
     ("moto", {"NOCTUA_MOTO": "/nothing"}, "/nothing is not a program")])
 def test_a_missing_server_is_named(servers, server, environment, words):
     done = servers(server, "--", "echo", "ran", **environment)

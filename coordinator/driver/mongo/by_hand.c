@@ -13,16 +13,23 @@
 #include "yaml/mongo_uri.h"
 
 /* The mongosh lines that raise the priorities of the destination's members above all others. 1000
- * is the highest priority that MongoDB accepts, so the others get at most 999. */
+ * is the highest priority that MongoDB accepts, so the others get at most 999.
+ *
+ * The config stays as it is if the priorities are right already. It also stays if none of those
+ * members is up, or one of them would take over unasked when it returns. */
 static const char prefer_lines[] =
     "const config = rs.conf();\n"
     "const heirs = config.members.filter((member) => isThere(member) && member.priority > 0);\n"
     "const others = config.members.filter((member) => !isThere(member));\n"
-    "if (heirs.length === 0) throw new Error(`no member in ${region} may become primary`);\n"
+    "const up = rs.status().members.filter((s) => [1, 2].includes(s.state)).map((s) => s._id);\n"
+    "if (!heirs.some((member) => up.includes(member._id)))\n"
+    "  throw new Error(`no member in ${region} may become primary`);\n"
+    "const priorities = () => config.members.map((member) => member.priority).join();\n"
+    "const before = priorities();\n"
     "others.forEach((member) => { member.priority = Math.min(member.priority, 999); });\n"
     "const above = Math.min(1000, 1 + Math.max(0, ...others.map((member) => member.priority)));\n"
     "heirs.forEach((member) => { member.priority = Math.max(member.priority, above); });\n"
-    "rs.reconfig(config);\n";
+    "if (priorities() !== before) rs.reconfig(config);\n";
 
 /* The mongosh lines that choose the new primary, which the script calls `heir`. They write its host
  * into the file $HEIR. A second mongosh then connects to that host, because the command that starts
@@ -47,7 +54,10 @@ static const char choose_lines[] =
  * waits for the secondaries to catch up.
  *
  * After the step-down, the old primary can't be elected for 10 s. That time is short on purpose: if
- * the set later holds an election by itself, the old primary can be elected again. */
+ * the set later holds an election by itself, the old primary can be elected again.
+ *
+ * process.exit() ends mongosh at once. When it ends in the ordinary way, it can wait up to 30 s for
+ * a primary, and the election that the script starts next would wait with it. */
 static const char step_down_lines[] =
     "if (!isIn(1)(heir)) {\n"
     "  const lag = states.find((s) => s.state === 1).optimeDate -\n"
@@ -56,6 +66,7 @@ static const char step_down_lines[] =
     "  try {\n"
     "    db.adminCommand({replSetStepDown: 10, secondaryCatchUpPeriodSecs: 5, force: true});\n"
     "  } catch (error) { print(error.message); }\n"
+    "  process.exit(0);\n"
     "}\n";
 
 static const char elect_lines[] =
