@@ -38,8 +38,21 @@ static enum error_code session_open(struct session *session, struct error *error
     if (session->connection != NULL) {
         return ERROR_OK;
     }
+    if (options->settings_error != NULL) {
+        *error = *options->settings_error;
+        return error->code;
+    }
     return connection_create(options->endpoints, options->tls, options->id, options->timeout_ms,
                              &session->connection, error);
+}
+
+/* The user may not know which settings were used, so a failure to reach the group names them. */
+static int complain_of_connection(const struct options *options, const struct error *error) {
+    int status = complain(error);
+    if (options->settings_error == NULL && options->settings_origin != NULL) {
+        (void)fprintf(stderr, "%s\n", options->settings_origin);
+    }
+    return status;
 }
 
 void session_end(struct session *session) {
@@ -51,7 +64,7 @@ struct answer session_ask(struct session *session, ProtobufCMessage *body, enum 
     struct answer answer = {.message = ""};
     struct error error = {ERROR_OK, ""};
     if (session_open(session, &error) != ERROR_OK) {
-        answer.status = complain(&error);
+        answer.status = complain_of_connection(session->options, &error);
         return answer;
     }
     if (how == ASK_NEXT_COMMAND) {
@@ -60,7 +73,7 @@ struct answer session_ask(struct session *session, ProtobufCMessage *body, enum 
     bool is_command = how == ASK_COMMAND || how == ASK_NEXT_COMMAND;
     if (connection_call(session->connection, &request, is_command, how == ASK_ANY_NODE,
                         &answer.reply, &error) != ERROR_OK) {
-        answer.status = complain(&error);
+        answer.status = complain_of_connection(session->options, &error);
         const char *id = connection_id(session->connection);
         if (how == ASK_COMMAND && id[0] != '\0') {
             (void)fprintf(stderr,
@@ -227,7 +240,8 @@ int ask_watch(const struct options *options) {
     enum error_code code =
         watch(&session, options->arguments[0], options->epoch, 0, &status, &error);
     if (code != ERROR_OK) {
-        status = code == ERROR_TIMEOUT ? EXIT_STILL_RUNNING : complain(&error);
+        status =
+            code == ERROR_TIMEOUT ? EXIT_STILL_RUNNING : complain_of_connection(options, &error);
     }
     session_end(&session);
     return status;
@@ -385,7 +399,7 @@ static int begin_move(struct session *session, Noctua__MoveRequest move, const j
     }
     struct answer answer = session_ask(session, &move.base, ASK_COMMAND);
     answer_show(options, &answer, answer.status == EXIT_REFUSED ? view_explain : NULL);
-    if (answer.status == EXIT_DONE && options->wait) {
+    if (answer.reply != NULL && answer.status == EXIT_DONE && options->wait) {
         uint64_t epoch = field_u64(json_object_get(plan, "epoch"), "new");
         answer.status = wait_for_move(session, move.service, epoch, answer.reply->index);
     }

@@ -78,7 +78,8 @@ static void show_own_version(const struct options *options) {
 
 static int run_version(const struct options *options) {
     /* Without a certificate, a user can only ask for the version of this program. */
-    if (options->endpoints[0] == '\0' || !tls_directory_may_hold(options->tls, TLS_KIND_USER)) {
+    if (options->endpoints[0] == '\0' || options->settings_error != NULL ||
+        !tls_directory_may_hold(options->tls, TLS_KIND_USER)) {
         show_own_version(options);
         return EXIT_DONE;
     }
@@ -340,6 +341,9 @@ const struct client_command client_commands[] = {
      "apply the previous spec (or --revision) again", .run = run_spec_rollback},
     {"spec schema", "", 0, 0, NULL, "a JSON Schema for specs, for editors and CI",
      .run = run_spec_schema},
+    {"init", "[CLUSTER]", 0, 1,
+     TAKES(OPTION_NODE, OPTION_CONTROL, OPTION_SECRET, OPTION_IMAGE, OPTION_OUT),
+     "write all files of a new group", .run = run_init},
     {"pki init", "CLUSTER", 1, 1, TAKES(AUTHORITY_OPTIONS, OPTION_IGNORE_OTHER_PKI),
      "make a certificate authority", .run = run_pki_init},
     {"pki issue", "node|user NAME", 2, 2,

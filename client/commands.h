@@ -9,6 +9,7 @@
 
 #include "base/buffer.h"
 #include "base/guess.h"
+#include "yaml/bundle.h"
 #include "connection.h"
 #include "render.h"
 
@@ -33,6 +34,10 @@ enum exit_code {
 
 #define TLS_DEFAULT "/etc/noctua/tls"
 
+/* The spec that `init` writes has these values, with which `spec apply` refuses it. */
+#define PLACEHOLDER_DOMAIN "fill-in.invalid"
+#define PLACEHOLDER_ZONE "ZFILLIN"
+
 enum option_id {
 #define OPTION(id, ...) OPTION_##id,
 #include "options.def"
@@ -43,7 +48,7 @@ enum option_id {
     OPTION_IGNORE_OTHER_PKI, /* the command accepts and ignores the other options of SECTION_PKI */
 };
 
-enum option_section { SECTION_EVERYWHERE, SECTION_MOVES, SECTION_PKI };
+enum option_section { SECTION_EVERYWHERE, SECTION_MOVES, SECTION_PKI, SECTION_INIT };
 
 struct client_option {
     enum option_id id;
@@ -60,7 +65,9 @@ extern const struct client_option client_options[OPTION_COUNT];
 
 struct options {
     const struct client_command *command;
-    const char *endpoints, *tls, *id;
+    const char *group, *endpoints, *tls, *id; /* settings_find completes `endpoints` and `tls` */
+    const char *settings_origin;        /* a sentence that says where it found them, or NULL */
+    const struct error *settings_error; /* why it found none, or NULL */
     enum output output;
     uint64_t timeout_ms;
 
@@ -74,6 +81,9 @@ struct options {
     uint32_t name_count;
     const char *owners[SKIP_MAX]; /* --owner */
     uint32_t owner_count;
+    const char *nodes[NODE_MAX], *control[CONFIG_CONTROL_MAX], *secrets[BUNDLE_SECRET_MAX];
+    uint32_t node_count, control_count, secret_count;
+    const char *image;
     char *inputs[INPUT_MAX]; /* --set: NAME=VALUE */
     uint32_t input_count;
     bool full_output;
@@ -268,6 +278,7 @@ int run_runs(const struct options *options);
 int run_runs_choice(const struct options *options);
 int run_report(const struct options *options); /* in run_commands.c */
 
+int run_init(const struct options *options);
 int run_pki_init(const struct options *options);
 int run_pki_issue(const struct options *options);
 int run_pki_revoke(const struct options *options);

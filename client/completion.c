@@ -186,7 +186,7 @@ static const char offer_function[] =
     "        if [[ -z $option && $word == --*=* ]]; then\n"
     "            option=${word%%=*} word=${word#*=}\n"
     "        fi\n"
-    "        if [[ $option == --endpoints || $option == --tls ]]; then\n"
+    "        if [[ $option == --group || $option == --endpoints || $option == --tls ]]; then\n"
     "            [[ $word == '~/'* ]] && word=$HOME/${word#*/}\n"
     "            reach+=(\"$option\" \"$word\") option=\n"
     "        elif [[ -n $option ]]; then\n"

@@ -1,12 +1,18 @@
 /* noctuactl: one command, one answer. */
 #include "commands.h"
 #include "net/pem.h"
+#include "settings.h"
 
 int main(int argc, char **argv) {
     static struct options options;
+    static struct settings settings;
     const struct client_command *command;
     streams_prepare();
     pem_never_ask();
     enum exit_code status = client_parse(argc, argv, &options, &command);
-    return streams_finish(status != EXIT_DONE ? (int)status : command->run(&options));
+    if (status != EXIT_DONE) {
+        return streams_finish((int)status);
+    }
+    settings_find(&options, &settings);
+    return streams_finish(command->run(&options));
 }

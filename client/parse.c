@@ -291,10 +291,6 @@ enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
                             const struct client_command **ret_command) {
     static char words[WORDS_SIZE];
     struct parsed parsed = {0};
-    const char *endpoints = getenv("NOCTUA_ENDPOINTS");
-    const char *tls = getenv("NOCTUA_TLS");
-    parsed.options.endpoints = endpoints == NULL ? "127.0.0.1:7601" : endpoints;
-    parsed.options.tls = tls == NULL ? TLS_DEFAULT : tls;
     parsed.options.timeout_ms = TIMEOUT_DEFAULT_MS;
     argp_err_exit_status = EXIT_USAGE;
     if (!arguments_prepare(&argc, argv)) {

@@ -5,9 +5,6 @@
 #include "commands.h"
 #include "pki/pki.h"
 
-#define DAYS_CA 3650
-#define DAYS_CERTIFICATE 365
-
 static struct pki authority(const struct options *options) {
     return (struct pki){.directory = options->directory == NULL ? "pki" : options->directory,
                         .cluster = options->cluster,
@@ -19,7 +16,7 @@ int run_pki_init(const struct options *options) {
     struct pki pki = authority(options);
     struct error error = {ERROR_OK, ""};
     pki.cluster = options->arguments[0];
-    if (pki_init(&pki, options->days == 0 ? DAYS_CA : options->days, &error) != ERROR_OK) {
+    if (pki_init(&pki, options->days == 0 ? PKI_DAYS_CA : options->days, &error) != ERROR_OK) {
         return complain(&error);
     }
     streams_note_effect();
@@ -39,7 +36,7 @@ int run_pki_issue(const struct options *options) {
     const char *name = options->arguments[1];
     const char *out = options->out == NULL ? name : options->out;
     char serial[PKI_SERIAL_SIZE];
-    unsigned days = options->days == 0 ? DAYS_CERTIFICATE : options->days;
+    unsigned days = options->days == 0 ? PKI_DAYS_CERTIFICATE : options->days;
     enum error_code code;
     if (text_equal(kind, "node")) {
         code = pki_issue_node(&pki, name, options->names, options->name_count, days, out, serial,

@@ -12,6 +12,7 @@ static const char *const section_headings[] = {
     [SECTION_EVERYWHERE] = "Everywhere",
     [SECTION_MOVES] = "Moves, overrides and choices",
     [SECTION_PKI] = "pki",
+    [SECTION_INIT] = "init",
 };
 
 static void print_troff(const char *text) {
@@ -67,7 +68,10 @@ static void print_man(void) {
         (void)printf(".\n");
     }
     (void)printf(".SH \"EXIT STATUS\"\n%s\n.SH ENVIRONMENT\n.TP\n.B NOCTUA_ENDPOINTS\nas "
-                 "\\-\\-endpoints.\n.TP\n.B NOCTUA_TLS\nas \\-\\-tls.\n.SH \"SEE ALSO\"\n"
+                 "\\-\\-endpoints.\n.TP\n.B NOCTUA_TLS\nas \\-\\-tls.\n"
+                 ".TP\n.B NOCTUA_GROUP\nas \\-\\-group.\n.SH FILES\n"
+                 ".TP\n.I ~/.config/noctua/GROUP\na user's certificate, and the file endpoints. "
+                 "Options and variables override these settings.\n.SH \"SEE ALSO\"\n"
                  ".BR noctuad (8)\n",
                  client_exit_statuses);
 }
@@ -118,6 +122,11 @@ static void print_markdown(void) {
         (void)printf("- `--%s%s%s`: %s\n", option->name, option->value == NULL ? "" : "=",
                      option->value == NULL ? "" : option->value, option->help);
     }
+    (void)printf(
+        "\n## Settings\n\n`~/.config/noctua/GROUP` (or below `XDG_CONFIG_HOME`) holds a user's "
+        "certificate and the file `endpoints`. With several groups, you must name one. "
+        "`--endpoints` "
+        "and `--tls` override these settings; so do their variables, unless you give `--group`.\n");
     (void)printf(
         "\n## Output and exit status\n\nWith `-o json`, standard output is only JSON; "
         "sentences and questions go to "

@@ -1,6 +1,7 @@
 /* noctuactl spec: validate works offline; apply and get ask the group. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/json.h"
 #include "base/advice.h"
@@ -14,10 +15,37 @@
 
 static struct spec checked; /* too large for the stack; only the check's result is used */
 
+/* Returns a placeholder of `init` that the text has outside its comments, or NULL. */
+static const char *find_placeholder(const struct buffer *text) {
+    static const char *const placeholders[] = {PLACEHOLDER_ZONE, PLACEHOLDER_DOMAIN};
+    for (const char *line = text->data; line != NULL && *line != '\0';) {
+        for (size_t i = 0; i < ARRAY_LENGTH(placeholders); i++) {
+            const char *placeholder = placeholders[i];
+            if (memmem(line, strcspn(line, "#\n"), placeholder, strlen(placeholder)) != NULL) {
+                return placeholder;
+            }
+        }
+        line += strcspn(line, "\n");
+        line += *line == '\n';
+    }
+    return NULL;
+}
+
+/* A spec with placeholders is valid, but would replace a group's real checks and records. */
+static int refuse_placeholders(const char *path, const struct buffer *text) {
+    const char *placeholder = find_placeholder(text);
+    return placeholder == NULL
+               ? EXIT_DONE
+               : complain_with(EXIT_USAGE,
+                               "%s can't be applied until you replace the placeholder %s", path,
+                               placeholder);
+}
+
 int run_spec_validate(const struct options *options) {
     struct buffer text;
     int status = spec_read(options->arguments[0], &text, &checked);
     if (status == EXIT_DONE) {
+        (void)refuse_placeholders(options->arguments[0], &text);
         (void)fprintf(output_for_words(options), "%s is good\n", options->arguments[0]);
         output_result(options, json_pack("{sb}", "valid", true), NULL);
     }
@@ -69,6 +97,7 @@ static int apply(const struct options *options, const struct buffer *text, const
 int run_spec_apply(const struct options *options) {
     struct buffer text;
     int status = spec_read(options->arguments[0], &text, &checked);
+    status = status != EXIT_DONE ? status : refuse_placeholders(options->arguments[0], &text);
     if (status == EXIT_DONE) {
         status = apply(options, &text, options->arguments[0], options->reason,
                        options->has_expected ? &options->expected_index : NULL, true);

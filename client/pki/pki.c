@@ -52,7 +52,7 @@ static enum error_code authority_open(const struct pki *pki, struct pki_authorit
                                       struct error *error) {
     char path[PATH_MAX];
     struct pki_authority authority = {NULL, NULL};
-    enum error_code code = pki_path(pki->directory, "ca.pem", path, error);
+    enum error_code code = directory_path(pki->directory, "ca.pem", path, error);
     if (code == ERROR_OK) {
         code = pem_read_certificate(path, &authority.certificate, error);
     }
@@ -61,7 +61,7 @@ static enum error_code authority_open(const struct pki *pki, struct pki_authorit
                          ADVICE(pki_init));
     }
     if (code == ERROR_OK) {
-        code = pki_path(pki->directory, "ca.key", path, error);
+        code = directory_path(pki->directory, "ca.key", path, error);
     }
     if (code == ERROR_OK) {
         code = pem_read_key(path, NULL, &authority.key, error);
@@ -115,7 +115,8 @@ enum error_code pki_init(const struct pki *pki, unsigned days, struct error *err
     struct pki_authority authority = {NULL, NULL};
     enum error_code code = check_name("cluster", pki->cluster, error);
     code = code != ERROR_OK ? code : check_days(days, error);
-    code = code != ERROR_OK ? code : pki_make_directory(pki->directory, error);
+    code =
+        code != ERROR_OK ? code : directory_make(pki->directory, 0700, DIRECTORY_OWN_GROUP, error);
     static const char *const files[] = {"ca.pem", "ca.key", "crl.pem"};
     for (size_t i = 0; i < ARRAY_LENGTH(files) && !pki->overwrite && code == ERROR_OK; i++) {
         code = pki_check_absent(pki->directory, files[i], error);
@@ -185,7 +186,7 @@ static enum error_code write_trust(const struct pki *pki, const struct pki_autho
     char path[PATH_MAX];
     X509_CRL *crl = NULL;
     X509 *there = NULL;
-    enum error_code code = pki_path(out_directory, "ca.pem", path, error);
+    enum error_code code = directory_path(out_directory, "ca.pem", path, error);
     code = code != ERROR_OK ? code : pem_read_certificate(path, &there, error);
     if (code == ERROR_OK && !pki->overwrite && X509_cmp(there, authority->certificate) != 0) {
         code = error_set(error, ERROR_EXISTS,
@@ -194,7 +195,7 @@ static enum error_code write_trust(const struct pki *pki, const struct pki_autho
         code = pki_write_certificate(out_directory, "ca.pem", authority->certificate, error);
     }
     X509_free(there);
-    code = code != ERROR_OK ? code : pki_path(pki->directory, "crl.pem", path, error);
+    code = code != ERROR_OK ? code : directory_path(pki->directory, "crl.pem", path, error);
     code = code != ERROR_OK ? code : pki_read_crl(path, &crl, error);
     if (code == ERROR_OK && crl != NULL) {
         code = pki_write_crl(out_directory, crl, error);
@@ -273,7 +274,9 @@ static enum error_code sign_and_write(const struct pki *pki, const struct pki_au
                          "the CA ends sooner than in %u days; a certificate can't outlive it",
                          issue->days);
     }
-    code = code != ERROR_OK ? code : pki_make_directory(issue->out_directory, error);
+    code = code != ERROR_OK
+               ? code
+               : directory_make(issue->out_directory, 0700, DIRECTORY_OWN_GROUP, error);
     code = code != ERROR_OK ? code : check_out_files(pki, issue, error);
     if (code != ERROR_OK) {
         return code;
@@ -448,7 +451,7 @@ static enum error_code read_issued(const struct pki *pki, const char *what, stru
     char *line = NULL;
     size_t size = 0;
     *ret = (struct issued){.there = false};
-    enum error_code code = pki_path(pki->directory, "issued", path, error);
+    enum error_code code = directory_path(pki->directory, "issued", path, error);
     FILE *file = code == ERROR_OK ? fopen(path, "re") : NULL;
     if (code == ERROR_OK && file == NULL && errno != ENOENT) {
         return error_set(error, ERROR_IO, "can't read %s: %s", path, strerror(errno));
@@ -521,7 +524,7 @@ static enum error_code read_own_crl(const struct pki *pki, const struct pki_auth
                                     X509_CRL **ret_crl, struct error *error) {
     char path[PATH_MAX];
     X509_CRL *crl = NULL;
-    enum error_code code = pki_path(pki->directory, "crl.pem", path, error);
+    enum error_code code = directory_path(pki->directory, "crl.pem", path, error);
     code = code != ERROR_OK ? code : pki_read_crl(path, &crl, error);
     if (code == ERROR_OK && crl != NULL && X509_CRL_verify(crl, authority->key) != 1) {
         code = error_set(error, ERROR_INVALID, "%s was not signed by this CA", path);

@@ -9,15 +9,13 @@
 #include <openssl/evp.h>
 #include <openssl/x509.h>
 
+#include "base/directory.h"
 #include "pki/pki.h"
 
 enum { PKI_URI_SIZE = 640 };
 
 /* --- pki_files.c --- */
 
-enum error_code pki_path(const char *directory, const char *name, char ret_path[PATH_MAX],
-                         struct error *error);
-enum error_code pki_make_directory(const char *directory, struct error *error);
 /* ERROR_EXISTS when the file is there. */
 enum error_code pki_check_absent(const char *directory, const char *name, struct error *error);
 enum error_code pki_append_line(const char *directory, const char *name, const char *line,

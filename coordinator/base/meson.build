@@ -8,6 +8,7 @@ base_dep = declare_dependency(
     'aws_partition.c',
     'buffer.c',
     'clock.c',
+    'directory.c',
     'entropy.c',
     'error.c',
     'file.c',

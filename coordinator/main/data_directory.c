@@ -4,6 +4,8 @@
 #include "node.h"
 
 #include "base/log.h"
+#include "base/text.h"
+#include "install.h"
 #include "replica/first_start.h"
 
 enum error_code node_make_directory(const struct noctuad *node, bool bootstrap,
@@ -29,9 +31,10 @@ static enum error_code make_and_log(const struct noctuad *node, bool bootstrap,
     return code;
 }
 
-static void extend_start_timeout(void) {
-    supervisor_notify(
-        "STATUS=waits for its peers to make a new group\nEXTEND_TIMEOUT_USEC=90000000");
+static void extend_start_timeout(const char *missing_peers) {
+    char state[200] = "EXTEND_TIMEOUT_USEC=90000000\nSTATUS=" STATUS_WAITS_FOR;
+    (void)TEXT_APPEND(state, "%s", missing_peers);
+    supervisor_notify(state);
 }
 
 static enum error_code ask_peers(const struct noctuad *node, bool is_made, struct error *error) {

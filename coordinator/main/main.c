@@ -15,11 +15,11 @@
 #include "base/buffer.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "install.h"
 #include "net/pem.h"
 #include "node.h"
 #include "program/program.h"
 
-#define CONFIG_DEFAULT "/etc/noctua/noctuad.yaml"
 #define DOCUMENTS_EVERY_MS 250
 
 const char *argp_program_version = "noctuad " NOCTUA_VERSION;
@@ -28,6 +28,7 @@ enum mode {
     MODE_RUN,
     MODE_BOOTSTRAP,
     MODE_JOIN,
+    MODE_INSTALL,
     MODE_CHECK,
     MODE_REFERENCE,
     MODE_MANUAL,
@@ -37,7 +38,7 @@ enum mode {
 struct arguments {
     enum mode mode;
     bool is_init;
-    const char *config, *last_word;
+    const char *config, *last_word, *bundle;
 };
 
 enum { KEY_CHECK = 256, KEY_INIT, KEY_REFERENCE, KEY_MANUAL, KEY_LAST_WORD };
@@ -60,6 +61,8 @@ static const char doc[] =
     "The daemon of Noctua, a distributed failover coordinator.\v"
     "Commands:\n"
     "  (none)      run the node in the foreground\n"
+    "  install     install a bundle of `noctuactl init` (a file, or standard input),\n"
+    "              check it, and have systemd start the node; replaces no file\n"
     "  bootstrap   make the data directory for a NEW group; run once on each node\n"
     "  join        make an empty data directory for a node that joins a running group\n\n"
     "Signals: SIGTERM and SIGINT stop the node cleanly: it hands leadership over and\n"
@@ -67,6 +70,28 @@ static const char doc[] =
     "certificates, the revocation list and the configuration's reloadable keys.\n"
     "Exit status: 0 stopped by a signal, 1 can't go on (the last line says why),\n"
     "2 wrong usage or configuration.";
+
+static void take_word(const char *word, struct argp_state *state) {
+    struct arguments *arguments = state->input;
+    enum mode mode = text_equal(word, "install")     ? MODE_INSTALL
+                     : text_equal(word, "bootstrap") ? MODE_BOOTSTRAP
+                     : text_equal(word, "join")      ? MODE_JOIN
+                                                     : MODE_RUN;
+    if (arguments->mode == MODE_INSTALL && arguments->bundle == NULL) {
+        arguments->bundle = word;
+    } else if (arguments->mode == MODE_INSTALL) {
+        argp_error(state, "install takes one bundle: this machine's");
+    } else if (mode == MODE_RUN) {
+        argp_error(state,
+                   "there is no command '%s'; try install, bootstrap, join, or none. A "
+                   "configuration is named by --config=FILE",
+                   word);
+    } else if (arguments->mode != MODE_RUN) {
+        argp_error(state, "one command at a time");
+    } else {
+        arguments->mode = mode;
+    }
+}
 
 static error_t parse_option(int key, char *argument, struct argp_state *state) {
     struct arguments *arguments = state->input;
@@ -91,15 +116,7 @@ static error_t parse_option(int key, char *argument, struct argp_state *state) {
         arguments->last_word = argument;
         return 0;
     case ARGP_KEY_ARG:
-        if (!text_equal(argument, "bootstrap") && !text_equal(argument, "join")) {
-            argp_error(state,
-                       "there is no command '%s'; try bootstrap, join, or none. A configuration "
-                       "is named by --config=FILE",
-                       argument);
-        } else if (arguments->mode != MODE_RUN) {
-            argp_error(state, "one command at a time");
-        }
-        arguments->mode = text_equal(argument, "join") ? MODE_JOIN : MODE_BOOTSTRAP;
+        take_word(argument, state);
         return 0;
     default:
         return ARGP_ERR_UNKNOWN;
@@ -208,10 +225,11 @@ static int print_manual(void) {
     const char *commands = strchr(doc, '\v') + 1;
     struct buffer text;
     buffer_init(&text, 0);
-    buffer_append_text(&text, ".TH NOCTUAD 8 \"\" \"Noctua " NOCTUA_VERSION "\"\n.SH NAME\n"
-                              "noctuad \\- the daemon of Noctua, a distributed failover "
-                              "coordinator\n.SH SYNOPSIS\n.B noctuad\n[\\fIOPTION\\fR...] "
-                              "[\\fBbootstrap\\fR|\\fBjoin\\fR]\n.SH OPTIONS\n");
+    buffer_append_text(
+        &text, ".TH NOCTUAD 8 \"\" \"Noctua " NOCTUA_VERSION "\"\n.SH NAME\n"
+               "noctuad \\- the daemon of Noctua, a distributed failover "
+               "coordinator\n.SH SYNOPSIS\n.B noctuad\n[\\fIOPTION\\fR...] "
+               "[\\fBinstall\\fR [\\fIBUNDLE\\fR]|\\fBbootstrap\\fR|\\fBjoin\\fR]\n.SH OPTIONS\n");
     append_options(&text);
     buffer_append_text(&text, ".SH COMMANDS, SIGNALS, EXIT STATUS\n.nf\n");
     buffer_append_troff(&text, commands);
@@ -224,9 +242,9 @@ static int print_manual(void) {
 }
 
 int main(int argc, char **argv) {
-    static const struct argp parser = {options, parse_option, "[bootstrap|join]", doc, NULL,
-                                       NULL,    NULL};
-    struct arguments arguments = {MODE_RUN, getpid() == 1, CONFIG_DEFAULT, NULL};
+    static const struct argp parser = {
+        options, parse_option, "[install [BUNDLE]|bootstrap|join]", doc, NULL, NULL, NULL};
+    struct arguments arguments = {MODE_RUN, getpid() == 1, CONFIG_DEFAULT, NULL, NULL};
     static struct noctuad node;
     const struct node_config *config = &node.config;
     if (program_is_runner(argv)) {
@@ -245,6 +263,9 @@ int main(int argc, char **argv) {
     }
     if (arguments.mode == MODE_MANUAL) {
         return print_manual();
+    }
+    if (arguments.mode == MODE_INSTALL) {
+        return install_bundle(arguments.bundle, arguments.config);
     }
     if (arguments.mode == MODE_RUN && arguments.is_init) {
         container_init_fork_daemon();

@@ -16,6 +16,8 @@ noctuad_process_sources = files(
   'check.c',
   'container_init.c',
   'data_directory.c',
+  'install.c',
+  'install_start.c',
   'main.c',
   'own_process.c',
   'reload.c',

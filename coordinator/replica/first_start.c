@@ -26,7 +26,7 @@ static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
 
 struct round {
     const struct replica_options *options;
-    void (*on_wait)(void);
+    void (*on_wait)(const char *peers);
     struct peers *peers;
     const char *has_run; /* the name of a peer that has run, or NULL */
     uv_timer_t timer;
@@ -134,7 +134,7 @@ static void log_missing_members(struct round *round, uint32_t missing) {
                                   ? "the group starts when every peer has made its data directory"
                                   : "a new group is made only when every peer answers that it is "
                                     "empty too"));
-    round->on_wait();
+    round->on_wait(names);
 }
 
 static void end_round(struct round *round) {
@@ -182,7 +182,7 @@ static enum error_code open_links(struct round *round, struct error *error) {
 
 /* Each round opens new links, so that no peer keeps the HELLO of the previous round. */
 enum error_code first_start_ask_peers(const struct replica_options *options, bool is_made,
-                                      void (*on_wait)(void), struct error *error) {
+                                      void (*on_wait)(const char *peers), struct error *error) {
     struct round round = {.options = options, .on_wait = on_wait, .is_made = is_made};
     enum error_code code = open_links(&round, error);
     if (code != ERROR_OK) {

@@ -2,6 +2,7 @@ yaml_dep = declare_dependency(
   link_with: static_library(
     'yaml',
     'alias_zone.c',
+    'bundle.c',
     'config.c',
     'control.c',
     'findings.c',

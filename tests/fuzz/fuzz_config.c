@@ -1,9 +1,10 @@
-/* The node's own file. */
+/* The node's own file, alone and in a bundle. */
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "yaml/config.h"
+#include "yaml/bundle.h"
 #include "fuzz.h"
 
 static void check_address(const struct config_address *address) {
@@ -31,7 +32,28 @@ static void check_config(const struct node_config *config) {
     assert(config->data[0] == '/' && config->tls[0] == '/');
 }
 
+/* No name in a bundle leads out of its directory. */
+static void try_bundle(const uint8_t *data, size_t size) {
+    static struct node_config config;
+    struct bundle bundle;
+    struct yaml_tree tree;
+    struct error error;
+    char *text = fuzz_text(data, size);
+    if (bundle_parse(text, strlen(text), &tree, &bundle, &config, &error) == ERROR_OK) {
+        check_config(&config);
+        for (uint32_t i = 0; i < bundle.secret_count; i++) {
+            const char *name = bundle.secrets[i].name;
+            assert(strchr(name, '/') == NULL && name[0] != '.' && name[0] != '\0');
+        }
+    } else {
+        assert(text_is_line(error.message));
+    }
+    yaml_tree_finish(&tree);
+    free(text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    try_bundle(data, size);
     data = size == 0 ? NULL : data; /* as an empty protobuf field is */
     static struct spec_findings findings;
     static struct node_config config, again;

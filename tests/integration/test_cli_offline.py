@@ -27,7 +27,7 @@ def ctl(*arguments, input=None, cwd=None, **environment):
     return subprocess.run(
         [str(noctua.NOCTUACTL), *[str(a) for a in arguments]], capture_output=True, text=True,
         input=input, cwd=cwd, timeout=60 * noctua.PATIENCE, check=False,
-        env={**os.environ, "NOCTUA_ENDPOINTS": "127.0.0.1:1", **environment})
+        env={**os.environ, "NOCTUA_ENDPOINTS": "127.0.0.1:1", "XDG_CONFIG_HOME": "/nonexistent", **environment})
 
 
 def refuses(status, words, *arguments, **more):

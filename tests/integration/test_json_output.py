@@ -23,6 +23,7 @@ PRINT_TEXT = {"help", "completion", "reference"}
 OFFLINE = [
     ("version", 0, 1), ("spec schema", 0, 1), ("spec validate {spec}", 0, 1), ("spec needs {spec}", 0, 1),
     ("spec diff {spec} --against {spec}", 0, 1),
+    ("init other --out {folder}/other --node a,a,127.0.0.1 --node b,b,127.0.0.2 --node c,c,127.0.0.3", 0, 1),
     ("pki init other --directory {folder}/ca", 0, 1),
     ("pki issue user bob --directory {folder}/ca --out {folder}/bob", 0, 1),
     ("pki revoke {folder}/bob/user.pem --directory {folder}/ca", 0, 1), ("pki crl --directory {folder}/ca", 0, 1),
@@ -87,7 +88,8 @@ def test_every_command_is_tried():
     assert "nodes remove" in commands and commands - tried == PRINT_TEXT
 
 
-def test_commands_without_a_group(tmp_path):
+def test_commands_without_a_group(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     spec = tmp_path / "spec.yaml"
     spec.write_text("version: 1\nregions: {a: , b: , c: }\nservices: null\n")
     play(noctua.Group(tmp_path, None), OFFLINE, spec=spec, folder=tmp_path)

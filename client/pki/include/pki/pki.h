@@ -16,6 +16,8 @@
 #include "base/error.h"
 
 enum {
+    PKI_DAYS_CA = 3650, /* the defaults */
+    PKI_DAYS_CERTIFICATE = 365,
     PKI_DAYS_MAX = 36500,
     PKI_NAMES_MAX = 16,
     PKI_SERIAL_SIZE = 33, /* 16 bytes as hexadecimal digits, and NUL */

@@ -16,11 +16,11 @@ enum replica_stage replica_stage_of(const char *directory);
 
 /* Runs options->loop until this round is over, which may take for ever. `is_made` says whether this
  * node has made its data directory, and so chooses the second round. on_wait is called each time
- * the log says which peers are missing.
+ * the log says which peers are missing, with their names.
  *
  * Returns ERROR_CANCELLED if a signal asked the node to end, and ERROR_REFUSED if the directory is
  * empty although a peer has run. */
 enum error_code first_start_ask_peers(const struct replica_options *options, bool is_made,
-                                      void (*on_wait)(void), struct error *error);
+                                      void (*on_wait)(const char *peers), struct error *error);
 
 #endif

@@ -1,0 +1,163 @@
+/* The texts that `noctuactl init` writes: a node's configuration, its Helm values and Secrets, and
+ * a first spec. People edit them later, so their comments say what to write. */
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "init.h"
+
+#define WORD_SIZE (NAME_SIZE + 2)
+#define WORD(name) yaml_word((name), (char[WORD_SIZE]){""})
+
+/* Quotes a name that Helm or an editor would take for a number, a date, a truth value or null. */
+static const char *yaml_word(const char *name, char text[WORD_SIZE]) {
+    static const char *const special[] = {"y",   "n",    "yes",   "no",  "on",
+                                          "off", "true", "false", "null"};
+    bool is_plain = !isdigit((unsigned char)name[0]);
+    for (size_t i = 0; i < ARRAY_LENGTH(special); i++) {
+        is_plain = is_plain && !text_equal(name, special[i]);
+    }
+    (void)snprintf(text, WORD_SIZE, is_plain ? "%s" : "\"%s\"", name);
+    return text;
+}
+
+/* Writes `listen` unless the defaults suit the node's address. A node listens on all addresses of
+ * its machine, because the address that its peers know may be translated on the way. */
+static void write_listen(const struct config_address *address, struct buffer *out) {
+    struct config_address own = *address;
+    struct config_address http = {"127.0.0.1", address->port};
+    if (init_is_loopback(address)) {
+        own = text_equal(address->host, "localhost") ? http : own;
+        http = own;
+    } else if (strchr(address->host, ':') != NULL) {
+        (void)TEXT_COPY(own.host, "::");
+    } else if (address->port != INIT_PORT_DEFAULT) {
+        (void)TEXT_COPY(own.host, "0.0.0.0");
+    } else {
+        return;
+    }
+    buffer_append_format(out, "listen: {peer: \"%s\", api: \"%s\", http: \"%s\"}\n",
+                         INIT_ADDRESS(&own, 0), INIT_ADDRESS(&own, 1), INIT_ADDRESS(&http, 2));
+}
+
+void init_write_config(const struct init_group *group, const struct init_node *node,
+                       struct buffer *out) {
+    buffer_append_format(out,
+                         "# Every key, with its default: man noctuad\n"
+                         "cluster: %s\nnode: %s\nregion: %s\npeers:\n",
+                         WORD(group->cluster), WORD(node->name), WORD(node->region));
+    for (uint32_t i = 0; i < group->node_count; i++) {
+        buffer_append_format(out, "  %s: \"%s\"\n", WORD(group->nodes[i].name),
+                             INIT_ADDRESS(&group->nodes[i].address, 0));
+    }
+    if (group->image == NULL) {
+        write_listen(&node->address, out);
+    }
+    buffer_append_text(
+        out, "\n# An empty node makes a new group only if all its peers are empty too.\n"
+             "first_start: bootstrap\n\n"
+             "# Hosts in regions where no service runs, as HOST:PORT. A node that reaches fewer\n"
+             "# than half of them counts as cut off, and has no vote.\n"
+             "control: [");
+    for (uint32_t i = 0; i < group->control_count; i++) {
+        buffer_append_format(out, "%s\"%s\"", i == 0 ? "" : ", ",
+                             INIT_ADDRESS(&group->control[i], 0));
+    }
+    buffer_append_text(out, "]\n\n"
+                            "# Whom this node pages. `file:NAME` is one of the node's secrets.\n"
+                            "# alarm: {pagerduty: \"file:pagerduty\"}\n");
+}
+
+void init_write_values(const struct init_group *group, const struct init_node *node,
+                       const struct bundle *bundle, struct buffer *out) {
+    buffer_append_format(out, "# Values of the chart deploy/helm/noctua for the node %s.\n",
+                         node->name);
+    buffer_append_text(out, "image:\n  repository: \"");
+    for (const char *at = group->image; *at != '\0';) {
+        int length = (int)strcspn(at, "$");
+        bool has_region = at[length] == '$';
+        buffer_append_format(out, "%.*s%s", length, at, has_region ? node->region : "");
+        at += (size_t)length + (has_region ? strlen("$region") : 0);
+    }
+    buffer_append_text(out, "\"\n\nconfig:\n");
+    bundle_write_indented(bundle->config, 2, out);
+    buffer_append_text(
+        out, "\n# The networks of the other nodes and of your operators. The default admits all.\n"
+             "# peerService: {loadBalancerSourceRanges: [10.0.0.0/8]}\n\n"
+             "# The node's IAM role, with IRSA. Pod Identity needs nothing here.\n"
+             "# serviceAccount:\n"
+             "#   annotations:\n"
+             "#     eks.amazonaws.com/role-arn: arn:aws:iam::111122223333:role/noctua\n");
+}
+
+static void write_secret(const char *name, const struct bundle_file *files, uint32_t count,
+                         struct buffer *out) {
+    buffer_append_format(
+        out, "---\napiVersion: v1\nkind: Secret\nmetadata:\n  name: %s\nstringData:\n", name);
+    bundle_write_files(files, count, out);
+}
+
+void init_write_secrets(const struct bundle *bundle, struct buffer *out) {
+    write_secret("noctua-tls", bundle->tls, BUNDLE_TLS_COUNT, out);
+    if (bundle->secret_count > 0) {
+        write_secret("noctua-secrets", bundle->secrets, bundle->secret_count, out);
+    }
+}
+
+static void write_service(const struct init_group *group, const char *key_name,
+                          struct buffer *out) {
+    const char *home = WORD(group->regions[0]);
+    const char *standby = WORD(group->regions[1]);
+    buffer_append_format(
+        out,
+        "  %s:\n"
+        "    # In mode observe, only your commands move the service. Later: advise, then auto.\n"
+        "    mode: observe\n"
+        "    home: %s\n"
+        "    targets: [%s]\n"
+        "    checks:\n"
+        "      health:\n"
+        "        # The service in each region, as every node reaches it: https, http or tcp.\n"
+        "        url:\n"
+        "          %s: https://home." PLACEHOLDER_DOMAIN "/health\n"
+        "          %s: https://standby." PLACEHOLDER_DOMAIN "/health\n",
+        WORD(group->cluster), home, standby, home, standby);
+    buffer_append_format(
+        out,
+        "    dns:\n"
+        "      # The ID of the hosted zone in Route 53. For your own name server, write the "
+        "zone's\n"
+        "      # name instead, and fill in the next three lines.\n"
+        "      zone: " PLACEHOLDER_ZONE "\n"
+        "      # server: ns." PLACEHOLDER_DOMAIN "\n"
+        "      # server_region: %s\n"
+        "      # key: file:%s\n"
+        "      records:\n"
+        "        # The name that users open. Its record must exist, with the value for %s.\n"
+        "        www." PLACEHOLDER_DOMAIN ":\n"
+        "          # For an alias record, write `alias` in place of `cname`. For an A record, "
+        "write\n"
+        "          # `values` and IP addresses, and add `type: A`.\n"
+        "          cname:\n"
+        "            %s: home." PLACEHOLDER_DOMAIN "\n"
+        "            %s: standby." PLACEHOLDER_DOMAIN "\n",
+        WORD(group->regions[2]), key_name, group->regions[0], home, standby);
+}
+
+void init_write_spec(const struct init_group *group, const char *key_name, struct buffer *out) {
+    buffer_append_format(
+        out,
+        "# What the group %s watches and moves. Replace " PLACEHOLDER_ZONE " and every name in\n"
+        "# " PLACEHOLDER_DOMAIN "; until then, this spec can't be applied.\n"
+        "# Every key: docs/reference/configuration.md, below /usr/share/doc/noctua\n"
+        "version: 1\n"
+        "regions:\n",
+        group->cluster);
+    for (uint32_t r = 0; r < group->region_count; r++) {
+        buffer_append_format(out, "  %s: %s\n", WORD(group->regions[r]),
+                             r < 2 ? "{}" : "{role: witness}   # has a node, never the service");
+    }
+    buffer_append_text(out, "services:\n");
+    write_service(group, key_name, out);
+}

@@ -1,0 +1,153 @@
+/* Chooses the group that noctuactl talks to (settings.h). */
+#include "settings.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/directory.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "core/limits.h"
+
+#define ENDPOINTS_DEFAULT "127.0.0.1:7601"
+#define LISTED_SIZE 128
+
+/* The groups that have saved settings. */
+struct saved {
+    char root[PATH_MAX];
+    char names[LISTED_SIZE]; /* "prod, staging", as far as they fit */
+    uint32_t count;
+};
+
+static const char *nonempty_variable(const char *name) {
+    const char *value = getenv(name);
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+enum error_code settings_root(char ret_path[PATH_MAX], struct error *error) {
+    const char *config = nonempty_variable("XDG_CONFIG_HOME");
+    const char *home = nonempty_variable("HOME");
+    if (config != NULL && config[0] == '/') { /* the standard says to ignore a relative path */
+        return directory_path(config, "noctua", ret_path, error);
+    }
+    return home != NULL ? directory_path(home, ".config/noctua", ret_path, error)
+                        : error_set(error, ERROR_INVALID,
+                                    "HOME isn't set, so there is no place for a group's settings");
+}
+
+/* Any directory with a group's name counts. If one that lacks a file didn't, its commands would go
+ * to the remaining group. */
+static bool is_saved(const char *root, const char *name) {
+    char path[PATH_MAX] = "";
+    return text_is_name(name, NAME_SIZE - 1) && TEXT_APPEND(path, "%s/%s/", root, name) &&
+           access(path, F_OK) == 0;
+}
+
+static void list_saved(struct saved *saved) {
+    struct dirent **entries = NULL;
+    int count = scandir(saved->root, &entries, NULL, alphasort);
+    for (int i = 0; i < count; i++) {
+        if (is_saved(saved->root, entries[i]->d_name)) {
+            (void)TEXT_APPEND(saved->names, "%s%s", saved->count++ == 0 ? "" : ", ",
+                              entries[i]->d_name);
+        }
+        free(entries[i]);
+    }
+    free(entries);
+}
+
+/* Fills settings->directory, or leaves it empty if the defaults hold. `group` is NULL unless the
+ * user has named one. `is_partly_given` says that an option or a variable names the nodes or the
+ * certificate. */
+static enum error_code choose_group(const char *group, bool is_partly_given,
+                                    struct settings *settings) {
+    struct saved saved = {.count = 0};
+    struct error *error = &settings->error;
+    if (settings_root(saved.root, group != NULL ? error : NULL) != ERROR_OK) {
+        return error->code;
+    }
+    list_saved(&saved);
+    if (group != NULL && !is_saved(saved.root, group)) {
+        return error_set(error, ERROR_NOT_FOUND, "there is no group '%.63s' in %.80s%s%s", group,
+                         saved.root, saved.count > 0 ? ", only " : "", saved.names);
+    }
+    if (group != NULL) {
+        return directory_path(saved.root, group, settings->directory, error);
+    }
+    bool has_default = access(TLS_DEFAULT "/user.pem", F_OK) == 0;
+    if (saved.count == 0 || (has_default && is_partly_given)) {
+        return ERROR_OK;
+    }
+    if (saved.count > 1 || has_default) {
+        return error_set(error, ERROR_INVALID,
+                         "choose a group with --group NAME or NOCTUA_GROUP%s: %.80s has %s",
+                         has_default ? ", or add --tls " TLS_DEFAULT : "", saved.root, saved.names);
+    }
+    return directory_path(saved.root, saved.names, settings->directory, error);
+}
+
+/* The file lists addresses as --endpoints does, or one on each line. */
+static enum error_code read_endpoints(struct settings *settings) {
+    char path[PATH_MAX];
+    char *text = NULL;
+    size_t size_bytes = 0;
+    struct error *error = &settings->error;
+    if (directory_path(settings->directory, SETTINGS_ENDPOINTS_FILE, path, error) != ERROR_OK ||
+        file_read_text(path, sizeof settings->endpoints - 1, &text, &size_bytes, error) !=
+            ERROR_OK) {
+        return error->code = ERROR_INVALID;
+    }
+    char *rest = NULL;
+    for (const char *word = strtok_r(text, ", \t\n", &rest); word != NULL;
+         word = strtok_r(NULL, ", \t\n", &rest)) {
+        (void)TEXT_APPEND(settings->endpoints, "%s%s", settings->endpoints[0] == '\0' ? "" : ",",
+                          word);
+    }
+    file_forget(text, size_bytes);
+    return ERROR_OK;
+}
+
+/* Sets *value unless it is set, and then notes its origin. */
+static void fall_back(const char **value, const char **origin, const char *next,
+                      const char *next_origin) {
+    if (*value == NULL) {
+        *value = next;
+        *origin = next_origin;
+    }
+}
+
+void settings_find(struct options *options, struct settings *settings) {
+    const char *nodes_from = "--endpoints", *tls_from = "--tls";
+    const char *group = options->group;
+    bool needs_telling = options->endpoints == NULL || options->tls == NULL;
+    *settings = (struct settings){.error = {ERROR_OK, ""}};
+    if (group == NULL) {
+        group = nonempty_variable("NOCTUA_GROUP");
+        if (group != NULL && options->tls == NULL && getenv("NOCTUA_TLS") != NULL) {
+            (void)error_set(&settings->error, ERROR_INVALID,
+                            "NOCTUA_GROUP and NOCTUA_TLS may mean different groups: unset one");
+        }
+        fall_back(&options->endpoints, &nodes_from, getenv("NOCTUA_ENDPOINTS"), "NOCTUA_ENDPOINTS");
+        fall_back(&options->tls, &tls_from, getenv("NOCTUA_TLS"), "NOCTUA_TLS");
+    }
+    if (settings->error.code == ERROR_OK && (options->endpoints == NULL || options->tls == NULL) &&
+        choose_group(group, options->endpoints != NULL || options->tls != NULL, settings) ==
+            ERROR_OK &&
+        settings->directory[0] != '\0') {
+        fall_back(&options->tls, &tls_from, settings->directory, "saved settings");
+        if (options->endpoints == NULL && read_endpoints(settings) == ERROR_OK) {
+            options->endpoints = settings->endpoints;
+            nodes_from = NULL;
+        }
+    }
+    fall_back(&options->endpoints, &nodes_from, ENDPOINTS_DEFAULT, "the default");
+    fall_back(&options->tls, &tls_from, TLS_DEFAULT, "the default");
+    (void)TEXT_APPEND(
+        settings->origin, "The nodes' addresses came from %s%s, and the certificate from %s (%s).",
+        nodes_from == NULL ? settings->directory : nodes_from,
+        nodes_from == NULL ? "/" SETTINGS_ENDPOINTS_FILE : "", options->tls, tls_from);
+    options->settings_origin = needs_telling ? text_make_line(settings->origin) : NULL;
+    options->settings_error = settings->error.code != ERROR_OK ? &settings->error : NULL;
+}

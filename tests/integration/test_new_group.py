@@ -1,0 +1,266 @@
+"""`noctuactl init`, `noctuad install` without systemd, and how noctuactl finds its settings.
+tests/package/test_getting_started.py has the same commands with systemd."""
+
+import os
+import pty
+import re
+import resource
+import shutil
+import signal
+import socket
+import subprocess
+
+import noctua
+import pytest
+import yaml
+
+pytestmark = pytest.mark.sanitizers
+
+NODES = ["n1,us-east-1,127.0.0.11", "n2,us-west-2,127.0.0.12", "n3,eu-west-1,127.0.0.13"]
+USAGE, UNREACHABLE = 2, 4
+
+
+class Desk:
+    """A user's home directory, in which commands are typed."""
+
+    def __init__(self, home):
+        self.home = home
+        self.settings = home / ".config/noctua"
+
+    def run(self, *command, status=0, variables=None, **more):
+        kept = {name: value for name, value in os.environ.items() if not name.startswith(("NOCTUA_", "XDG_"))}
+        more = more if "input" in more else {"stdin": subprocess.DEVNULL, **more}
+        done = subprocess.run(command, cwd=self.home, env={**kept, "HOME": str(self.home), **(variables or {})},
+                              capture_output=True, text=True, timeout=60 * noctua.PATIENCE, **more)
+        assert status in (None, done.returncode), done
+        return done.stdout + done.stderr
+
+    def ctl(self, *arguments, **more):
+        return self.run(noctua.NOCTUACTL, *arguments, **more)
+
+    def init(self, *arguments, name="prod", nodes=NODES, **more):
+        return self.ctl("init", name, *(f"--node={node}" for node in nodes), *arguments, **more)
+
+    def files(self):
+        return {str(path.relative_to(self.home)): path.read_bytes() for path in self.home.rglob("*") if path.is_file()}
+
+    def config(self, node="n1", group="prod"):
+        return yaml.safe_load(yaml.safe_load((self.home / group / f"{node}.bundle").read_text())["config"])
+
+    def bundle(self, node, machine, group="prod"):
+        """The node's bundle, edited for a machine that is a folder."""
+        places = "".join(f"  {key}: {self.home / machine / key}\n" for key in ("data", "tls", "secrets"))
+        return (self.home / group / f"{node}.bundle").read_text().replace("config: |\n", "config: |\n" + places)
+
+    def install(self, machine, text, **more):
+        return self.run(noctua.NOCTUAD, "install", "--config", self.home / machine / "noctuad.yaml", input=text, **more)
+
+
+@pytest.fixture
+def desk(tmp_path):
+    return Desk(tmp_path)
+
+
+def free_nodes():
+    """Nodes on loopback, each with three free ports in a row."""
+    ports = []
+    while len(ports) < 3:
+        first, *others = noctua.free_ports(3)
+        ports += [first] if others == [first + 1, first + 2] else []
+    return [f"n{i + 1},{region},127.0.0.1:{ports[i]}" for i, region in enumerate(noctua.REGIONS)]
+
+
+# --- init
+
+
+def test_init_writes_everything_and_overwrites_nothing(desk):
+    said = desk.init(nodes=["n1,us-east-1,N1.Example", "n2,eu-central-1,[2001:DB8:0::2]:7700", "3,us-west-2,192.0.2.3"],
+                     umask=0)
+    files = desk.files()
+    keys = [name for name, text in files.items() if b"PRIVATE KEY" in text]
+    assert sorted(keys) == [".config/noctua/prod/user.key", "prod/3.bundle", "prod/n1.bundle", "prod/n2.bundle",
+                            "prod/pki/ca.key"]
+    assert {(desk.home / name).stat().st_mode & 0o777 for name in keys} == {0o600}
+    assert files[".config/noctua/prod/endpoints"] == b"n1.example:7601\n[2001:db8::2]:7701\n192.0.2.3:7601\n"
+    assert desk.config("n2") == {
+        "cluster": "prod", "node": "n2", "region": "eu-central-1", "first_start": "bootstrap",
+        "peers": {"n1": "n1.example:7600", "n2": "[2001:db8::2]:7700", "3": "192.0.2.3:7600"},
+        "listen": {"peer": "[::]:7700", "api": "[::]:7701", "http": "127.0.0.1:7702"},
+        "control": ["sts.ca-central-1.amazonaws.com:443", "sts.us-east-2.amazonaws.com:443"]}
+    assert "ssh root@n1.example noctuad install < prod/n1.bundle" in said and "--group" not in said
+
+    assert "prod exists, and init overwrites nothing" in desk.init("--out=other", status=USAGE)
+    assert "name a new directory with --out" in desk.init("--out=prod/", name="other", status=USAGE)
+    assert desk.files() == files
+
+
+def test_the_spec_is_valid_but_cannot_be_applied(desk):
+    desk.init()
+    said = desk.ctl("spec", "validate", "prod/spec.yaml")
+    assert "is good" in said and "placeholder" in said and "warning" not in said
+    spec = desk.home / "prod/spec.yaml"
+    for placeholder, value in [("fill-in.invalid", "shop.example"), ("ZFILLIN", "Z1234567890ABC")]:
+        assert f"replace the placeholder {placeholder}" in desk.ctl("spec", "apply", spec, status=USAGE)
+        spec.write_text(re.sub(rf"^([^#\n]*){placeholder}", rf"\g<1>{value}", spec.read_text(), flags=re.M))
+    assert desk.ctl("spec", "validate", "prod/spec.yaml") == "prod/spec.yaml is good\n"
+
+
+def test_init_refuses_slips(desk):
+    (desk.home / "empty").touch()
+    for last, words in [
+        ([], "nodes in 3 regions, not in 2"), (["n3,us-east-1,127.0.0.13"], "not in 2"),
+        ([NODES[2], "n4,d,127.0.0.14"], "odd number"),
+        ([NODES[2], "n4,us-east-1,127.0.0.14", "n5,us-east-1,127.0.0.15"], "most of the nodes are in us-east-1"),
+        (["n1,c,127.0.0.13"], "two nodes have the name n1"), (["../n3,c,127.0.0.13"], "can't be a node's name"),
+        (["n3,EU West,127.0.0.13"], "can't be a region's name"), (["n3,127.0.0.13,c"], "the region comes first"),
+        (["n3,127.0.0.13"], "NAME,REGION,HOST"), (["n3,c,127.0.0.12:7602"], "n2 has the address"),
+        (["n3,c,127.0.0.13:70000"], "the port in"), (["n3,c,127.0.0.256"], "is no address"),
+        (["n3,c,https://n3.example"], "is no address"), (["n3,c,[::1"], "is no address"),
+        (["n3,c,\x1b[2J"], "' [2J' is no address"), (["n3,c,0.0.0.0"], "no other machine"),
+        (["n3,c,192.0.2.3"], "only one is on loopback"),
+    ]:
+        assert words in desk.init(nodes=NODES[:2] + last, status=USAGE), last
+    for option, words in [("--secret=gone", "can't read gone"), ("--secret=empty", "is empty"),
+                          ("--control=a b", "--control: 'a b' is no address"), ("--image=noctua:1", "without a tag"),
+                          ("--image=ecr..example/noctua", "single quotes")]:
+        assert words in desk.init(option, status=USAGE)
+    assert "can't ask without a terminal" in desk.ctl("init", status=USAGE)
+    assert os.listdir(desk.home) == ["empty"]
+
+
+def test_a_failure_halfway_leaves_nothing(desk):
+    def little_room():
+        resource.setrlimit(resource.RLIMIT_FSIZE, (1500, 1500))  # certificates fit, and bundles don't
+
+    def interrupted():
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+        os.kill(os.getpid(), signal.SIGINT)
+
+    assert "n1.bundle: File too large" in desk.init(preexec_fn=little_room, status=1)
+    assert "interrupted" in desk.init(preexec_fn=interrupted, status=1)
+    assert not desk.files() and os.listdir(desk.home) == [".config"] and not os.listdir(desk.settings)
+    desk.init()
+
+
+def test_init_asks_on_a_terminal(desk):
+    keys, terminal = pty.openpty()
+    os.write(keys, b"prod\n\n\x04")
+    assert "nothing was written" in desk.ctl("init", stdin=terminal, status=USAGE) and not desk.files()
+    os.write(keys, b"Prod\nprod\n\na\n127.0.0.11\n west \nb\n127.0.0.11\n127.0.0.12\n\nc\n127.0.0.13\n\n")
+    said = desk.ctl("init", stdin=terminal)
+    os.close(keys), os.close(terminal)
+    assert "'Prod' can't be a group's name" in said and "n1 has the address" in said and "without --control" in said
+    assert desk.config("west")["peers"] == {"n1": "127.0.0.11:7600", "west": "127.0.0.12:7600", "n3": "127.0.0.13:7600"}
+
+
+def test_init_writes_values_and_secrets_for_the_chart(desk):
+    (desk.home / "key").write_bytes(b"\xef\xbb\xbf  indented: 'x' # y\r\n\r\nend: true")
+    said = desk.init("--image=registry.$region.example/noctua", "--secret=key", name="no")
+    values = yaml.safe_load((desk.home / "no/n2.values.yaml").read_text())
+    assert values["image"] == {"repository": "registry.us-west-2.example/noctua"}
+    assert values["config"]["cluster"] == "no" and "listen" not in values["config"]
+    tls, secrets = yaml.safe_load_all((desk.home / "no/n2.secret.yaml").read_text())
+    chart = yaml.safe_load((noctua.ROOT / "deploy/helm/noctua/values.yaml").read_text())
+    assert [tls["metadata"]["name"], secrets["metadata"]["name"]] == [chart["tlsSecret"], chart["filesSecret"]]
+    assert set(tls["stringData"]) == {"ca.pem", "crl.pem", "node.pem", "node.key"}
+    assert secrets["stringData"] == {"key": "  indented: 'x' # y\n\nend: true\n"}
+    assert "helm install noctua deploy/helm/noctua -n noctua -f no/n2.values.yaml" in said
+
+
+# --- install
+
+
+def test_a_bad_bundle_is_refused_with_its_cause(desk):
+    (desk.home / "key").write_text("secret\n")
+    desk.init("--secret=key", "--control=none", nodes=free_nodes())
+    good, other = desk.bundle("n1", "m"), desk.bundle("n2", "m")
+    key = re.compile(r"BEGIN PRIVATE.*END PRIVATE", re.S)
+    before = desk.files()
+    for text, words in [
+        ("", "is empty"), (good[:len(good) // 2], "is cut off"), (good[:-3], "is cut off"),
+        (before["prod/spec.yaml"].decode(), "is not a bundle"), ("\x7fELF\0", "is not a bundle"),
+        ("x" * 2**21, "more than"), (good.replace("bundle: 1", "bundle: 2"), "has a format that"),
+        (good.replace('"key"', '"../key"'), "'../key' is not a secret's name"),
+        (good.replace('"crl.pem"', '"../crl.pem"'), "lacks crl.pem"),
+        (good.replace("m/tls", "m/../tls"), "only beside the configuration"),
+        (good.replace("m/secrets", "elsewhere"), "only beside the configuration"),
+        (good.replace("  region:", "  regoin:"), "has a mistake in line"),
+        (key.sub(lambda _: key.search(other)[0], good), "certificate can't be used"),
+    ]:
+        assert words in desk.install("m", text, status=USAGE)
+        assert desk.files() == before
+    assert "n1 wasn't started, because" in desk.install("m", "\ufeff" + good.replace("\n", "\r\n"))
+    assert (desk.home / "m/secrets/key").read_text() == "secret\n"
+
+
+def test_install_replaces_nothing_and_can_be_repeated(desk):
+    nodes = free_nodes()
+    desk.init("--control=none", nodes=nodes)
+    bundle, config = desk.bundle("n1", "m"), desk.home / "m/noctuad.yaml"
+    with socket.create_server(("127.0.0.1", int(nodes[0].rpartition(":")[2]))):
+        assert "the check failed, so n1 wasn't started" in desk.install("m", bundle, status=1)
+    installed = desk.files()
+    assert (desk.home / "m/tls/node.key").stat().st_mode & 0o777 == 0o600
+    config.unlink(), (desk.home / "m/tls/ca.pem").unlink()  # as after a kill
+    desk.install("m", bundle)
+    assert desk.files() == installed
+
+    config.write_text(config.read_text() + "log: {level: debug}\n")
+    desk.init("--control=none", "--out=again", nodes=nodes, variables={"XDG_CONFIG_HOME": str(desk.home / "other")})
+    before = desk.files()
+    assert f"Kept {config}" in desk.install("m", bundle)
+    assert "but the bundle is for node n2" in desk.install("m", desk.bundle("n2", "m"), status=USAGE)
+    assert "not with this bundle's key" in desk.install("m", desk.bundle("n1", "m", "again"), status=USAGE)
+    assert desk.files() == before
+
+    desk.run(noctua.NOCTUAD, "--config", config, "bootstrap")
+    config.unlink(), shutil.rmtree(desk.home / "m/tls")
+    assert "may hold a node's data" in desk.install("m", desk.bundle("n2", "m"), status=USAGE)
+
+
+@pytest.mark.slow
+def test_the_installed_nodes_form_a_group_that_noctuactl_finds(desk):
+    desk.init("--control=none", nodes=free_nodes())
+    processes = []
+    try:
+        for node in ("n1", "n2", "n3"):
+            desk.install(node, desk.bundle(node, node))
+            command = [*noctua.ENDS_WITH_US, noctua.NOCTUAD, "--config", desk.home / node / "noctuad.yaml"]
+            processes.append(noctua.Process(node, command, desk.home / f"{node}.log",
+                                            {"AWS_EC2_METADATA_DISABLED": "true"}))
+            processes[-1].start()
+        noctua.wait_until(lambda: "nodes 3/3" in desk.ctl("status", status=None), 60, "the group answers")
+    finally:
+        for process in processes:
+            process.kill()
+
+
+# --- settings
+
+
+def test_settings_never_choose_among_groups(desk):
+    def origin(*arguments, **variables):
+        said = desk.ctl("status", "--timeout=50ms", *arguments, variables=variables, status=UNREACHABLE)
+        found = re.search(r"addresses came from (.*), and the certificate from (\S*)", said)
+        return [text.replace(f"{desk.settings}/", "") for text in found.groups()]
+
+    def refusal(*arguments, **variables):
+        return desk.ctl("status", *arguments, variables=variables, status=USAGE)
+
+    desk.init(nodes=free_nodes())
+    prod = {"NOCTUA_ENDPOINTS": "127.0.0.1:1", "NOCTUA_TLS": str(desk.settings / "prod")}
+    assert origin() == ["prod/endpoints", "prod"]
+    assert origin("--endpoints=127.0.0.1:1") == ["--endpoints", "prod"]
+
+    assert "spec apply test/spec.yaml --group test" in desk.init(name="test", nodes=free_nodes())
+    assert "has prod, test" in refusal() and "has prod, test" in refusal("--endpoints=127.0.0.1:1")
+    assert "no group 'tset'" in refusal("--group=tset") and "no group '..'" in refusal("--group=..")
+    assert "may mean different groups" in refusal(NOCTUA_GROUP="test", **prod)
+    assert origin(**prod) == ["NOCTUA_ENDPOINTS", "prod"]
+    assert origin("--group=test", **prod) == origin(NOCTUA_GROUP="test") == ["test/endpoints", "test"]
+    desk.ctl("version")
+
+    (desk.settings / "test/endpoints").unlink()
+    assert "has prod, test" in refusal() and "test/endpoints: No such file" in refusal("--group=test")
+    shutil.rmtree(desk.settings / "test")
+    assert "--group new" in desk.init(name="new", variables={**prod, "XDG_CONFIG_HOME": str(desk.home / "other")})
