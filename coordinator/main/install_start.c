@@ -106,12 +106,13 @@ static enum unit_state await_unit(char ret_peers[OUTPUT_SIZE]) {
 
 /* Shows the log, and stops the unit, which would otherwise fail again every two seconds. */
 static void tell_of_failure(const char *node, uint64_t since_ms) {
-    char since[32];
-    (void)snprintf(since, sizeof since, "--since=@%llu", (unsigned long long)(since_ms / 1000));
+    char since[48];
+    (void)snprintf(since, sizeof since, "--since=@%llu.%03u", (unsigned long long)(since_ms / 1000),
+                   (unsigned)(since_ms % 1000));
     (void)run(WORDS("systemctl", "disable", "--now", "--quiet", UNIT));
     (void)run(WORDS("journalctl", "--sync"));
-    (void)run(WORDS("journalctl", "--unit", UNIT, since, "--lines=12", "--output=cat", "--quiet",
-                    "--no-pager"));
+    /* No --lines: together with --since, some versions show the first lines, not the last. */
+    (void)run(WORDS("journalctl", "--unit", UNIT, since, "--output=cat", "--quiet", "--no-pager"));
     (void)fprintf(stderr,
                   "noctuad: %s failed to start, and is stopped. Its log, above, has the cause. "
                   "Remove the cause, and repeat this command\n",
