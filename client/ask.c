@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "commands.h"
+#include "core/limits.h"
 #include "views.h"
 
 char *request_text(const char *text) {
@@ -166,6 +167,20 @@ json_t *ask_document(struct session *session, const char *what, const char *serv
     json_t *document = json_incref(answer.document);
     *ret_status = answer_finish(&answer);
     return document;
+}
+
+int check_region(const json_t *status, const char *region) {
+    const json_t *regions = json_object_get(status, "regions");
+    const char *names[REGION_MAX];
+    char words[GUESS_SIZE];
+    uint32_t count = 0;
+    for (size_t i = 0; i < json_array_size(regions) && count < REGION_MAX; i++) {
+        names[count++] = field_text(json_array_get(regions, i), "name");
+        if (text_equal(names[count - 1], region)) {
+            return EXIT_DONE;
+        }
+    }
+    return complain_with(EXIT_USAGE, "%s", guess_sentence("region", region, names, count, words));
 }
 
 /* --- watching --- */

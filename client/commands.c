@@ -18,7 +18,8 @@ static int show_status(const struct options *options) {
     const char *service = options->arguments[0];
     struct answer answer =
         ask_question(options, service == NULL ? "status" : "service", service, ASK_ANY_NODE);
-    answer_show(options, &answer, service == NULL ? view_status : view_service);
+    view_function view_group = options->all ? view_status : view_status_short;
+    answer_show(options, &answer, service == NULL ? view_group : view_service);
     if (answer.status == EXIT_DONE && options->check && status_needs_person(answer.document)) {
         answer.status = EXIT_STOPPED;
     }
@@ -145,6 +146,22 @@ static int run_choice(const struct options *options) {
     return ask_command(options, &wanted.base, NULL);
 }
 
+static int run_approve(const struct options *options) {
+    if ((options->from == NULL) == (options->argument_count == 0)) {
+        return complain_with(EXIT_USAGE, "approve takes either a SERVICE, or --from REGION for "
+                                         "all that wait there");
+    }
+    if (options->from != NULL) {
+        return options->to == NULL && options->epoch == 0
+                   ? run_approve_from(options)
+                   : complain_with(EXIT_USAGE, "approve takes --to and --epoch with a SERVICE");
+    }
+    if (options->dry_run) {
+        return complain_with(EXIT_USAGE, "approve takes --dry-run only with --from");
+    }
+    return run_choice(options);
+}
+
 /* Prints only the script that an AWS admin has to run, so that it can be piped to a shell. */
 static void view_prepared(const json_t *document, FILE *out) {
     const json_t *lines = json_object_get(document, "script");
@@ -232,7 +249,7 @@ static int run_notify(const struct options *options) {
 #define AUTHORITY_OPTIONS OPTION_DIRECTORY, OPTION_DAYS, OPTION_FORCE
 
 const struct client_command client_commands[] = {
-    {"status", "[SERVICE]", 0, 1, TAKES(OPTION_WATCH, OPTION_WAIT, OPTION_CHECK),
+    {"status", "[SERVICE]", 0, 1, TAKES(OPTION_WATCH, OPTION_WAIT, OPTION_CHECK, OPTION_ALL),
      "who serves, who leads, what would happen now", .run = run_status},
     {"explain", "SERVICE", 1, 1, TAKES(OPTION_EPOCH, OPTION_GATES),
      "why a service moved, or why not", .run = run_explain},
@@ -298,8 +315,9 @@ const struct client_command client_commands[] = {
      .kind = NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE},
     {"unmaintenance", "REGION [SERVICE]", 1, 2, TAKES(OPTION_REASON), "end a region's maintenance",
      .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE, .ends = true},
-    {"approve", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_EPOCH, OPTION_REASON),
-     "approve the move or the undo that mode advise proposes", .run = run_choice,
+    {"approve", "[SERVICE]", 0, 1,
+     TAKES(OPTION_TO, OPTION_EPOCH, OPTION_REASON, OPTION_FROM, OPTION_YES, OPTION_DRY_RUN),
+     "approve the move or the undo that mode advise proposes", .run = run_approve,
      .kind = NOCTUA__CHOICE_REQUEST__KIND__APPROVE},
     {"reject", "SERVICE", 1, 1, TAKES(OPTION_REASON), "reject the move that mode advise proposes",
      .run = run_choice, .kind = NOCTUA__CHOICE_REQUEST__KIND__REJECT},

@@ -71,7 +71,7 @@ struct options {
     enum output output;
     uint64_t timeout_ms;
 
-    const char *against;
+    const char *against, *from;
     const char *to, *reason, *plan_hash, *step, *service, *directory, *cluster, *role, *out;
     char *skip[SKIP_MAX];
     char *dead[DEAD_MAX]; /* --declare-dead: regions, and members as host:port */
@@ -220,6 +220,9 @@ int ask_query(const struct options *options, const char *what, const char *servi
  * printed, and its exit code is stored in *ret_status. Returns NULL if no document came. */
 json_t *ask_document(struct session *session, const char *what, const char *service, uint64_t epoch,
                      int *ret_status);
+/* Returns EXIT_DONE if the document `status` has this region. Otherwise this prints what was
+ * probably meant, and returns EXIT_USAGE. */
+int check_region(const json_t *status, const char *region);
 /* Returns the status of a dry run. But if the user may not carry out what the dry run showed, this
  * prints why and returns EXIT_NOT_AUTHORISED. */
 int ask_whether_allowed(const struct options *options, const json_t *document, int status);
@@ -253,6 +256,7 @@ void spec_view_differences(const json_t *document, FILE *out);
 int run_help(const struct options *options);
 int run_completion(const struct options *options);
 int run_reference(const struct options *options);
+int run_approve_from(const struct options *options);
 int run_evacuate(const struct options *options);
 int run_plan_shell(const struct options *options);
 int run_selftest(const struct options *options);

@@ -181,24 +181,6 @@ static void show_progress(struct run *run) {
 
 /* --- the steps of the command --- */
 
-static bool knows_region(const struct run *run) {
-    const json_t *regions = json_object_get(run->status, "regions");
-    const char *names[REGION_MAX];
-    char words[GUESS_SIZE];
-    uint32_t count = 0;
-    for (size_t i = 0; i < json_array_size(regions) && count < REGION_MAX; i++) {
-        names[count++] = field_text(json_array_get(regions, i), "name");
-        if (text_equal(names[count - 1], run->evacuation.region)) {
-            return true;
-        }
-    }
-    (void)fprintf(stderr, "noctuactl: %s\n",
-                  regions == NULL
-                      ? "the node that answers is too old for evacuate: upgrade the group first"
-                      : guess_sentence("region", run->evacuation.region, names, count, words));
-    return false;
-}
-
 static bool read_plans(struct run *run, int *ret_exit) {
     for (uint32_t i = 0; i < run->evacuation.count; i++) {
         struct evacuee *evacuee = &run->evacuation.evacuees[i];
@@ -309,7 +291,11 @@ static int evacuate(struct run *run) {
     if (!read_status(run, &status)) {
         return status;
     }
-    if (!knows_region(run)) {
+    if (json_object_get(run->status, "regions") == NULL) {
+        return complain_with(
+            EXIT_USAGE, "the node that answers is too old for evacuate: upgrade the group first");
+    }
+    if (check_region(run->status, run->evacuation.region) != EXIT_DONE) {
         return EXIT_USAGE;
     }
     /* Automation may have moved some of them meanwhile. */

@@ -36,10 +36,12 @@ static const struct {
 } meanings[] = {
     {"status", OPTION_WATCH, "refresh every 2 s"},
     {"status", OPTION_WAIT, "with --watch: end after this time"},
+    {"status", OPTION_ALL, "a line for each service, even if many are alike"},
     {"watch", OPTION_WAIT, "end after this time"},
     {"nodes replace", OPTION_WAIT, "how long to wait for NEW's vote"},
     {"plan", OPTION_SKIP, "plan as if this gate passed (repeatable)"},
     {"approve", OPTION_TO, "approve only a move to this region"},
+    {"approve", OPTION_FROM, "list and approve all failovers that wait to leave this region"},
     {"adopt", OPTION_TO, "the region that serves it now"},
     {"release", OPTION_STEP, "the step to give up"},
     {"runs ", OPTION_STEP, "only if the run is at the step with this number"},

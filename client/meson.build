@@ -6,6 +6,7 @@ client_render = static_library(
   'client_render',
   'columns.c',
   'render.c',
+  'view_alike.c',
   'view_evacuation.c',
   'view_report.c',
   'view_runs.c',
@@ -30,6 +31,7 @@ client_command_deps = [
 ]
 client_commands = static_library(
   'client_commands',
+  'approve_command.c',
   'arguments.c',
   'ask.c',
   'commands.c',

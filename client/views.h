@@ -5,6 +5,10 @@
 #include "columns.h"
 
 void view_status(const json_t *document, FILE *out);
+/* Like view_status, but services with alike concerns share a line. With `merges_table`, so do alike
+ * rows of a long table. view_status_short merges the table if `out` is a terminal. */
+void view_status_merged(const json_t *document, bool merges_table, FILE *out);
+void view_status_short(const json_t *document, FILE *out);
 /* The sentence that `status` begins with, in the colour of its level. */
 void view_summary(const json_t *document, FILE *out);
 /* Whether the document of view_status or view_service has an urgent concern. */

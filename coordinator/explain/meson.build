@@ -27,6 +27,7 @@ explain_dep = declare_dependency(
     'concerns/targets.c',
     'concerns/turns.c',
     'concerns/writes.c',
+    'documents/by_region.c',
     'documents/calm.c',
     'documents/capacity.c',
     'documents/checks.c',

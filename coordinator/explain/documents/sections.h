@@ -144,6 +144,16 @@ bool document_say_calm(const struct facts *facts, const json_t *rows, struct con
  * us-west-2 3m ago, and us-east-1 is still down. " `only` is a service, or NONE_INDEX for all. */
 void document_say_failovers(const struct facts *facts, uint32_t only, char text[CONCERN_TEXT_SIZE]);
 
+/* --- by_region.c: many services in one outage --- */
+
+/* Completes a `status` that has its services, concerns and summary. Adds these keys:
+ * - `approvals` [{region, command, services [{name, to, epoch, lag_ms}]}]: the failovers that wait
+ *   for approval, by the region that they leave. `epoch` is the one that the move would get.
+ * - in each concern, `alike`: the position of the first concern that says the same of a service.
+ * - in each concern, `command_for_all`: a command that answers it for several services, or null.
+ * If an outage has many services, replaces the summary by one that counts them. */
+void document_group_by_region(const struct facts *facts, json_t *status);
+
 /* --- summary.c: the concerns at the top of `noctuactl status` --- */
 
 /* Sets the keys `summary`, `level` and `concerns` in the JSON object `status`. */

@@ -441,5 +441,6 @@ json_t *document_status(const struct facts *facts) {
     document_set(status, "services", services);
     document_set(status, "regions", regions_of(state));
     document_summarize(facts, status);
+    document_group_by_region(facts, status);
     return status;
 }

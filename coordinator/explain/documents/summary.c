@@ -73,6 +73,7 @@ static void add_concern_row(void *context, const struct concern *concern) {
     document_set(row, "word", document_text(concern->word));
     document_set(row, "service",
                  of_service ? document_text(state->services[concern->service].name) : NULL);
+    document_set(row, "region", document_region(state, concern->region));
     document_set(row, "sentence", document_text(concern->sentence));
     document_set(row, "sentence_parts", sentence_parts("", concern));
     document_set(row, "text", document_text(concern->text));

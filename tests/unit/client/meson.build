@@ -13,13 +13,13 @@ foreach name : ['post_mortem', 'render', 'views', 'yaml']
   )
 endforeach
 
-foreach name : ['advice', 'evacuate', 'lost_answer', 'stop']
+foreach name : ['advice', 'approve', 'evacuate', 'lost_answer', 'stop']
   test(
     'client_' + name,
     executable(
       'test_client_' + name,
       'test_' + name + '.c',
-      name == 'lost_answer' ? '../operators/typed.c' : [],
+      name in ['approve', 'lost_answer'] ? '../operators/typed.c' : [],
       link_with: [client_commands, client_render],
       include_directories: client_include,
       dependencies: [client_command_deps, cmocka_dep],

@@ -5,10 +5,10 @@
 #include "views.h"
 
 static const view_function views[] = {
-    view_status,          view_service,         view_explain,    view_plan,
-    view_history,         view_history_of_move, view_nodes,      view_version,
-    view_event,           view_evacuation_plan, view_evacuation, view_report,
-    view_report_markdown, view_post_mortem,
+    view_status,          view_service,         view_explain,      view_plan,
+    view_history,         view_history_of_move, view_nodes,        view_version,
+    view_event,           view_evacuation_plan, view_evacuation,   view_report,
+    view_report_markdown, view_post_mortem,     view_status_short,
 };
 
 static void shows(view_function view, const char *json, const char *wanted) {
@@ -17,6 +17,41 @@ static void shows(view_function view, const char *json, const char *wanted) {
     assert_string_equal(text, wanted);
     free(text);
     json_decref(document);
+}
+
+static void view_on_terminal(const json_t *document, FILE *out) {
+    view_status_merged(document, true, out);
+}
+
+/* Ten services wait for approval, but s4 is blocked. */
+TEST(test_alike_services_share_a_line) {
+    json_t *status = json_of("{\"services\": [], \"concerns\": [], \"approvals\": [{\"region\": "
+                             "\"east\", \"command\": \"all\", \"services\": [1, 2]}]}");
+    for (int i = 0; i < 10; i++) {
+        char name[8];
+        (void)snprintf(name, sizeof name, "s%d", i);
+        json_array_append_new(json_object_get(status, "services"),
+                              json_pack("{sn sn sn s{sn sn} ss ss si}", "active", "mode", "target",
+                                        "next", "action", "obstacle", "name", name, "state",
+                                        i == 4 ? "blocked" : "ok", "lag_ms", i == 7 ? 9300 : 0));
+        json_array_append_new(json_object_get(status, "concerns"),
+                              json_pack("{ss ss ss ss ss? si}", "word", i == 4 ? "B" : "W",
+                                        "service", name, "text", "down", "command", "one",
+                                        "command_for_all", i == 4 ? NULL : "all", "alike", i == 4));
+    }
+    char *text = printed(status, view_on_terminal);
+    assert_non_null(strstr(text, "\nW  s0 and 8 more: down: all\nB  s4: down: one\nSERVICE "));
+    assert_non_null(strstr(text, "\ns0 and 8 more  "));
+    assert_non_null(strstr(text, " 9.3s "));
+    assert_non_null(strstr(text, "\ns4  "));
+    assert_null(strstr(text, "s5"));
+    assert_non_null(strstr(text, "To approve the 2 moves from east: all\n"));
+    assert_non_null(strstr(text, "noctuactl status --all\n"));
+    free(text);
+    text = printed(status, view_status_short);
+    assert_non_null(strstr(text, "\ns5  ")); /* a pipe gets each row of the table */
+    free(text);
+    json_decref(status);
 }
 
 TEST(test_status) {

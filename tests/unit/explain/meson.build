@@ -12,6 +12,7 @@ explain_scene = static_library(
 
 foreach name : [
   'backups',
+  'by_region',
   'check_answers',
   'concerns',
   'course',
