@@ -9,6 +9,7 @@ page_files = custom_target(
     'page/dom.js',
     'page/main.js',
     'page/operation.js',
+    'page/regions.js',
     'page/runs.js',
     'page/services.js',
     'page/source.js',

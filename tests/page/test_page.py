@@ -104,7 +104,8 @@ def look_before(tab):
 def look_at_suspicion(tab):
     approve = f"noctuactl approve nocturnal --to {NEXT}"
     tab.wait_for("h1", f"{HOME} is down. nocturnal moves when you approve, and then serves all users in")
-    tab.wait_for(".card.bad", "Waits for approval", approve, "Suspect", "of 10 min", "noctuactl veto files --for 30m")
+    tab.wait_for(".card.bad", "Waits for approval", approve, "Suspect", "confirming the outage",
+                 "noctuactl veto files --for 30m")
     tab.wait_for(row("files"), "active, down", "api: status 503", "is next")
     tab.wait_for("#announcement", "moves when you approve")
     check_looks(tab)
@@ -181,7 +182,7 @@ def test_a_move_before_during_and_after(browser, tmp_path):
             group.ctl(*look_at_suspicion(tab).split()[1:])
             look_during(tab)
             scene.set_room(world, 12)
-            tab.wait_for(".lately", f"nocturnal moved to {NEXT}")
+            tab.wait_for(".lately", f"nocturnal moved to {NEXT}")  # the summary is about the outage of `files`
             tab.wait_for(row("nocturnal"), "standby, down", "serves 12 copies, takes writes")
             tab.wait_for('[data-key="Timeline (UTC)"]', f"nocturnal moved to {NEXT} in")
             look_at_details(tab)
@@ -229,15 +230,14 @@ def large_group(tmp_path_factory):
 def test_nine_nodes_and_many_services(browser, large_group):
     group, last = large_group
     with Tab(browser, f"http://{group.nodes['n9'].http}/") as tab:
-        tab.wait_for(".services .name", "Vetoed")
-        assert tab.texts(".services .name a") == [last, *(f"service-{n}" for n in range(7))]
+        tab.wait_for(".regions summary", f"vetoed: {last}", "not adopted: 19")
         assert len(tab.texts(".nodes li")) == 9
         check_looks(tab)
         tab_to(tab, "Filter the services")
         tab.call("Input.insertText", text="service-1")
         wait_for_redraw(tab)
         tab.call("Input.insertText", text="8")
-        assert tab.texts(".services .name a") == ["service-18"]
+        assert tab.texts('[data-key="found"] .services a') == ["service-18"]
         tab.run(f"location.hash = '#/{last}'")
         tab.wait_for('[data-key="Who sees what"]', "ap-southeast-6 is up", "n9")
         check_looks(tab)
@@ -301,3 +301,36 @@ def test_a_move_whose_new_region_is_down(browser, tmp_path):
             tab.wait_for(".card.bad", "Switch waits", f"{NEXT} is down", "never gives up a person's failover")
             tab.wait_for(row("nocturnal"), "has the users", "but held")
             check_looks(tab)
+
+
+def bottom_of(tab, selector):
+    return tab.run(f"scrollY + document.querySelector({json.dumps(selector)}).getBoundingClientRect().bottom")
+
+
+def test_an_outage_of_many_services(browser, tmp_path):
+    """Eleven services wait for approval, and a pause blocks the twelfth."""
+    names = [f"s{n:02}" for n in range(12)]
+    approve = f"noctuactl approve --from {HOME}"
+    region = f'.regions > [data-key="{HOME}"]'
+    with scene.running_group(tmp_path) as group:
+        scene.apply(group, [scene.plain_service(group.world, name, mode="advise", confirm="1s") for name in names])
+        for name in names:
+            group.adopt(name)
+        group.ctl("pause", "s07", "--reason", MARKUP)
+        with Tab(browser, f"http://{group.followers()[0].http}/") as tab:
+            tab.wait_for(f"{region} > summary", "12 services", "paused: s07", "serves: 11")
+            tab.run(f"document.querySelector('{region} > summary').focus()")
+            tab.press("Enter")
+            group.world.region(f"{HOME}/http", "status:503")
+            tab.wait_for("h1", f"{HOME} is down: s07 is blocked, and 11 services wait for approval.")
+            tab.wait_for(f"{region}[open] tbody tr:first-child", "s07", "Blocked")
+            tab.press("Enter")
+            assert tab.texts(f"{region}[open]") == [] and bottom_of(tab, "main") < 1600
+            tab.show(400)
+            assert bottom_of(tab, f'.command[data-key="{approve}"]') < 800 and bottom_of(tab, ".card.bad") < 800
+            check_looks(tab)
+            tab_to(tab, f"Copy {approve}")
+            group.ctl(*approve.split()[1:], input=f"{HOME}\n")
+            tab.wait_for(f'.regions > [data-key="{NEXT}"] > summary', "11 services")
+            tab.wait_for(f"{region} > summary", "blocked: s07")
+            assert tab.faults() == []

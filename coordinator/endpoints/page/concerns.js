@@ -2,9 +2,10 @@
 // change here, because it is drawn from its word, level, text and command.
 
 import { commandLine, element, fold, marked, serviceLink, tag, unbroken } from "./dom.js";
-import { listed, wholeDuration } from "./words.js";
+import { count, grouped, joined, listed } from "./words.js";
 
-const SHOWN_MAX = 2; // concerns of one kind; the others are folded
+const WHOLE_MAX = 2; // a card with at most so many concerns shows them all
+const EXAMPLES_MAX = 3; // a larger card shows so many concerns that differ, and folds the rest
 
 /** @type {Record<Level, import("./dom.js").Tone>} */
 export const LEVEL_TONES = { now: "bad", soon: "watch", know: "idle" };
@@ -22,51 +23,91 @@ export function concernCommand(concern) {
     return parts?.command ? parts : { purpose: null, command: concern.command };
 }
 
-/** @param {Service} service */
+/** The bar has no number, because the concern's text has the countdown. @param {Service} service */
 function countdown(service) {
     if (service.state !== "confirming" || service.confirming_ms === null || service.confirm_ms === 0) {
         return null;
     }
     const passedMs = Math.min(service.confirming_ms, service.confirm_ms);
-    const words = `confirmed for ${wholeDuration(passedMs)} of ${wholeDuration(service.confirm_ms)}`;
     return tag("div.countdown",
         element("span.bar", { "aria-hidden": "true" },
             element("i", { style: `width: ${(100 * passedMs) / service.confirm_ms}%` })),
-        tag("small", words));
+        tag("small", "confirming the outage"));
 }
 
-/** @param {Concern} concern @param {Group} group */
-function concernRow(concern, group) {
+/** @param {Concern} concern @param {Group} group @param {number} others how many alike concerns it stands for */
+function concernRow(concern, group, others = 0) {
     const service = group.services.find(({ name }) => name === concern.service);
     const { purpose, command } = concernCommand(concern);
+    const label = purpose && !concern.text?.endsWith(purpose) ? purpose : ""; // some texts end with the purpose
+    const isForOne = others > 0 && command?.split(" ").includes(concern.service ?? "");
+    const hasOneForAll = others > 0 && (concern.command_for_all || concern.alarm === "suspect"); // the card shows it
+    const who = concern.service !== null && [serviceLink(concern.service), others > 0 && ` and ${others} more`, ": "];
     return element("li", { "data-key": concern.service ?? "" },
-        tag("p", concern.service !== null && [serviceLink(concern.service), ": "], unbroken(concern.text ?? "")),
+        tag("p", who, unbroken(concern.text ?? "")),
         concern.alarm === "suspect" && service && countdown(service),
-        command && commandLine(purpose ?? "", command));
+        command && !hasOneForAll && commandLine(isForOne ? `Only for ${concern.service}` : label, command));
 }
 
-/** @param {Concern[]} concerns of one word and level @param {Concern} first @param {Group} group */
-function concernCard(concerns, first, group) {
+/** Returns the concern whose service moves first, because a veto must come before that.
+ * @param {Concern[]} concerns that are alike @param {Concern} first @param {Group} group */
+function soonest(concerns, first, group) {
+    const leftMs = (/** @type {Concern} */ concern) => {
+        const service = group.services.find(({ name }) => name === concern.service);
+        return concern.alarm === "suspect" ? service?.next?.in_ms ?? 0 : 0;
+    };
+    return concerns.reduce((best, concern) => (leftMs(concern) < leftMs(best) ? concern : best), first);
+}
+
+/** One row for each set of alike concerns. The smallest sets come first, because they are the exceptions.
+ * @param {Concern[]} concerns @param {Group} group */
+function exampleRows(concerns, group) {
+    return grouped(concerns, (concern) => concern.alike ?? concern)
+        .sort((a, b) => a.length - b.length)
+        .slice(0, EXAMPLES_MAX)
+        .map((alike) => concernRow(soonest(alike, alike[0], group), group, alike.length - 1));
+}
+
+/** Returns the command that answers a whole card, or null. @param {Concern[]} concerns @param {Group} group */
+function commandForAll(concerns, group) {
+    const approved = concerns.filter((concern) => concern.command_for_all);
+    const command = approved[0]?.command_for_all;
+    if (command && approved.length > 1) {
+        const all = approved.length === concerns.length ? "all " : "";
+        return { purpose: `To approve ${all}${approved.length}`, command };
+    }
+    return concerns.filter(({ alarm }) => alarm === "suspect").length > 1
+        ? { purpose: "To stop every move", command: group.veto_all } : null;
+}
+
+/** @param {[Concern, ...Concern[]]} concerns of one word, level and region @param {Group} group */
+function concernCard(concerns, group) {
+    const [first] = concerns;
     const rows = concerns.map((concern) => concernRow(concern, group));
-    const shown = concerns.length > SHOWN_MAX ? 1 : SHOWN_MAX;
-    const names = concerns.slice(shown).map((concern) => concern.service ?? "the group");
+    const isLarge = concerns.length > WHOLE_MAX;
+    const names = concerns.map((concern) => concern.service ?? "the group");
     const tone = LEVEL_TONES[first.level];
-    return element(`section.card.${tone}`, { "data-key": `${first.word} ${first.level}` },
-        tag("h2", marked(tone, concernTitle(first))),
-        tag("ul", rows.slice(0, shown)),
-        names.length > 0 && fold("more", `Also ${listed(names)}`, tag("ul", rows.slice(shown))),
-        first.alarm === "suspect" && concerns.length > 1 && commandLine("To stop every move", group.veto_all));
+    const forAll = commandForAll(concerns, group);
+    return element(`section.card.${tone}`, { "data-key": cardKey(first) },
+        tag("div.title", tag("h2", marked(tone, concernTitle(first))),
+            isLarge && first.region && tag("small", unbroken(`${count(names.length, "service")} of ${first.region}`))),
+        tag("ul", isLarge ? exampleRows(concerns, group) : rows),
+        forAll && commandLine(forAll.purpose, forAll.command),
+        isLarge && fold("more", `Each of the ${names.length}: ${listed(names)}`, tag("ul", rows)));
+}
+
+/** @param {Concern} concern */
+function cardKey({ word, level, region }) {
+    return joined([word, level, region], " ");
 }
 
 /**
- * One card for each kind of concern at these levels. A move has a chart instead.
+ * One card for each kind of concern at these levels, and for each region's outage. A move has a chart instead.
  * @param {Concern[]} concerns @param {Level[]} levels @param {Group} group
  */
 export function concernCards(concerns, levels, group) {
     return levels.flatMap((level) => {
         const ofLevel = concerns.filter((concern) => concern.level === level && concern.alarm !== "moving");
-        return ofLevel
-            .filter((concern) => concern === ofLevel.find(({ word }) => word === concern.word))
-            .map((first) => concernCard(ofLevel.filter(({ word }) => word === first.word), first, group));
+        return grouped(ofLevel, cardKey).map((ofCard) => concernCard(ofCard, group));
     });
 }

@@ -43,6 +43,12 @@ interface Concern {
     word: string;
     level: Level;
     service: string | null;
+    /** The region whose outage this is about. */
+    region?: string | null;
+    /** Equal for concerns that say the same of different services. */
+    alike?: number | null;
+    /** A command that answers this concern for several services. */
+    command_for_all?: string | null;
     sentence: string | null;
     sentence_parts?: SentenceParts;
     text: string | null;

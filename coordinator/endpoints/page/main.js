@@ -4,8 +4,9 @@ import { concernCards, concernCommand, LEVEL_TONES } from "./concerns.js";
 import { detailSections } from "./details.js";
 import { commandLine, element, note, section, tag, unbroken, update } from "./dom.js";
 import { openOperations } from "./operation.js";
+import { servicesSection } from "./regions.js";
 import { runbooksSection } from "./runs.js";
-import { latelyLine, nodesSection, servicesSection, serviceTable } from "./services.js";
+import { latelyLine, nodesSection, serviceTable } from "./services.js";
 import { Source } from "./source.js";
 import { timelineSection } from "./timeline.js";
 import { clock, joined, wholeDuration } from "./words.js";
@@ -21,7 +22,6 @@ const groupSource = new Source("page/group", draw);
 /** @type {{name: string, source: Source<Details>} | null} */
 let opened = null;
 let filter = "";
-let showsAll = false;
 let announced = "";
 
 /** @param {Group} group */
@@ -49,10 +49,19 @@ function summaryParts(group) {
     return group.summary_parts ?? { statement: group.summary, purpose: null, command: null };
 }
 
+/** Whether a concern shows this command too. A command for many services counts only if it is in the first card,
+ * because a later card may be off the screen. @param {Group} group @param {string | null} command */
+function isOfferedBelow({ concerns, veto_all: vetoAll }, command) {
+    const [first] = concerns;
+    return concerns.some((concern) => concernCommand(concern).command === command) ||
+        first?.command_for_all === command ||
+        (command === vetoAll && concerns.slice(0, 2).every(({ alarm }) => alarm === "suspect"));
+}
+
 /** Draws the group's summary. Its command is left out if a concern below shows the same. @param {Group} group */
 function headline(group) {
     const { statement, purpose, command } = summaryParts(group);
-    const isBelow = group.concerns.some((concern) => concernCommand(concern).command === command);
+    const isBelow = isOfferedBelow(group, command);
     const lacksLeader = group.has_quorum && group.node !== group.leader;
     return [
         element("h1", { tabindex: "-1" }, unbroken(statement)),
@@ -78,7 +87,7 @@ function groupView(group) {
         headline(group),
         concernCards(group.concerns, ["now"], group),
         openOperations(group.services, now),
-        servicesSection(group, { filter, showsAll, widthPx: page.clientWidth }),
+        servicesSection(group, { filter, widthPx: page.clientWidth }),
         lesserConcerns(group.concerns, group),
         tag("div.columns",
             tag("div", nodesSection(group), runbooksSection(group.runbooks, group)),
@@ -157,10 +166,6 @@ async function copy(button) {
 page.addEventListener("click", ({ target }) => {
     if (target instanceof HTMLElement && "copy" in target.dataset) {
         void copy(target);
-    } else if (target instanceof HTMLElement && target.id === "show-all") {
-        showsAll = true;
-        document.getElementById("filter")?.focus({ preventScroll: true }); // the button goes away
-        draw();
     }
 });
 page.addEventListener("input", ({ target }) => {

@@ -1,10 +1,12 @@
 // An operation's steps on one time axis, beside the time that they usually take.
 
 import { commandLine, element, fold, marked, note, serviceLink, tag, unbroken } from "./dom.js";
-import { duration, isMove, joined, listed, moment, resultWords, took, wholeDuration } from "./words.js";
+import { count, duration, grouped, isMove, joined, listed, moment, resultWords, took, wholeDuration } from "./words.js";
 
 /** @typedef {{step: Step, fromMs: number, tookMs: number | null, hasEnded: boolean}} Span tookMs null: not begun */
 
+const CHARTS_MAX = 2;
+const NAMED_MAX = 3; // services in a line that counts operations
 const AXES_S = [1, 2, 4, 10, 20, 40, 60, 90, 120, 240, 600, 1200, 3600];
 
 /** By the step's kind; `$` is its target. @type {Record<string, string>} */
@@ -125,15 +127,52 @@ export function operationOrigin(operation, now) {
         !operation.automatic && operation.reason && `“${operation.reason}”`]);
 }
 
-/** Draws the chart of the first open operation, and folds the others away.
- * @param {Service[]} services @param {number} now */
-export function openOperations(services, now) {
-    const open = services.flatMap(({ name, operation }) => (operation === null ? [] : [{ name, operation }]));
-    const sections = open.map(({ name, operation }) => element("section.operation", { "data-key": `move ${name}` },
+/** @typedef {{name: string, operation: Operation}} Open */
+
+/** @param {Open} open @param {number} now */
+function operationSection({ name, operation }, now) {
+    return element("section.operation", { "data-key": `move ${name}` },
         tag("div.heading",
             tag("h2", serviceLink(name), ": ", unbroken(operationTitle(operation))),
             note(operationOrigin(operation, now))),
-        operationChart(operation, now)));
+        operationChart(operation, now));
+}
+
+/** Says what an operation is doing. Copies are raised beside the other steps, so that step is named last.
+ * @param {Open} open */
+function activity({ operation }) {
+    const rest = operation.steps.filter((step) => step.ended_at === null);
+    const step = rest.find(({ kind }) => kind !== "scale") ?? rest[0];
+    const title = step ? (STEP_TITLES[step.kind] ?? step.name).replace(/(:| of| on| to)? \$/, "") : "Finish";
+    return joined([title, operation.course?.held && "held", step !== undefined && step.attempts > 1 && "retrying"]);
+}
+
+/** One line for each activity, the rarest first, so that a move that lags behind is named. A service's link
+ * leads to its chart.
+ * @param {[Open, ...Open[]]} alike operations with the same title @param {number} now */
+function operationsSection(alike, now) {
+    const title = operationTitle(alike[0].operation);
+    const lines = grouped(alike, activity).sort((a, b) => a.length - b.length).map((some) =>
+        element("li.pair", { "data-key": activity(some[0]) },
+            marked("move", activity(some[0])),
+            tag("span", some.length > NAMED_MAX ? count(some.length, "service")
+                : some.flatMap(({ name }, i) => [i > 0 && ", ", serviceLink(name)]))));
+    const rows = alike.map((open) => element("li.pair", { "data-key": open.name },
+        tag("div", serviceLink(open.name), note(operationOrigin(open.operation, now))), tag("div", activity(open))));
+    return element("section.operations", { "data-key": title },
+        tag("div.heading", tag("h2", unbroken(title)), note(count(alike.length, "service"))),
+        tag("div.panel", tag("ul.rows", lines),
+            alike.length > NAMED_MAX && fold("each", `Each of the ${alike.length}`, tag("ul.rows", rows))));
+}
+
+/** Draws the chart of the first open operation, and folds a second one away. More operations are only counted.
+ * @param {Service[]} services @param {number} now */
+export function openOperations(services, now) {
+    const open = services.flatMap(({ name, operation }) => (operation === null ? [] : [{ name, operation }]));
+    if (open.length > CHARTS_MAX) {
+        return grouped(open, ({ operation }) => operationTitle(operation)).map((some) => operationsSection(some, now));
+    }
+    const sections = open.map((one) => operationSection(one, now));
     const others = open.slice(1).map(({ name }) => name);
     return [sections[0], others.length > 0 && fold("moves", `Also under way: ${listed(others)}`, sections.slice(1))];
 }

@@ -5,9 +5,7 @@ import { element, marked, note, section, serviceLink, tag, unbroken } from "./do
 import { ago, checkWords, count, duration, HOUR, isMove, joined, listed, wholeDuration } from "./words.js";
 
 /** @typedef {import("./dom.js").Tone} Tone */
-/** @typedef {{filter: string, showsAll: boolean, widthPx: number}} Choices what the reader has chosen */
 
-const SHOWN_MIN = 8; // with more services, the page offers a filter and hides those without a concern
 const COLUMN_PX = 150;
 const BESIDE_COLUMNS_PX = 400;
 
@@ -45,7 +43,7 @@ function errorPercent(service, place) {
 }
 
 /** @param {Service} service @param {Place} place @param {Group} group @returns {[Tone, string]} */
-function activeWord(service, place, group) {
+export function activeWord(service, place, group) {
     if (place.verdict === "down" || place.looks_down) {
         return ["bad", place.verdict === "down" ? "active, down" : "active, looks down"];
     }
@@ -153,11 +151,13 @@ function movedAt({ move, ended_at: at }, now) {
     return hasMoved && now - Date.parse(at) < 12 * HOUR ? at : null;
 }
 
-/** Lists the recent moves. The summary describes only the present, and a person who is woken up after a move also
- * needs to know what has happened. @param {Group} group */
+/** Lists the recent moves, because a person who is woken up needs to know what has happened. The summary tells of
+ * failovers itself, unless something more pressing takes their place. @param {Group} group */
 export function latelyLine(group) {
     const now = Date.parse(group.wall_at);
-    const moved = group.services.filter((service) => movedAt(service, now) !== null);
+    const isPressed = group.concerns.some(({ level, alarm }) => level === "now" || alarm === "moving");
+    const moved = group.services.filter((service) =>
+        movedAt(service, now) !== null && (isPressed || service.move?.kind !== "failover"));
     const sentences = [...new Set(moved.map(({ active }) => active))].map((region) => {
         const there = moved.filter(({ active }) => active === region);
         const lastAt = there.map((service) => service.ended_at ?? "").sort().at(-1) ?? "";
@@ -178,7 +178,7 @@ function nextContent(service, now, isUnderIf) {
 }
 
 /** @param {Service} service @param {Group} group */
-function concernsOf(service, group) {
+export function concernsOf(service, group) {
     return group.concerns.filter((concern) => concern.service === service.name);
 }
 
@@ -187,19 +187,6 @@ function nameContent(service, group) {
     const concerns = concernsOf(service, group).filter(({ alarm }) => alarm !== "moving");
     const titles = new Map(concerns.map((concern) => [concernTitle(concern), LEVEL_TONES[concern.level]]));
     return [serviceLink(service.name), ...[...titles].map(([title, tone]) => tag(`small.${tone}`, title))];
-}
-
-/** Ranks a service for sorting; 0 means that it needs no attention. @param {Service} service @param {Group} group */
-function urgency(service, group) {
-    const ranks = { now: 4, soon: 2, know: 1 };
-    return Math.max(service.operation === null ? 0 : 3, ...concernsOf(service, group).map(({ level }) => ranks[level]));
-}
-
-/** @param {Service} service @param {string} filter @param {Group} group */
-function matches(service, filter, group) {
-    const words = concernsOf(service, group).map(({ word }) => word);
-    const text = joined([service.name, service.owner, service.active, service.mode, ...words], " ").toLowerCase();
-    return filter.toLowerCase().split(" ").every((word) => text.includes(word));
 }
 
 /** @param {Service[]} services @param {string[]} regions @param {Group} group */
@@ -235,23 +222,6 @@ export function serviceTable(services, all, group, widthPx) {
     const regions = group.regions.filter((name) => all.some(({ places }) => places.some((p) => p.region === name)));
     const fits = BESIDE_COLUMNS_PX + regions.length * COLUMN_PX <= widthPx;
     return tag("div.panel", fits ? asTable(services, regions, group) : asList(services, group));
-}
-
-/** The troubled services come first. @param {Group} group @param {Choices} choices */
-export function servicesSection(group, { filter, showsAll, widthPx }) {
-    const total = group.services.length;
-    const found = group.services
-        .filter((service) => total <= SHOWN_MIN || matches(service, filter, group))
-        .sort((a, b) => urgency(b, group) - urgency(a, group));
-    const shown = found.filter((service, i) => showsAll || i < SHOWN_MIN || urgency(service, group) > 0);
-    return total > 0 && element("section", { "data-key": "services" },
-        tag("div.heading", tag("h2", "Services"), total > SHOWN_MIN && [
-            element("small", { role: "status" }, `${shown.length} of ${total}`),
-            element("input", { "id": "filter", "type": "search", "value": filter, "autocomplete": "off",
-                "aria-label": "Filter the services", "placeholder": "Filter by name, owner, region" })]),
-        shown.length > 0 ? serviceTable(shown, group.services, group, widthPx) : tag("p.empty", "No service matches."),
-        shown.length < found.length && element("button", { id: "show-all", type: "button" },
-            `Show ${found.length - shown.length} more without a concern`));
 }
 
 /** @param {GroupNode} node */

@@ -66,6 +66,21 @@ export function listed(names) {
     return joined([parts.slice(0, -1).join(", "), parts.at(-1)], " and ");
 }
 
+/**
+ * Puts the items with the same key together, in the order of their first appearance.
+ * @template T @param {T[]} items @param {(item: T) => unknown} keyOf
+ */
+export function grouped(items, keyOf) {
+    /** @type {Map<unknown, [T, ...T[]]>} */
+    const groups = new Map();
+    for (const item of items) {
+        const key = keyOf(item);
+        const others = groups.get(key);
+        groups.set(key, others ? [...others, item] : [item]);
+    }
+    return [...groups.values()];
+}
+
 /** "api: status 503 for 19 s" @param {FailingCheck} failing */
 export function checkWords(failing) {
     const result = joined([failing.code.replaceAll("_", " "), failing.http_status?.toString()], " ");
