@@ -75,8 +75,7 @@ def test_stray_values_are_refused(tmp_path):
                          ("loadBalancerSourceRanges: [10.0.0.0/8]", "loadBalancerSourceRanges"),
                          ("volume: {storageClass: gp3}", "storageClass"),
                          ("config: {alarm: {pagerdutty: 'file:pagerduty'}}", "pagerdutty"),
-                         ("networkPolicy: {httpFrom: [{podSelector: {app: shop}}]}", "app"),
-                         ("image: {tag: 1.10}", "tag")]:
+                         ("networkPolicy: {httpFrom: [{podSelector: {app: shop}}]}", "app")]:
         said = render(tmp_path, values, status=1)
         assert "schema" in said and word in said
 
@@ -84,7 +83,18 @@ def test_stray_values_are_refused(tmp_path):
 def test_a_number_is_a_tag(tmp_path):
     assert '/noctua:20261226"' in render(tmp_path, "image: {tag: 20261226}")
     assert '/noctua:20261226"' in render(tmp_path, "{}", "--set", "image.tag=20261226")
+    assert '/noctua:20261226.1"' in render(tmp_path, "image: {tag: 20261226.1}")
     assert '/noctua:1.10"' in render(tmp_path, "image: {tag: '1.10'}")
+
+
+def test_the_notes_warn_of_a_tag_that_is_a_number(server, tmp_path):
+    def notes(tag):
+        (tmp_path / "own.yaml").write_text(f"image: {{tag: {tag}}}")
+        return helm(tmp_path, "install", "notes", CHART, "--dry-run=client", "--values", VALUES, "--values",
+                    tmp_path / "own.yaml", "--kubeconfig", server.directory / "kube-admin").split("NOTES:")[1]
+
+    assert "Warning: image.tag was read as the number 1.1." in notes("1.10")
+    assert "Warning" not in notes("'1.10'")
 
 
 EVERY_RELEASED_VALUE = """
@@ -106,14 +116,51 @@ affinity: {podAntiAffinity: {}}
 """
 
 
-def test_the_released_values_have_the_same_effect(tmp_path):
+# Numbers for strings, strings for numbers and booleans, and null.
+OTHER_TYPES = """
+image: {repository: 5, tag: 1.5, pullPolicy: null}
+imagePullSecrets: null
+config: {cluster: 7, node: 1, listen: null, raft: {snapshot_threshold: "64"}, http: {max_connections: "9"},
+         programs_use_proxy: "true", control: none, alarm: null, log: {level: null}, heartbeat: ""}
+tlsSecret: 1.5
+filesSecret: true
+env: null
+serviceAccount: {create: "yes", name: 5, annotations: null}
+peerService: {type: null, loadBalancerSourceRanges: "", annotations: null}
+volume: {size: 1.5, storageClassName: 3}
+resources: null
+podAnnotations: ""
+priorityClassName: 1
+nodeSelector: null
+tolerations: null
+affinity: null
+"""
+
+
+@pytest.mark.parametrize("values", [EVERY_RELEASED_VALUE, OTHER_TYPES,
+                                    *(f"image: {{tag: {tag}}}" for tag in ("1.10", "2.0", "0", "true", "null"))],
+                         ids=lambda values: values.strip().split("\n")[0])
+def test_the_released_values_have_the_same_effect(tmp_path, values):
     old = released.chart(tmp_path / "released")
     assert yaml.safe_load(EVERY_RELEASED_VALUE).keys() == yaml.safe_load((old / "values.yaml").read_text()).keys()
-    then, now = (objects(render(tmp_path, EVERY_RELEASED_VALUE, chart=chart)) for chart in (old, CHART))
+    then, now = (objects(render(tmp_path, values, chart=chart)) for chart in (old, CHART))
     pod = now["StatefulSet", "noctua"]["spec"]["template"]["spec"]
     for items in (pod["volumes"], pod["containers"][0]["volumeMounts"]):
         items[:] = [item for item in items if item["name"] != "work"]
     assert now == then
+
+
+def node_keys():
+    reference = manual.section(manual.read("reference/configuration.md"), "noctuad.yaml")
+    return set(re.findall(r"^\| `([\w.]+)` \|", reference, re.M))
+
+
+def test_a_key_of_the_node_may_be_written_with_its_dot(tmp_path):
+    """noctuad reads `log.level: debug` like `log: {level: debug}`."""
+    dotted = {key: "a" for key in node_keys() if "." in key}
+    config = objects(render(tmp_path, yaml.safe_dump({"config": dotted})))["ConfigMap", "noctua"]["data"]
+    assert dotted.items() <= yaml.safe_load(config["noctuad.yaml"]).items()
+    assert "log.levl" in render(tmp_path, "config: {log.levl: debug}", status=1)
 
 
 def test_it_is_a_subchart(tmp_path):
@@ -132,8 +179,7 @@ def test_the_schema_has_the_keys_of_the_chart_and_of_the_node():
                 for key, value in schema.get("properties", {}).items() for inner in paths(value) or [""]}
 
     schema = json.loads((CHART / "values.schema.json").read_text())
-    reference = manual.section(manual.read("reference/configuration.md"), "noctuad.yaml")
-    assert paths(schema["properties"]["config"]) == set(re.findall(r"^\| `([\w.]+)` \|", reference, re.M))
+    assert paths(schema["properties"]["config"]) == node_keys()
     assert schema["properties"].keys() == {"global", "enabled", *yaml.safe_load((CHART / "values.yaml").read_text())}
 
 

@@ -16,5 +16,5 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- /* Helm reads a number in a file as a float, and would print 20261226 as 2.0261226e+07. */}}
 {{- define "noctua.tag" -}}
 {{- $tag := .Values.image.tag | default .Chart.AppVersion }}
-{{- kindIs "float64" $tag | ternary (int64 $tag) $tag }}
+{{- kindIs "float64" $tag | ternary (toJson $tag) $tag }}
 {{- end }}
