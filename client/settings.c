@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "core/limits.h"
+#include "net/tls.h"
 
 #define ENDPOINTS_DEFAULT "127.0.0.1:7601"
 #define LISTED_SIZE 128
@@ -76,7 +77,9 @@ static enum error_code choose_group(const char *group, bool is_partly_given,
     if (group != NULL) {
         return directory_path(saved.root, group, settings->directory, error);
     }
-    bool has_default = access(TLS_DEFAULT "/user.pem", F_OK) == 0;
+    /* The package makes this directory on every machine, and closes it to ordinary users. */
+    bool has_default =
+        access(TLS_DEFAULT, X_OK) == 0 && tls_directory_may_hold(TLS_DEFAULT, TLS_KIND_USER);
     if (saved.count == 0 || (has_default && is_partly_given)) {
         return ERROR_OK;
     }

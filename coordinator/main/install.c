@@ -25,6 +25,7 @@
 #include "replica/first_start.h"
 
 #define EXIT_WRONG_INPUT 2
+#define SHOWN_NAME_SIZE 256
 #define NOT_INSTALLED                                                                              \
     ", so nothing was installed. Check that this is the bundle's machine, or see "                 \
     "docs/start.md#if-something-fails"
@@ -138,7 +139,9 @@ static enum error_code check_certificate(const struct work *work, struct error *
     struct node_config config = work->installation.config;
     struct tls_identity *identity = NULL;
     config.tls[0] = '\0';
-    (void)TEXT_APPEND(config.tls, "%s/.new", work->directory);
+    if (!TEXT_APPEND(config.tls, "%s/.noctuad-install", work->directory)) {
+        return error_set(error, ERROR_INVALID, "the path %.120s is too long", work->directory);
+    }
     directory_remove(config.tls); /* left by a run that was killed */
     enum error_code code = directory_make(config.tls, 0700, DIRECTORY_OWN_GROUP, error);
     for (uint32_t i = 0; i < BUNDLE_TLS_COUNT && code == ERROR_OK; i++) {
@@ -177,16 +180,18 @@ static void tell_whose_machine(const struct installation *installation) {
     }
 }
 
-/* Refuses a machine that has files or data, but not the bundle's key. */
+/* Refuses a machine that lacks the bundle's key, and has other files or another node's data. A
+ * rebuilt machine may have this node's data without the key. */
 static enum error_code check_is_free(const struct work *work, struct error *error) {
     const struct node_config *config = &work->installation.config;
     if (work->targets[0].presence == FILE_SAME) {
         return ERROR_OK;
     }
-    if (replica_stage_of(config->data) != REPLICA_STAGE_EMPTY) {
+    if (replica_stage_of(config->data) != REPLICA_STAGE_EMPTY &&
+        !replica_belongs_to(config->data, config->cluster, config->node)) {
         tell_whose_machine(&work->installation);
         return error_set(error, ERROR_EXISTS,
-                         "%.80s isn't empty, and may hold a node's data" NOT_INSTALLED,
+                         "%.80s isn't empty, and may hold another node's data" NOT_INSTALLED,
                          config->data);
     }
     for (uint32_t i = 0; i < work->target_count; i++) {
@@ -239,6 +244,9 @@ static enum error_code write_targets(struct work *work, struct error *error) {
             }
             installation->has_written = true;
         }
+    }
+    if (replica_stage_of(installation->config.data) != REPLICA_STAGE_EMPTY) {
+        (void)printf("Kept the node's data in %s.\n", installation->config.data);
     }
     (void)printf("Node %s of %s is installed in %s.\n", installation->config.node,
                  installation->config.cluster, work->directory);
@@ -297,8 +305,10 @@ int install_bundle(const char *bundle_path, const char *config_path) {
     if (read_text(path, text, &size_bytes, &error) != ERROR_OK ||
         bundle_parse(text, size_bytes, &tree, &work.bundle, &work.installation.config, &error) !=
             ERROR_OK) {
-        (void)fprintf(stderr, "noctuad: %s %s\n", path == NULL ? "standard input" : path,
-                      error.message);
+        char name[SHOWN_NAME_SIZE] = ""; /* by a slip, the "name" may be the bundle's whole text */
+        (void)TEXT_APPEND(name, "%s", path == NULL ? "standard input" : path);
+        name[strcspn(name, "\n")] = '\0';
+        (void)fprintf(stderr, "noctuad: %s %s\n", text_make_line(name), error.message);
     } else if (install_files(&work, &error) != ERROR_OK) {
         (void)fprintf(stderr, "noctuad: %s\n", text_make_line(error.message));
     }

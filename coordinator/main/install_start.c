@@ -114,8 +114,8 @@ static void tell_of_failure(const char *node, uint64_t since_ms) {
     /* No --lines: together with --since, some versions show the first lines, not the last. */
     (void)run(WORDS("journalctl", "--unit", UNIT, since, "--output=cat", "--quiet", "--no-pager"));
     (void)fprintf(stderr,
-                  "noctuad: %s failed to start, and is stopped. Its log, above, has the cause. "
-                  "Remove the cause, and repeat this command\n",
+                  "noctuad: %s failed to start, so its unit is disabled. Its log, above, has the "
+                  "cause. Remove the cause, and repeat this command\n",
                   node);
 }
 

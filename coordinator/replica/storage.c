@@ -324,6 +324,14 @@ enum replica_stage replica_stage_of(const char *directory) {
     return is_new ? REPLICA_STAGE_BOOTSTRAPPED : REPLICA_STAGE_OTHER;
 }
 
+bool replica_belongs_to(const char *directory, const char *cluster, const char *node) {
+    struct storage storage;
+    struct error error;
+    return set_directory(&storage, directory, &error) == ERROR_OK &&
+           read_meta(&storage, &error) == ERROR_OK && text_equal(storage.meta.cluster, cluster) &&
+           text_equal(storage.meta.node, node);
+}
+
 /* Returns the error for a directory without `meta`, which may be unreadable, empty, or filled
  * with other files. */
 static enum error_code explain_missing_meta(const char *directory, struct error *error) {

@@ -1,6 +1,8 @@
 """`noctuactl init`, `noctuad install` without systemd, and how noctuactl finds its settings.
 tests/package/test_getting_started.py has the same commands with systemd."""
 
+import contextlib
+import json
 import os
 import pty
 import re
@@ -10,6 +12,7 @@ import signal
 import socket
 import subprocess
 
+import manual
 import noctua
 import pytest
 import yaml
@@ -215,24 +218,69 @@ def test_install_replaces_nothing_and_can_be_repeated(desk):
 
     desk.run(noctua.NOCTUAD, "--config", config, "bootstrap")
     config.unlink(), shutil.rmtree(desk.home / "m/tls")
-    assert "may hold a node's data" in desk.install("m", desk.bundle("n2", "m"), status=USAGE)
+    before = desk.files()
+    assert "may hold another node's data" in desk.install("m", desk.bundle("n2", "m"), status=USAGE)
+    assert desk.files() == before
+    assert "Kept the node's data" in desk.install("m", bundle)  # a rebuilt machine with its old volume
+    assert before.items() <= desk.files().items() and config.exists()
 
 
-@pytest.mark.slow
-def test_the_installed_nodes_form_a_group_that_noctuactl_finds(desk):
+def test_install_spares_other_files_and_shows_no_key(desk):
     desk.init("--control=none", nodes=free_nodes())
+    bundle, mine = desk.bundle("n1", "m"), desk.home / "m/.new/notes"
+    mine.parent.mkdir(parents=True), mine.touch()
+    desk.install("m", bundle)
+    assert mine.exists()
+    for name in (bundle, "a\x1b[2J.bundle"):  # the first is a slip: install "$(cat n1.bundle)"
+        said = desk.run(noctua.NOCTUAD, "install", "--config", desk.home / "m/noctuad.yaml", name, status=USAGE)
+        assert "can't be read" in said and "PRIVATE KEY" not in said and "\x1b" not in said
+
+
+@contextlib.contextmanager
+def running_nodes(desk, group, variables):
     processes = []
     try:
         for node in ("n1", "n2", "n3"):
-            desk.install(node, desk.bundle(node, node))
+            desk.install(node, desk.bundle(node, node, group))
             command = [*noctua.ENDS_WITH_US, noctua.NOCTUAD, "--config", desk.home / node / "noctuad.yaml"]
-            processes.append(noctua.Process(node, command, desk.home / f"{node}.log",
-                                            {"AWS_EC2_METADATA_DISABLED": "true"}))
+            processes.append(noctua.Process(node, command, desk.home / f"{node}.log", variables))
             processes[-1].start()
-        noctua.wait_until(lambda: "nodes 3/3" in desk.ctl("status", status=None), 60, "the group answers")
+        yield
     finally:
         for process in processes:
             process.kill()
+
+
+@pytest.mark.slow
+def test_the_page_leads_to_a_drill_with_route_53(own_network, desk):
+    page = manual.read("start.md")
+    commands = [line.split()[1:] for heading in ("2. Describe the service", "3. Run a drill")
+                for block in manual.examples(manual.section(page, heading), "sh")
+                for line in block.splitlines() if line.startswith("noctuactl")]
+    world = noctua.World(desk.home / "world")
+    www, answers = f"www.{noctua.DOMAIN}", []
+    records = [("www", "CNAME", f"home.{noctua.DOMAIN}"), ("home", "A", "192.0.2.1"), ("standby", "A", "192.0.2.2")]
+    world.records.write_text(json.dumps({noctua.ZONE: [
+        {"Name": f"{host}.{noctua.DOMAIN}.", "Type": kind, "TTL": 60, "Values": [value]}
+        for host, kind, value in records]}))
+    desk.init("--control=none", name="nocturnal")
+    with contextlib.ExitStack() as stack:
+        stack.callback(world.start().process.terminate)
+        stack.enter_context(running_nodes(desk, "nocturnal", world.aws_environment()))
+        spec = desk.home / "nocturnal/spec.yaml"
+        text = spec.read_text().replace("ZFILLIN", noctua.ZONE).replace("fill-in.invalid", noctua.DOMAIN)
+        for host, region in zip(("home", "standby"), noctua.REGIONS):
+            text = text.replace(f"https://{host}.{noctua.DOMAIN}/health", world.service_url(region))
+        spec.write_text(text)
+        noctua.wait_until(lambda: "nodes 3/3" in desk.ctl("status", status=None), 60, "the group answers")
+        for command in commands:
+            if command[0] == "ready":  # the page says to repeat it
+                noctua.wait_until(lambda: "could be moved" in desk.ctl(*command, status=None), 30, "ready passes")
+                continue
+            said = desk.ctl(*command, *(["--yes"] if "--wait" in command else []))
+            assert "warning" not in said.lower(), said
+            answers.append(world.dig(www, "CNAME"))
+    assert answers == [[f"{host}.{noctua.DOMAIN}."] for host in ("home", "home", "standby", "home")]
 
 
 # --- settings
@@ -264,3 +312,14 @@ def test_settings_never_choose_among_groups(desk):
     assert "has prod, test" in refusal() and "test/endpoints: No such file" in refusal("--group=test")
     shutil.rmtree(desk.settings / "test")
     assert "--group new" in desk.init(name="new", variables={**prod, "XDG_CONFIG_HOME": str(desk.home / "other")})
+
+
+@pytest.mark.parametrize("name", ["user.pem", "tls.crt"])
+def test_saved_settings_do_not_displace_the_default_certificate(desk, name):
+    unshare = ["unshare", "--map-root-user", "--mount", "sh", "-ec"]
+    if subprocess.run([*unshare, "mount -t tmpfs none /etc"], capture_output=True, check=False).returncode != 0:
+        pytest.skip("no mount namespace can be made here")
+    desk.init(nodes=free_nodes())
+    script = f"""mount -t tmpfs none /etc; mkdir -p /etc/noctua/tls
+        cp .config/noctua/prod/user.pem /etc/noctua/tls/{name}; exec "$0" status --timeout=50ms"""
+    assert "or add --tls /etc/noctua/tls" in desk.run(*unshare, script, noctua.NOCTUACTL, status=USAGE)

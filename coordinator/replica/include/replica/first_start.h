@@ -14,6 +14,9 @@ enum replica_stage {
 /* Returns how far the making of a data directory has come, without changing the directory. */
 enum replica_stage replica_stage_of(const char *directory);
 
+/* Whether the directory is this node's data directory. Changes nothing. */
+bool replica_belongs_to(const char *directory, const char *cluster, const char *node);
+
 /* Runs options->loop until this round is over, which may take for ever. `is_made` says whether this
  * node has made its data directory, and so chooses the second round. on_wait is called each time
  * the log says which peers are missing, with their names.
