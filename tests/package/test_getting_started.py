@@ -162,13 +162,11 @@ def typed_page():
         wait_for_output(f"ssh root@{name}.{ZONE} systemctl is-system-running", "^(running|degraded)")
     screens = []
     for command in COMMANDS:
-        # A person needs some seconds between two commands, in which the nodes check the service.
-        if command.startswith("editor"):
+        if command.startswith("editor"):  # a person edits for longer than the group needs to form
             wait_for_output("noctuactl status", "nodes 3/3")
-        if command.startswith(("noctuactl adopt", "noctuactl ready", "noctuactl switchover")):
-            rehearsal = command if "ready" in command else command.replace("--wait", "--dry-run")
-            with contextlib.suppress(AssertionError):
-                wait_until(lambda: try_typing(rehearsal)[0] == 0, 15, rehearsal)
+        if command.startswith("noctuactl ready"):
+            assert "Repeat `ready` until it passes" in PAGE
+            wait_for_output(command, "could be moved")
         screens.append(type_in(command + (OWN_OPTIONS if command.startswith("noctuactl init") else "")))
     return screens
 
