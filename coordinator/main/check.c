@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -23,7 +24,7 @@
 #include "yaml/control.h"
 
 #define EXIT_WRONG 2
-#define EXIT_NOT_TRIED 3 /* only of the child */
+#define EXIT_NOT_TRIED 3 /* of one trial, whose temporary folder was of no use */
 #define CERTIFICATE_WARNING_DAYS 7
 /* Before each start, the systemd unit lets the node's user read the files in this directory. */
 #define TLS_OF_UNIT "/etc/noctua/tls"
@@ -33,7 +34,11 @@ bool node_become_owner(const char *directory) {
     if (geteuid() != 0 || stat(directory, &status) != 0 || status.st_uid == 0) {
         return true;
     }
-    return setgroups(0, NULL) == 0 && setgid(status.st_gid) == 0 && setuid(status.st_uid) == 0;
+    /* Like systemd, give the user its own groups, through which it may read its key. */
+    const struct passwd *entry = getpwuid(status.st_uid);
+    gid_t group = entry != NULL ? entry->pw_gid : status.st_gid;
+    return (entry != NULL ? initgroups(entry->pw_name, group) : setgroups(0, NULL)) == 0 &&
+           setgid(group) == 0 && setuid(status.st_uid) == 0;
 }
 
 static void warn_of_control(const struct node_config *config, const char *path) {
@@ -69,7 +74,7 @@ static int tell_failure(const struct noctuad *node, const char *user, const char
 }
 
 static int tell_not_tried(const struct noctuad *node, const char *why) {
-    (void)fprintf(stderr, "%s: warning: no start was tried: %s\n", node->config_path, why);
+    (void)fprintf(stderr, "%s: warning: a trial start was given up: %s\n", node->config_path, why);
     return EXIT_NOT_TRIED;
 }
 
@@ -92,6 +97,7 @@ static int try_start(struct noctuad *node, const char *user, const char *folder)
     (void)TEXT_COPY(real, config->data);
     (void)TEXT_APPEND(copy, "%s/data", folder);
     const struct trial trial = {.directory = real,
+                                .folder = folder,
                                 .copy = copy,
                                 .cluster = config->cluster,
                                 .node = config->node,
@@ -130,38 +136,47 @@ static int remove_entry(const char *path, const struct stat *status, int kind, s
     return 0;
 }
 
-static bool make_folder(char folder[CONFIG_PATH_SIZE]) {
-    const char *const places[] = {getenv("TMPDIR"), "/tmp", "/var/tmp"};
-    for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {
-        folder[0] = '\0';
-        if (places[i] != NULL && places[i][0] == '/' &&
-            text_append(folder, CONFIG_PATH_SIZE / 2, "%s/noctua-check-XXXXXX", places[i]) &&
-            mkdtemp(folder) != NULL) {
-            return true;
+/* Waits for the child. A signal that asks this process to end, ends the child, and is left pending.
+ * The caller has blocked `signals`. */
+static bool wait_for_child(pid_t child, const sigset_t *signals, int *ret_status) {
+    int number = 0;
+    pid_t ended;
+    while ((ended = waitpid(child, ret_status, WNOHANG)) == 0) {
+        if (sigwait(signals, &number) == 0 && number != SIGCHLD) {
+            (void)kill(child, SIGKILL);
+            (void)raise(number);
+            return waitpid(child, ret_status, 0) == child;
         }
     }
-    return false;
+    return ended == child;
 }
 
 /* The child ends without closing its modules, whose threads may still write to the copy. So the
  * parent removes the copy, and holds back signals until it has done so. */
-static int try_start_in_child(struct noctuad *node, const char *user) {
+static int try_start_in_child(struct noctuad *node, const char *user, const char *place) {
     enum { OPEN_FOLDERS_MAX = 8 };
-    char folder[CONFIG_PATH_SIZE];
-    sigset_t all, before;
+    static const int awaited[] = {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+    char folder[CONFIG_PATH_SIZE] = "";
+    sigset_t signals, before;
     int status = 0;
-    if (!make_folder(folder)) {
-        return tell_not_tried(node, "no folder can be made in $TMPDIR, /tmp or /var/tmp");
+    if (place == NULL || place[0] != '/' ||
+        !text_append(folder, CONFIG_PATH_SIZE / 2, "%s/noctua-check-XXXXXX", place) ||
+        mkdtemp(folder) == NULL) {
+        return EXIT_NOT_TRIED;
     }
     (void)signal(SIGCHLD, SIG_DFL);
-    (void)sigfillset(&all);
-    (void)sigprocmask(SIG_BLOCK, &all, &before);
+    (void)sigemptyset(&signals);
+    for (size_t i = 0; i < ARRAY_LENGTH(awaited); i++) {
+        (void)sigaddset(&signals, awaited[i]);
+    }
+    (void)sigprocmask(SIG_BLOCK, &signals, &before);
     pid_t child = fork();
     if (child == 0) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* it holds the node's ports */
         (void)sigprocmask(SIG_SETMASK, &before, NULL);
         _exit(try_start(node, user, folder));
     }
-    bool has_ended = child > 0 && waitpid(child, &status, 0) == child;
+    bool has_ended = child > 0 && wait_for_child(child, &signals, &status);
     int reason = errno;
     (void)nftw(folder, open_up, OPEN_FOLDERS_MAX, FTW_PHYS);
     (void)nftw(folder, remove_entry, OPEN_FOLDERS_MAX, FTW_PHYS | FTW_DEPTH);
@@ -171,6 +186,22 @@ static int try_start_in_child(struct noctuad *node, const char *user) {
     }
     return WIFEXITED(status) ? WEXITSTATUS(status)
                              : tell_failure(node, user, strsignal(WTERMSIG(status)));
+}
+
+/* A read-only container usually has nothing but /dev/shm. */
+static int try_start_somewhere(struct noctuad *node, const char *user) {
+    const char *const places[] = {getenv("TMPDIR"), "/tmp", "/var/tmp", "/dev/shm"};
+    for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {
+        int status = try_start_in_child(node, user, places[i]);
+        if (status != EXIT_NOT_TRIED) {
+            return status;
+        }
+    }
+    (void)fprintf(stderr,
+                  "%s: error: no start could be tried in /tmp, /var/tmp or /dev/shm; set TMPDIR to "
+                  "a folder with room for a copy of the data\n",
+                  node->config_path);
+    return EXIT_FAILURE;
 }
 
 static int check_identity(struct noctuad *node, const char *user) {
@@ -200,9 +231,9 @@ static int become_user_of_node(struct noctuad *node, char user[NAME_SIZE]) {
     }
     int status = EXIT_SUCCESS;
     if (!node_become_owner(node->config.data)) {
-        (void)error_set(&error, ERROR_IO, "can't become the owner of %s: %s", node->config.data,
-                        strerror(errno));
-        status = tell_not_tried(node, error.message);
+        (void)fprintf(stderr,
+                      "%s: warning: checking as root, who can't become the owner of %s: %s\n",
+                      node->config_path, node->config.data, strerror(errno));
     } else if (geteuid() != caller) {
         const struct passwd *entry = getpwuid(geteuid());
         (void)(entry != NULL ? text_append(user, NAME_SIZE, "%s", entry->pw_name)
@@ -222,11 +253,10 @@ int node_check_config(struct noctuad *node) {
     warn_of_secrets(&node->config, node->config_path);
     int status = become_user_of_node(node, user);
     status = status == EXIT_SUCCESS ? check_identity(node, user) : status;
-    status = status == EXIT_SUCCESS ? try_start_in_child(node, user) : status;
+    status = status == EXIT_SUCCESS ? try_start_somewhere(node, user) : status;
     tls_identity_unref(node->identity);
     if (status == EXIT_SUCCESS) {
         (void)printf("%s is good\n", node->config_path);
     }
-    /* A check that couldn't be made must not keep a supervisor from starting the node. */
-    return status == EXIT_NOT_TRIED ? EXIT_SUCCESS : status;
+    return status;
 }

@@ -153,10 +153,10 @@ static bool lacks_direct_io(const char *directory, const struct statfs *disk) {
     return lacks && disk->f_type != TMPFS && disk->f_type != ZFS && disk->f_type != UBIFS;
 }
 
-/* `place` is the data directory, or its parent while the directory is missing. */
-static enum error_code check_disk(const struct copying *copying, const char *place,
-                                  struct error *error) {
-    const char *directory = copying->trial->directory;
+/* Checks the file system of `directory`. `place` is that directory, or its parent while it is
+ * missing. */
+static enum error_code check_disk(const char *directory, const char *place,
+                                  uint64_t reclaimed_bytes, struct error *error) {
     struct statfs disk;
     if (statfs(place, &disk) != 0) {
         return ERROR_OK;
@@ -165,14 +165,14 @@ static enum error_code check_disk(const struct copying *copying, const char *pla
         return replica_unusable_directory(error, RAFT_IOERR, "unsupported file system", directory);
     }
     uint64_t free_kib = (uint64_t)disk.f_bavail * (uint64_t)disk.f_frsize / 1024;
-    if (disk.f_blocks > 0 && free_kib + copying->reclaimed_bytes / 1024 < SEGMENT_KIB) {
+    if (disk.f_blocks > 0 && free_kib + reclaimed_bytes / 1024 < SEGMENT_KIB) {
         return error_set(error, ERROR_IO, "data directory %s: %s (%" PRIu64 " KiB free now)",
                          directory, strerror(ENOSPC), free_kib);
     }
     return ERROR_OK;
 }
 
-enum error_code trial_prepare(const struct trial *trial, struct error *error) {
+static enum error_code make_copy(const struct trial *trial, struct error *error) {
     struct copying copying = {.trial = trial};
     if (access(trial->directory, F_OK) != 0 && errno == ENOENT) {
         char path[PATH_MAX];
@@ -181,11 +181,21 @@ enum error_code trial_prepare(const struct trial *trial, struct error *error) {
         if (!trial->may_make) {
             return ERROR_OK; /* the start itself says what is missing */
         }
-        return access(parent, W_OK | X_OK) == 0 ? check_disk(&copying, parent, error)
+        return access(parent, W_OK | X_OK) == 0 ? check_disk(trial->directory, parent, 0, error)
                                                 : error_set(error, ERROR_IO, "can't make %s: %s",
                                                             trial->directory, strerror(errno));
     }
     enum error_code code = copy_folder(&copying, trial->directory, trial->copy, false, error);
-    code = code == ERROR_OK ? check_disk(&copying, trial->directory, error) : code;
+    return code == ERROR_OK
+               ? check_disk(trial->directory, trial->directory, copying.reclaimed_bytes, error)
+               : code;
+}
+
+enum error_code trial_prepare(const struct trial *trial, struct error *error) {
+    enum error_code code = make_copy(trial, error);
+    /* A fault of the temporary folder must not look like one of the node. */
+    if (code == ERROR_OK && check_disk(trial->copy, trial->folder, 0, error) != ERROR_OK) {
+        code = error->code = ERROR_UNAVAILABLE;
+    }
     return code == ERROR_OK && trial->is_locked ? forget_log(trial, error) : code;
 }

@@ -74,6 +74,7 @@ SLIPS = [
 # Root checks these for a node that runs as another user.
 SLIPS_OF_ROOT = [
     (shell("true"), None),
+    (shell("chgrp 0 data; chown 0 noctuad.yaml; chmod 640 noctuad.yaml"), None),  # the user's group counts
     (shell("chown 0 tls/node.key"), "node.key: Permission denied"),
     (shell("chown 0 data/high-water"), "{data}/high-water: Permission denied"),
     (shell("chown 0 data/raft/metadata*"), "ermission denied"),
@@ -145,6 +146,28 @@ def test_root_checks_as_the_nodes_user():
         node.wrapper = [*AS_NOBODY, "--pdeathsig=keep"]
         subprocess.run(["chown", "-R", f"{NOBODY}:{NOBODY}", folder], check=True)
         compare(node, SLIPS_OF_ROOT)
+
+
+def check_after(commands, node, scratch, *wrapper):
+    return subprocess.run([*wrapper, "sh", "-ec", f'{commands}; exec "$@"', "sh", node.program, "-c", node.config,
+                           "--check-config"], capture_output=True, text=True, check=False,
+                          env={**os.environ, "TMPDIR": str(scratch)}, timeout=30 * noctua.PATIENCE)
+
+
+def test_a_check_that_can_try_nothing_fails(tmp_path):
+    node = noctua.Group(tmp_path / "group", None, noctua.REGIONS[:1]).make().nodes["n1"]
+    done = check_after("trap '' XFSZ; ulimit -f 0", node, tmp_path)
+    assert done.returncode == 1 and "set TMPDIR" in done.stderr and not done.stdout, done
+
+
+def test_a_full_temporary_folder_is_passed_over(tmp_path):
+    node = noctua.Group(tmp_path / "group", None, noctua.REGIONS[:1]).make().nodes["n1"]
+    (tmp_path / "small").mkdir()
+    for size in ("4k", "16k"):  # too small for the copy, and for the start on it
+        done = check_after(f'mount -t tmpfs -o size={size} none "$TMPDIR"', node, tmp_path / "small", "unshare", "-rm")
+        if done.stderr.startswith(("unshare:", "mount:")):
+            pytest.skip(f"no file system can be mounted here: {done.stderr}")
+        assert done.returncode == 0 and "is good" in done.stdout and "No space" in done.stderr, done
 
 
 def test_beside_the_running_node(tmp_path):

@@ -10,7 +10,8 @@
 
 struct trial {
     const char *directory; /* the node's data directory, which stays as it is */
-    const char *copy;      /* doesn't exist yet, but its parent does */
+    const char *folder;    /* a temporary folder */
+    const char *copy;      /* in `folder`; doesn't exist yet */
     const char *cluster, *node;
     bool is_locked; /* by trial_is_locked */
     bool may_make;  /* the node makes a missing directory by itself */
@@ -22,7 +23,7 @@ bool trial_is_locked(const char *directory);
 /* Makes the copy, and checks what a copy can't show: the room and the kind of the real file system.
  * The log of a running node isn't copied: it changes all the time, and the node has loaded it.
  *
- * Returns ERROR_UNAVAILABLE if the copy can't be written. Any other error would fail the start. */
+ * Returns ERROR_UNAVAILABLE if `folder` is unfit for a trial. Other errors would fail the start. */
 enum error_code trial_prepare(const struct trial *trial, struct error *error);
 
 #endif
