@@ -6,15 +6,33 @@
 #include "explain/document_parts.h"
 #include "explain/reach.h"
 
-#define CORRECT_REGION                                                                             \
-    "If that is a slip, correct `region` in noctuad.yaml, restart the node, and run"
-
 const char *node_file_other_region(const struct facts *facts, uint32_t node) {
     const struct report *report = document_node_report(facts, node);
     const char *counted = facts->state->nodes[node].region;
     bool differs = report != NULL && report->region[0] != '\0' && counted[0] != '\0' &&
                    !text_equal(report->region, counted);
     return differs ? report->region : NULL;
+}
+
+uint32_t node_file_find_unheard(const struct facts *facts) {
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        if (!document_node_is_seen(facts, n)) {
+            return n;
+        }
+    }
+    return NONE_INDEX;
+}
+
+/* Ends the cure with the command that accepts the regions, unless it would be refused now. */
+static void advise_accepting(const struct facts *facts, struct node_file_trouble *ret) {
+    if (facts->state->feature_level < 4) {
+        (void)TEXT_APPEND(ret->cure, "upgrade all nodes first");
+    } else if (document_is_cut_off(facts) || node_file_find_unheard(facts) != NONE_INDEX) {
+        (void)TEXT_APPEND(ret->cure, "accept the region once all nodes answer");
+    } else {
+        (void)TEXT_APPEND(ret->cure, "run");
+        (void)TEXT_COPY(ret->command, ADVICE(nodes_accept_regions));
+    }
 }
 
 static bool judge_region(const struct facts *facts, uint32_t node, struct node_file_trouble *ret) {
@@ -26,14 +44,23 @@ static bool judge_region(const struct facts *facts, uint32_t node, struct node_f
     (void)TEXT_APPEND(ret->what,
                       "%s's file says `region: %s`, but the group counts its vote for %s",
                       counted->name, region, counted->region);
-    if (facts->state->feature_level < 4) {
-        (void)TEXT_COPY(ret->cure, "If the file is right, upgrade all nodes first. Otherwise "
-                                   "correct it, and restart the node");
-        return true;
+    (void)TEXT_COPY(ret->cure,
+                    "If the file is wrong, correct it and restart the node. If it is right, ");
+    advise_accepting(facts, ret);
+    return true;
+}
+
+static bool judge_members(const struct facts *facts, uint32_t node, struct node_file_trouble *ret) {
+    const struct report *report = document_node_report(facts, node);
+    const char *name = facts->state->nodes[node].name;
+    if (report == NULL || !report->has_other_members) {
+        return false;
     }
-    (void)TEXT_COPY(ret->cure, "If the file is wrong, correct it and restart the node. If it is "
-                               "right, run");
-    (void)TEXT_COPY(ret->command, ADVICE(nodes_accept_regions));
+    (void)TEXT_APPEND(ret->what,
+                      "%s was bootstrapped with other `peers` than the group's nodes, so it counts "
+                      "majorities differently",
+                      name);
+    (void)TEXT_COPY(ret->cure, "Editing its file doesn't undo that. Replace it with a new node");
     return true;
 }
 
@@ -106,6 +133,7 @@ static bool doubt_region(const struct facts *facts, uint32_t node, struct node_f
     if (vacant != NULL && spec_find_region(&state->spec, region) == NONE_INDEX) {
         (void)TEXT_APPEND(ret->what, "%s's region %s isn't in the spec, and %s has no node",
                           state->nodes[node].name, region, vacant);
+        (void)TEXT_APPEND(ret->cure, "If %s is right, add it to the spec's `regions`. ", region);
     } else if ((vacant != NULL || state->spec.region_count == 0) &&
                state->node_count >= VERDICT_REGIONS_MIN && region_count < VERDICT_REGIONS_MIN &&
                count_nodes_in(state, region, state->node_count) > 1) {
@@ -122,8 +150,9 @@ static bool doubt_region(const struct facts *facts, uint32_t node, struct node_f
     } else {
         return false;
     }
-    (void)TEXT_COPY(ret->cure, CORRECT_REGION);
-    (void)TEXT_COPY(ret->command, ADVICE(nodes_accept_regions));
+    (void)TEXT_APPEND(ret->cure,
+                      "If it is a slip, correct `region` in noctuad.yaml, restart the node, and ");
+    advise_accepting(facts, ret);
     return true;
 }
 
@@ -131,8 +160,8 @@ bool node_file_judge(const struct facts *facts, uint32_t node, struct node_file_
     ret->what[0] = ret->cure[0] = ret->command[0] = '\0';
     /* A node that is still replaying its log knows only what the group once was. */
     return (facts->was_caught_up || facts->is_from_disk) &&
-           (judge_peers(facts, node, ret) || judge_region(facts, node, ret) ||
-            doubt_region(facts, node, ret));
+           (judge_members(facts, node, ret) || judge_peers(facts, node, ret) ||
+            judge_region(facts, node, ret) || doubt_region(facts, node, ret));
 }
 
 bool node_file_judge_for_list(const struct facts *facts, uint32_t node,

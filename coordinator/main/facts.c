@@ -164,6 +164,10 @@ static bool is_paged(const void *context, enum alarm alarm, const char *service)
     return (incidents_alarms(context, service) & ALARM_BIT(alarm)) != 0;
 }
 
+static bool is_refusal(const struct error *link_error) {
+    return link_error->code == ERROR_DENIED || link_error->code == ERROR_REFUSED;
+}
+
 /* Fills ret->strangers with the peers that this node's configuration names, but that are not in the
  * group's committed list of nodes. */
 static void fill_strangers(const struct noctuad *node, const struct replica_status *status,
@@ -172,6 +176,11 @@ static void fill_strangers(const struct noctuad *node, const struct replica_stat
         const struct replica_peer_status *peer = &status->peers[p];
         if (state_find_node(ret->state, peer->id) != NONE_INDEX) {
             continue;
+        }
+        /* Once the group exists, it is normal that a node outside of it doesn't run. */
+        if (peer->link_error != NULL &&
+            (ret->state->node_count == 0 || is_refusal(peer->link_error))) {
+            ret->stranger_link_errors[ret->stranger_count] = peer->link_error->message;
         }
         struct stranger_facts *stranger = &ret->strangers[ret->stranger_count++];
         *stranger = (struct stranger_facts){.up = peer->up,
@@ -194,8 +203,7 @@ static void fill_links(const struct replica_status *status, struct facts *ret) {
         ret->links[n] =
             (struct link_facts){peer->up, peer->member == REPLICA_JOINING, peer->match_log_index};
         if (error != NULL) {
-            bool is_refused = error->code == ERROR_DENIED || error->code == ERROR_REFUSED;
-            ret->refused_links |= (uint32_t)is_refused << n;
+            ret->refused_links |= (uint32_t)is_refusal(error) << n;
             ret->link_errors[n] = error->message;
         }
     }

@@ -89,6 +89,7 @@ static void report_own_troubles(const struct noctuad *node, struct report *repor
     (void)TEXT_COPY(report->unread_secret, level >= 2 ? node->alarms.unread_secret : "");
     report->unwritable_latches = level >= 2 ? latch_watch_unwritable(node->latch_watch) : 0;
     report->disk_is_full = level >= 3 && replica_disk_is_full(node->replica);
+    report->has_other_members = level >= 4 && replica_has_other_members(node->replica);
     report->abstains_without = level >= 3 ? control_needed_regions(&node->config, node->state) : 0;
 }
 

@@ -121,7 +121,7 @@ static void answer(struct operator_request *request) {
         answer_say(&answer, "%s: %s",
                    request->command != NULL
                        ? "The nodes vote now"
-                       : "Nothing changed: no running node was started with another region. The "
+                       : "Nothing changed: no node was started with another region. The "
                          "nodes vote",
                    list);
     } else {
@@ -161,6 +161,14 @@ static void on_regions_proposed(void *context, enum error_code error, enum core_
 static void accept_regions(struct operator_request *request, const struct facts *facts) {
     const struct operator_calls *calls = &request->server->calls;
     const struct state *state = facts->state;
+    uint32_t unheard = node_file_find_unheard(facts);
+    if (unheard != NONE_INDEX) {
+        request_fail(request, EXIT_CODE_REFUSED, "QUORUM",
+                     "%s doesn't report which region its file names, and all regions must change "
+                     "together: try again once %s shows that node",
+                     state->nodes[unheard].name, ADVICE(nodes));
+        return;
+    }
     bool differs = false;
     for (uint32_t n = 0; n < state->node_count; n++) {
         differs = differs || node_file_other_region(facts, n) != NULL;

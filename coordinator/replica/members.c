@@ -178,6 +178,13 @@ static bool nodes_differ(const struct replica *replica) {
     return count != state->node_count;
 }
 
+/* A change of members gives all nodes the same configuration, so only the first one can differ. */
+bool replica_has_other_members(const struct replica *replica) {
+    return replica->started && replica->stop != STOP_CLOSING && replica->state->node_count > 0 &&
+           replica->raft.configuration_committed_index == 1 &&
+           replica->raft.configuration_uncommitted_index == 0 && nodes_differ(replica);
+}
+
 /* The committed members, with what is known of their regions and disks. */
 static void fill_nodes(const struct replica *replica, struct command_nodes *nodes) {
     const struct state *state = replica->state;

@@ -38,7 +38,7 @@ def accept_regions(group, regions):
 @pytest.mark.slow
 def test_regions_are_corrected_and_a_failover_follows(tmp_path, world):
     with running_group(tmp_path / "group", world, regions=[EAST, EAST, EAST]) as group:
-        _, n2, n3 = group.nodes.values()
+        n1, n2, n3 = group.nodes.values()
         group.wait_for_level()
         for command in ("nodes", "status"):
             wait_for_words(group, command, "n1, n2, n3 share the region us-east-1")
@@ -58,6 +58,12 @@ def test_regions_are_corrected_and_a_failover_follows(tmp_path, world):
         group.adopt()
         wait_for_words(group, "status", "n3's region eu-west1 isn't in the spec, and eu-west-1 has no node")
         restart(n3)
+        wait_for_words(group, "nodes", f"n3's file says `region: {WITNESS}`")
+        n1.terminate()
+        wait_for_words(group, "nodes", "once all nodes answer")
+        noctua.wait_until(lambda: "n1 doesn't report" in group.ctl("nodes", "accept-regions", check=False).stderr,
+                          30, "the regions aren't accepted without n1")
+        n1.start()
         accept_regions(group, noctua.REGIONS)
         wait_for_words(group, "status", "misconfigured", there=False)
         group.wait_for_health()
@@ -87,24 +93,48 @@ def test_slips_in_peers_and_certificates_are_named(tmp_path):
         wait_for_words(group, "nodes", "warning", there=False)
 
 
+def test_a_node_that_was_bootstrapped_with_other_peers_is_named(tmp_path):
+    group = noctua.Group(tmp_path / "group", None).make()
+    n1, n2, n3 = group.nodes.values()
+    shutil.rmtree(n3.directory / "data")
+    n3.write_config(peers={node.name: f"127.0.0.1:{node.peer_port}" for node in (n2, n3)})
+    assert n3.daemon("bootstrap").returncode == 0
+    n3.write_config(election="10s")  # the file is corrected; n3 shall not lead
+    words = "n3 was bootstrapped with other `peers`"
+    try:
+        group.start()
+        wait_for_reason(n3, words)
+        for command in ("nodes", "status"):
+            wait_for_words(group, command, words)
+        assert not n1.logged("config_disagrees") and not n2.logged("config_disagrees")
+    finally:
+        group.end()
+
+
 def test_a_dialler_learns_why_it_gets_no_link(tmp_path):
     group = noctua.Group(tmp_path / "group", None, noctua.REGIONS[:2]).make()
     nodes = group.nodes.values()
 
-    def start_and_read(words, **config):
+    def ask(command, node):
+        return group.ctl(command, "--timeout", "500ms", nodes=[node.name], check=False).stdout
+
+    def start_and_read(words, shown, **config):
         for node in nodes:
             node.write_config(**config)
             node.start()
         noctua.wait_until(lambda: any(words in node.process.text() for node in nodes), 30, words)
+        noctua.wait_until(lambda: any(shown in ask("nodes", node) for node in nodes), 30, f"`nodes` says {shown}")
+        noctua.wait_until(lambda: "noctuactl nodes" in ask("status", group.nodes["n1"]), 30, "`status` points there")
         for node in nodes:
             node.kill()
 
     try:
-        start_and_read("this is its port for noctuactl", peers={node.name: node.api for node in nodes})
+        wrong_port = "this is its port for noctuactl"
+        start_and_read(wrong_port, wrong_port, peers={node.name: node.api for node in nodes})
         tls = group.nodes["n2"].directory / "tls"
         other = noctua.Group(tmp_path / "other", None, noctua.REGIONS[:2]).make().nodes["n2"].directory / "tls"
         shutil.rmtree(tls)
         shutil.copytree(other, tls)
-        start_and_read("its CA didn't sign our certificate")
+        start_and_read("its CA didn't sign our certificate", "n1 has no link to n2: ")
     finally:
         group.end()

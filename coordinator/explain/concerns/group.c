@@ -32,6 +32,13 @@ static void say_silent_nodes(const struct facts *facts, const char *before, char
 static void offer_script(const struct facts *facts, struct concern *concern) {
     static const char purpose[] = "If users can't wait, print a script that moves a service";
     const struct state *state = facts->state;
+    if (state->node_count == 0) {
+        /* The group has never formed, and only `nodes` can tell what keeps its nodes apart. */
+        concern_advise(concern, ADVICE(nodes));
+        concern_say(concern->text, ". To see why links are down");
+        concern_offer(concern, "To see why links are down", concern->command);
+        return;
+    }
     if (state->spec.service_count == 0) {
         concern_say(concern->sentence, ".");
         return;

@@ -192,19 +192,23 @@ static json_t *quorum_sentence(const struct facts *facts, const struct quorum *v
                            total, seen - need);
 }
 
+static void warn_of_link(const struct facts *facts, const char *peer, const char *error,
+                         json_t *warnings) {
+    char why[ERROR_MESSAGE_MAX];
+    if (error != NULL) {
+        (void)TEXT_COPY(why, error);
+        document_append(warnings, document_format("%s has no link to %s: %s", facts->node, peer,
+                                                  text_clean(text_make_line(why))));
+    }
+}
+
 /* Lists what is wrong with the nodes' files, and why links are down. */
 static json_t *node_warnings(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *warnings = json_array();
     for (uint32_t n = 0; n < state->node_count; n++) {
         struct node_file_trouble trouble;
-        if (facts->link_errors[n] != NULL) {
-            char why[ERROR_MESSAGE_MAX];
-            (void)TEXT_COPY(why, facts->link_errors[n]);
-            document_append(warnings,
-                            document_format("%s has no link to %s: %s", facts->node,
-                                            state->nodes[n].name, text_clean(text_make_line(why))));
-        }
+        warn_of_link(facts, state->nodes[n].name, facts->link_errors[n], warnings);
         if ((facts->refused_links >> n & 1) == 0 && node_file_judge_for_list(facts, n, &trouble)) {
             document_append(warnings, document_format("%s. %s%s%s", trouble.what, trouble.cure,
                                                       trouble.command[0] == '\0' ? "" : ": ",
@@ -217,6 +221,9 @@ static json_t *node_warnings(const struct facts *facts) {
                                                 state->nodes[other].name, state->nodes[n].name));
             }
         }
+    }
+    for (uint32_t i = 0; i < facts->stranger_count; i++) {
+        warn_of_link(facts, facts->strangers[i].name, facts->stranger_link_errors[i], warnings);
     }
     return warnings;
 }

@@ -32,6 +32,25 @@ TEST(a_file_names_another_region, SHOWN) {
     expect_warning("upgrade all nodes first");
 }
 
+TEST(accepting_is_advised_only_while_all_nodes_report, SHOWN) {
+    struct facts facts;
+    struct node_file_trouble trouble;
+    (void)TEXT_COPY(group.reports[WEST]->region, "eu-west-2");
+    expect_warning("If it is right, run: noctuactl nodes accept-regions");
+    scene_facts(&group, WEST, &facts);
+    struct policy_input policy = *facts.policy;
+    policy.reports[EAST] = NULL;
+    facts.policy = &policy;
+    assert_true(node_file_judge(&facts, WEST, &trouble));
+    assert_non_null(strstr(trouble.cure, "once all nodes answer"));
+    assert_string_equal(trouble.command, "");
+}
+
+TEST(a_node_was_bootstrapped_with_other_peers, SHOWN) {
+    group.reports[EU]->has_other_members = true;
+    expect_warning("n3 was bootstrapped with other `peers`");
+}
+
 TEST(a_region_was_wrong_from_the_start, SHOWN) {
     start_in(EU, "us-east-1");
     group.state->spec.region_count = 0;
@@ -46,6 +65,7 @@ TEST(a_region_was_wrong_from_the_start, SHOWN) {
 TEST(a_region_is_misspelt, SHOWN) {
     start_in(WEST, "us-west2");
     expect_warning("n2's region us-west2 isn't in the spec, and us-west-2 has no node");
+    expect_warning("If us-west2 is right, add it to the spec's `regions`");
 }
 
 TEST(peers_lacks_a_node, SHOWN) {

@@ -152,6 +152,9 @@ struct report {
     /* True if the node's disk has no room for another segment of the Raft log. From feature level 3
      * on. */
     bool disk_is_full;
+    /* True if the node was bootstrapped with other members than the group has. From feature level 4
+     * on. */
+    bool has_other_members;
     /* True if the report says which nodes and outside systems the node can reach (core/reach.h).
      * Reports do so from feature level 3 on. If it is false, the next five fields are empty. */
     bool tells_reach;

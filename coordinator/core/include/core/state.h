@@ -60,7 +60,7 @@
  *      have left behind; a repair needs a dead region
  *      OUTAGE: an outage ends when the leader has seen users served
  *      RAISE: `prepare: suspected`
- *      NODES may correct a node's region; reports say which nodes `peers` lacks
+ *      NODES may correct a node's region; reports say how `peers` differs from the group
  *   5  only in the tests' build that plays the next version: a minimum length for reasons */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT

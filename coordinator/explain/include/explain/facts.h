@@ -294,6 +294,7 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     /* Why this node's link to each node is down, or NULL. The text may come from outside. */
     const char *link_errors[NODE_MAX];
     struct stranger_facts strangers[NODE_MAX];
+    const char *stranger_link_errors[NODE_MAX]; /* like link_errors, for `strangers` */
     uint32_t stranger_count;
     uint64_t last_log_index; /* the index of the last entry in this node's Raft log */
     /* How many lines of the daemon's log output (standard error) were dropped. */

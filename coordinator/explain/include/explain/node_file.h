@@ -18,6 +18,10 @@ struct node_file_trouble {
  * Returns NULL if they agree, or if no report of the node is at hand. */
 const char *node_file_other_region(const struct facts *facts, uint32_t node);
 
+/* Returns a node from which this node doesn't hear, or NONE_INDEX. The regions can be accepted only
+ * if there is none, because that node's file may have been corrected too. */
+uint32_t node_file_find_unheard(const struct facts *facts);
+
 /* Returns whether something is wrong with the node's file, and describes the first such thing. */
 bool node_file_judge(const struct facts *facts, uint32_t node, struct node_file_trouble *ret);
 

@@ -228,6 +228,10 @@ struct replica_status {
 
 void replica_read_status(struct replica *replica, struct replica_status *ret_status);
 
+/* Returns whether this node was bootstrapped with other members than the group has. Raft never
+ * notices that, because it compares only the index and the term of the logs' first entries. */
+bool replica_has_other_members(const struct replica *replica);
+
 /* Returns whether the disk lacks room for another log segment. An idle node keeps running then,
  * but a node that has to write may stop. */
 bool replica_disk_is_full(const struct replica *replica);
