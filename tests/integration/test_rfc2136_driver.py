@@ -184,7 +184,7 @@ def test_each_refusal_names_its_cause(zone, kind):
     elsewhere = {**zone.target(), "zone": "other.test", "fence_name": "_noctua.other.test", "records": []}
     for target in [elsewhere, zone.target(zone=f"www.{ZONE}", fence_name=f"_noctua.www.{ZONE}")]:
         for message in failures(zone, target, replies=["REFUSED", "UNKNOWN"]):
-            assert f"it has no zone {target['zone']}" in message
+            assert f"it has no zone {target['zone']} (" in message
     outside = zone.tool.send(None, fence(1), target=zone.target(fence_name="_noctua.other.test"))
     assert outside["reply"] == "REFUSED" and outside["for_good"] and f"outside zone {ZONE}" in outside["message"]
 
@@ -192,6 +192,20 @@ def test_each_refusal_names_its_cause(zone, kind):
     unsent = zone.tool.send(None, fence(1), target=zone.target())
     assert unsent["reply"] == "NOT_SENT" and "file:key: a key needs its name" in unsent["message"]
     assert zone.ask("test_write")["denial"] == unsent["message"]
+
+
+def test_forbidden_queries_are_not_taken_for_a_missing_zone(tmp_path, monkeypatch):
+    configure = AUTHORITIES["bind"].configure
+
+    def allow_only_unsigned_queries(server):
+        arguments = configure(server)
+        path = server.directory / "named.conf"
+        path.write_text(path.read_text().replace("recursion no;", "recursion no; allow-query { !key noctua; any; };"))
+        return arguments
+
+    monkeypatch.setattr(AUTHORITIES["bind"], "configure", allow_only_unsigned_queries)
+    with running_zone(tmp_path, "bind") as zone:
+        assert f"it refuses this node's queries for zone {ZONE} (REFUSED)" in zone.ask("read")["message"]
 
 
 @pytest.mark.parametrize("offset, words", [(400, "behind"), (-4000, "ahead of")])

@@ -74,8 +74,8 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
                   key->name);
         return RFC2136_BAD_KEY;
     }
+    const struct rfc2136_reply *harmless = probe_reply(batch, RFC2136_PROBE_UPDATE);
     if (is_update && (reply->code == LDNS_RCODE_REFUSED || reply->signature_error == BADKEY)) {
-        const struct rfc2136_reply *harmless = probe_reply(batch, RFC2136_PROBE_UPDATE);
         bool is_certain = reply->signature_error == BADKEY ||
                           (harmless->is_signed && harmless->code == LDNS_RCODE_NOERROR);
         error_set(
@@ -86,8 +86,13 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
             is_certain ? "" : ", or the server takes no updates from this node, or is a secondary");
         return RFC2136_NO_RIGHT;
     }
-    error_set(error, ERROR_UNAVAILABLE, "it has no zone %s%s (%s)", zone,
-              is_update ? "" : ", or refuses this node's queries", code_name(reply->code));
+    /* A query for an unknown zone is REFUSED like a forbidden one, but an update gets NOTAUTH. */
+    if (is_update || harmless->code == LDNS_RCODE_NOTAUTH) {
+        error_set(error, ERROR_UNAVAILABLE, "it has no zone %s (%s)", zone, code_name(reply->code));
+    } else {
+        error_set(error, ERROR_UNAVAILABLE, "it refuses this node's queries for zone %s (%s)", zone,
+                  code_name(reply->code));
+    }
     return RFC2136_NO_ZONE;
 }
 
@@ -104,8 +109,8 @@ static enum rfc2136_outcome judge_signed(const struct rfc2136_message *message, 
         rfc2136_name_write(ldns_rr_owner(ldns_rr_list_rr(ldns_pkt_question(message->request), 0)),
                            false, name);
         error_set(error, ERROR_UNAVAILABLE,
-                  "it has no authority for %.100s: it is a resolver, or an NS record hands the "
-                  "name to other servers",
+                  "it has no authority for %.100s: name the zone that holds this record, and "
+                  "that zone's primary server",
                   name);
         return RFC2136_NO_ZONE;
     }
