@@ -13,6 +13,8 @@ import { clock, joined, wholeDuration } from "./words.js";
 
 const OLD_MS = 4000;
 const COPIED_MS = 2000;
+const LONG_SUMMARY = 260; // characters; of a longer summary, only the first sentences are the headline
+const HEADLINE_MAX = 180;
 
 const page = /** @type {HTMLElement} */ (document.getElementById("page"));
 const announcement = /** @type {HTMLElement} */ (document.getElementById("announcement"));
@@ -63,8 +65,10 @@ function headline(group) {
     const { statement, purpose, command } = summaryParts(group);
     const isBelow = isOfferedBelow(group, command);
     const lacksLeader = group.has_quorum && group.node !== group.leader;
+    const cut = statement.length > LONG_SUMMARY ? statement.lastIndexOf(". ", HEADLINE_MAX) + 1 : 0;
     return [
-        element("h1", { tabindex: "-1" }, unbroken(statement)),
+        element("h1", { tabindex: "-1" }, unbroken(cut > 0 ? statement.slice(0, cut) : statement)),
+        cut > 0 && tag("p.sequel", unbroken(statement.slice(cut))),
         latelyLine(group),
         group.caches && tag("p.empty", group.caches),
         command && !isBelow && commandLine(purpose ?? "", command),
