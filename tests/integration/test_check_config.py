@@ -184,6 +184,17 @@ def test_beside_the_running_node(tmp_path):
         assert node.running()
 
 
+def test_the_check_dials_no_peer(tmp_path):
+    """A peer would take the copy for the node, and later refuse the node itself as an older copy."""
+    nodes = list(noctua.Group(tmp_path, None, noctua.REGIONS[:2]).make().nodes.values())
+    for node, other in (nodes, reversed(nodes)):  # only one of the two dials
+        with socket.create_server(("127.0.0.1", other.peer_port)) as peer:
+            assert check(node).returncode == 0
+            peer.setblocking(False)
+            with pytest.raises(BlockingIOError):
+                peer.accept()
+
+
 def test_beside_a_node_that_waits_for_its_peers(tmp_path):
     group = noctua.Group(tmp_path, None).make(more="first_start: bootstrap")
     node = group.nodes["n1"]
