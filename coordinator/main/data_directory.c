@@ -37,6 +37,36 @@ static void extend_start_timeout(const char *missing_peers) {
     supervisor_notify(state);
 }
 
+/* The certificates of a node that waits for its peers. */
+struct waiting_identity {
+    const struct node_config *config;
+    struct tls_identity *identity;
+    struct error logged; /* why the files on the disk were last refused */
+};
+
+/* Unlike certificate_watch.c, this reads on the loop and accepts another CA. The node serves nobody
+ * yet, and a wrong CA may be the reason for its wait. */
+static struct tls_identity *renew_identity(void *context) {
+    struct waiting_identity *waiting = context;
+    struct tls_identity *loaded = NULL;
+    struct error error = {ERROR_OK, ""};
+    if (tls_directory_stamp(waiting->config->tls, TLS_KIND_NODE) ==
+        tls_identity_stamp(waiting->identity)) {
+        return NULL;
+    }
+    if (node_load_identity(waiting->config, &loaded, &error) == ERROR_OK) {
+        tls_identity_unref(waiting->identity);
+        waiting->identity = loaded;
+        int64_t days = tls_identity_days_left(loaded, clock_wall_ms(&clock_system));
+        LOG_EVENT(CERTIFICATES_RELOADED,
+                  LOG_U64("certificate_days", days < 0 ? 0 : (uint64_t)days));
+    } else if (!text_equal(error.message, waiting->logged.message)) {
+        LOG_EVENT(CERTIFICATES_NOT_USED, LOG_TEXT("why", error.message));
+    }
+    waiting->logged = error;
+    return loaded;
+}
+
 static enum error_code ask_peers(const struct noctuad *node, bool is_made, struct error *error) {
     struct replica_options options;
     if (node->is_trial) {
@@ -45,8 +75,11 @@ static enum error_code ask_peers(const struct noctuad *node, bool is_made, struc
     node_replica_options(node, &options);
     enum error_code code = node_load_identity(&node->config, &options.identity, error);
     if (code == ERROR_OK) {
-        code = first_start_ask_peers(&options, is_made, extend_start_timeout, error);
-        tls_identity_unref(options.identity);
+        struct waiting_identity waiting = {.config = &node->config, .identity = options.identity};
+        const struct first_start_callbacks callbacks = {extend_start_timeout, renew_identity,
+                                                        &waiting};
+        code = first_start_ask_peers(&options, is_made, &callbacks, error);
+        tls_identity_unref(waiting.identity);
     }
     return code;
 }

@@ -20,17 +20,19 @@
 #include "replica_private.h"
 
 #define CHECK_EVERY_MS 100
+#define RENEW_EVERY_CHECKS 10
 #define LOG_EVERY_MS 30000
 
 static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
 
 struct round {
     const struct replica_options *options;
-    void (*on_wait)(const char *peers);
+    const struct first_start_callbacks *callbacks;
     struct peers *peers;
     const char *has_run; /* the name of a peer that has run, or NULL */
     uv_timer_t timer;
     uv_signal_t signals[ARRAY_LENGTH(signals)];
+    uint64_t check_count;
     uint64_t logged_ms;
     uint32_t made;           /* bits of the members that have made their directories */
     uint32_t logged_missing; /* bits of the members that were last logged as missing */
@@ -134,7 +136,7 @@ static void log_missing_members(struct round *round, uint32_t missing) {
                                   ? "the group starts when every peer has made its data directory"
                                   : "a new group is made only when every peer answers that it is "
                                     "empty too"));
-    round->on_wait(names);
+    round->callbacks->on_wait(names);
 }
 
 static void end_round(struct round *round) {
@@ -150,8 +152,14 @@ static void on_round_timer(uv_timer_t *timer) {
     uint32_t missing = missing_members(round);
     if (round->has_run != NULL || missing == 0) {
         end_round(round);
-    } else {
-        log_missing_members(round, missing);
+        return;
+    }
+    log_missing_members(round, missing);
+    if (++round->check_count % RENEW_EVERY_CHECKS == 0) {
+        struct tls_identity *identity = round->callbacks->renew_identity(round->callbacks->context);
+        if (identity != NULL) {
+            peers_set_identity(round->peers, identity);
+        }
     }
 }
 
@@ -182,8 +190,9 @@ static enum error_code open_links(struct round *round, struct error *error) {
 
 /* Each round opens new links, so that no peer keeps the HELLO of the previous round. */
 enum error_code first_start_ask_peers(const struct replica_options *options, bool is_made,
-                                      void (*on_wait)(const char *peers), struct error *error) {
-    struct round round = {.options = options, .on_wait = on_wait, .is_made = is_made};
+                                      const struct first_start_callbacks *callbacks,
+                                      struct error *error) {
+    struct round round = {.options = options, .callbacks = callbacks, .is_made = is_made};
     enum error_code code = open_links(&round, error);
     if (code != ERROR_OK) {
         return code;

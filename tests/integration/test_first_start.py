@@ -167,3 +167,20 @@ def test_a_new_node_joins(group):
     assert leader is not n4
     group.ctl("nodes", "add", "n4", nodes=["n1", "n2", "n3"])
     noctua.wait_until(n4.is_ready, 20, "n4 has the log")
+
+
+@pytest.mark.sanitizers
+def test_a_waiting_node_loads_corrected_certificates(group, tmp_path):
+    """n1 begins with the files of another CA. The right ones arrive in two parts."""
+    n1 = group.nodes["n1"]
+    tls, right = n1.directory / "tls", tmp_path / "right"
+    tls.rename(right)
+    shutil.copytree(noctua.Group(tmp_path / "other", None).make().nodes["n1"].directory / "tls", tls)
+    for node in group.nodes.values():
+        node.start()
+    waits_for(n1, "n2,n3")
+    shutil.copy(right / "node.key", tls)
+    noctua.wait_until(lambda: n1.logged("certificates_not_used"), 20, "n1 says that the key doesn't fit")
+    shutil.copytree(right, tls, dirs_exist_ok=True)
+    group.wait_for_everybody()
+    assert n1.logged("certificates_reloaded")
