@@ -6,6 +6,7 @@ import json
 
 import cert_manager
 import manual
+import name_servers
 import noctua
 import pytest
 import released
@@ -27,6 +28,16 @@ services:
     checks:
       port: {url: {us-east-1: "tcp://http.n1.GROUP.test:7602", us-west-2: "tcp://http.n2.GROUP.test:7602"}}
 """
+DNS = """\
+    dns:
+      - zone: go.test
+        server: SERVER
+        server_region: eu-west-1
+        key: file:noctua.key
+        records:
+          shop.go.test:
+            cname: {us-east-1: east.example.test, us-west-2: west.example.test}
+"""
 
 
 def wait_until(condition, what):
@@ -39,6 +50,7 @@ class Group:
     def __init__(self, cluster, directory, name):
         self.cluster, self.directory, self.name = cluster, directory, name
         self.members = FIRST
+        self.zone = None  # the name server of the service's record, if it has one
         (directory / "deploy").symlink_to(noctua.ROOT / "deploy")
         self.shell(f"noctuactl pki init {name}; noctuactl pki issue user alice --role admin --out alice")
 
@@ -68,6 +80,9 @@ class Group:
                                                "labels": {"pod-security.kubernetes.io/enforce": "restricted"}})
         self.shell(f"noctuactl pki issue node {node} --out {node}-tls\n"
                    f"kubectl -n noctua create secret generic noctua-tls --from-file={node}-tls", node)
+        if self.zone:
+            self.shell("kubectl -n noctua create secret generic noctua-secrets "
+                       f"--from-file=noctua.key={self.zone.key_file}", node)
 
     def install(self, node, chart=CHART):
         self.cluster.add_volume()
@@ -81,7 +96,8 @@ class Group:
             self.write_values(node, **values)
             self.install(node, chart)
         self.wait_for_nodes()
-        self.shell("noctuactl spec apply -; noctuactl adopt shop --yes --wait", text=SPEC.replace("GROUP", self.name))
+        spec = SPEC.replace("GROUP", self.name) + (DNS.replace("SERVER", self.zone.endpoint) if self.zone else "")
+        self.shell("noctuactl spec apply -; noctuactl adopt shop --yes --wait", text=spec)
         wait_until(lambda: self.ask("ready shop").get("ready"), "a failover would work")
 
     def wait_for_nodes(self):
@@ -132,8 +148,10 @@ def renew(group):
 
 
 def fail_over(group):
+    assert group.zone.query("shop.go.test", "CNAME") == ["east.example.test."]
     group.shell("kubectl -n noctua scale statefulset noctua --replicas=0", "n1")
     wait_until(lambda: group.routes_to("n2", "us-west-2") and group.routes_to("n3", "us-west-2"), "the failover")
+    wait_until(lambda: group.zone.query("shop.go.test", "CNAME") == ["west.example.test."], "the record has changed")
 
 
 def lose_volume(group):
@@ -161,10 +179,12 @@ def lose_volume(group):
 
 @pytest.mark.parametrize("group", ["new"], indirect=True)
 def test_install_renewal_failover_and_lost_volume(group):
-    group.start(networkPolicy={"enabled": True})
-    renew(group)
-    fail_over(group)
-    lose_volume(group)
+    with name_servers.Knot(group.directory / "knot", "go.test", address="10.88.0.1", port=5300,
+                           records=["shop CNAME east.example.test."]) as group.zone:
+        group.start(networkPolicy={"enabled": True})
+        renew(group)
+        fail_over(group)
+        lose_volume(group)
 
 
 @pytest.mark.parametrize("group", ["old"], indirect=True)
