@@ -58,9 +58,22 @@ static int run_explain(const struct options *options) {
                      options->gates ? view_explain_with_gates : view_explain);
 }
 
+#define READING_WITHIN_MS 5000
+#define READING_EVERY_MS 250
+
+/* After an adoption, a move, a new spec or an election, the leader needs a moment to read the
+ * service's targets. Until then it answers "not ready", with the key `reading`. */
 static int run_ready(const struct options *options) {
-    return ask_query(options, "ready", options->arguments[0], ASK_LEADER,
-                     options->gates ? view_ready_with_gates : view_ready);
+    uint64_t end_ms = clock_boottime_ms(&clock_system) + READING_WITHIN_MS;
+    for (;;) {
+        struct answer answer = ask_question(options, "ready", options->arguments[0], ASK_LEADER);
+        if (!field_true(answer.document, "reading") || clock_boottime_ms(&clock_system) >= end_ms) {
+            answer_show(options, &answer, options->gates ? view_ready_with_gates : view_ready);
+            return answer_finish(&answer);
+        }
+        (void)answer_finish(&answer);
+        (void)usleep(READING_EVERY_MS * 1000);
+    }
 }
 
 static int run_history(const struct options *options) {

@@ -42,11 +42,12 @@ static size_t tell_steps(const json_t *run, size_t told) {
     return told;
 }
 
-/* Prints why the run's current step isn't done, unless that is the text in `told`. */
+/* Prints how far the run's current step is, or what it waits for, unless that is the text in
+ * `told`. */
 static void tell_trouble(const json_t *run, char told[TROUBLE_SIZE]) {
     const json_t *step = json_array_get(json_object_get(run, "steps"), field_u64(run, "step") - 1);
     char line[TROUBLE_SIZE];
-    (void)snprintf(line, sizeof line, "step %s waits: %s", NUMBER_TEXT(run, "step"),
+    (void)snprintf(line, sizeof line, "step %s: %s", NUMBER_TEXT(run, "step"),
                    field_text(step, "trouble"));
     if (field_text(step, "trouble")[0] != '\0' && !text_equal(line, told)) {
         (void)text_copy(told, TROUBLE_SIZE, line);

@@ -187,7 +187,7 @@ static void print_explanation(const json_t *document, bool with_gates, FILE *out
         (void)fprintf(out, "%s", sent);
     }
     if (json_array_size(evidence) > 0) {
-        (void)fprintf(out, "%sEvidence: log", sent[0] == '\0' ? "" : " ");
+        (void)fprintf(out, "%sEvidence: log entries", sent[0] == '\0' ? "" : " ");
         for (size_t i = 0; i < json_array_size(evidence); i++) {
             (void)fprintf(out, " %" JSON_INTEGER_FORMAT,
                           json_integer_value(json_array_get(evidence, i)));

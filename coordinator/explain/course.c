@@ -443,7 +443,7 @@ static void describe_capacity_wait(const struct course_context *context) {
     } else {
         concern_say(course->next, ", or when ready_within is over");
     }
-    advise_command(course, "The copies", ADVICE(capacity, context->s->name));
+    advise_command(course, "To see how many are ready", ADVICE(capacity, context->s->name));
 }
 
 /* Returns the move's first step that is under way or may start, ignoring the steps that scale

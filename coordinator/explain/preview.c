@@ -155,11 +155,12 @@ static void store_set_view(const struct facts *facts, const struct mongo_view *v
 }
 
 /* Evaluates the gates for the operation that scales a standby down. Even if a person asks for it,
- * that operation is allowed only while there is no pause, veto, cooldown, open operation or
- * suspicion. No other gate applies. */
+ * that operation is allowed only while there is no pause, veto, maintenance, cooldown, open
+ * operation or suspicion. No other gate applies. */
 static void read_standby_gates(const struct facts *facts, struct move_preview *ret) {
     const uint32_t relevant_gates = GATE_BIT(GATE_PAUSED) | GATE_BIT(GATE_VETOED) |
-                                    GATE_BIT(GATE_IN_PROGRESS) | GATE_BIT(GATE_COOLDOWN);
+                                    GATE_BIT(GATE_TARGET_MAINTENANCE) | GATE_BIT(GATE_IN_PROGRESS) |
+                                    GATE_BIT(GATE_COOLDOWN);
     (void)read_gates(facts, ret->service, ret->to, true, ret->skipped_gates, &ret->mongo,
                      ret->gates);
     if (facts->state->services[ret->service].suspect.open) {

@@ -183,7 +183,9 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
     }
     if (execution_is_open(execution)) {
         answer_say(answer,
-                   "cancelling epoch %" PRIu64 ": sent requests are being made ineffective. %s",
+                   "cancelling epoch %" PRIu64
+                   ": Noctua first makes sure that its requests can't take "
+                   "effect later. To follow it: %s",
                    execution->epoch, ADVICE(watch, s->name));
     } else if (s->half_moved) {
         answer_say(answer,
@@ -258,7 +260,9 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
         }
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__REJECT:
-        answer_say(answer, "rejected: this suspicion won't move %s. Nothing was sent.", s->name);
+        answer_say(answer,
+                   "rejected: %s won't fail over by itself in this outage. Nothing was sent.",
+                   s->name);
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__CANCEL:
         say_cancelled(s, answer);

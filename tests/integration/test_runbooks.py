@@ -1,6 +1,7 @@
 """Runbooks: a run survives whoever carries it out, asks where it must, and delays no move."""
 
 import contextlib
+import subprocess
 import time
 import urllib.request
 
@@ -110,9 +111,12 @@ def test_a_long_run_pages_and_may_hold_moves(group):
 
 def test_a_run_delays_no_move(group):
     group.world.kubernetes("us-east-1", object=APP, room=6)  # the two more never come
-    group.ctl("run", "nocturnal", "app-failure", "--yes")
-    noctua.wait_until(lambda: "6 of 8" in (run(group)["steps"][0]["trouble"] or ""), 20, "it waits")
-    group.ctl("failover", "nocturnal", "--to", "us-west-2", "--yes", "--wait", "40")
+    command = [noctua.NOCTUACTL, "--endpoints", ",".join(n.api for n in group.nodes.values()),
+               "--tls", group.user("alice"), "run", "nocturnal", "app-failure", "--yes", "--wait", "90"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as waiting:
+        assert any(line.startswith("step 1: 6 of 8 ready") for line in waiting.stdout)
+        group.ctl("failover", "nocturnal", "--to", "us-west-2", "--yes", "--wait", "40")
+        assert "step 1: 6 of 8 ready\n" not in waiting.stdout.read()  # it is told once
     assert run(group)["phase"] == "asks"
     assert run(group)["steps"][0]["detail"] == "the service moved meanwhile"
     group.ctl("runs", "abort", run(group)["number"])

@@ -87,6 +87,12 @@ def test_adopt_waits_only_for_a_person(group):
     group.wait_for_end()
 
 
+def test_ready_waits_until_the_zone_has_been_read(group):
+    group.ctl("adopt", "nocturnal", "--yes", "--wait", "60")
+    said = group.ctl("ready", "nocturnal", check=False).stdout
+    assert "not read yet" not in said and "as it should be" in said, said
+
+
 @pytest.mark.slow
 def test_status_again_and_again(group):
     status, text = on_terminal(group, "status", "-w", "--wait=5")

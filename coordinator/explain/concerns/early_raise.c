@@ -32,10 +32,6 @@ static void say_still_raised(const struct facts *facts, uint32_t service, uint32
         preview_move(facts, service, EXECUTION_STANDBY, region, 0, &lowering) == CORE_OK
             ? lowering.failing
             : 0;
-    /* The preview leaves this gate out, but state_apply tests it. */
-    if (state_override(facts->state, OVERRIDE_MAINTENANCE, name, standby) != NULL) {
-        failing |= GATE_BIT(GATE_TARGET_MAINTENANCE);
-    }
     bool is_blocked = failing != 0;
     if (is_blocked) {
         concern_say(concern->text, ", and can't be lowered while the gate %s fails",
@@ -44,7 +40,7 @@ static void say_still_raised(const struct facts *facts, uint32_t service, uint32
     concern_advise(concern, is_blocked ? ADVICE(capacity, name) : ADVICE(standby, name, standby));
     concern_say(concern->sentence, "%s's standby ", name);
     concern_end_sentence(concern, concern->text,
-                         is_blocked ? "The copies"
+                         is_blocked ? "To see its size"
                          : is_low   ? "To clear this note"
                                     : "To lower it");
 }

@@ -20,7 +20,7 @@
  * `before` in front of the list. Appends nothing if this node hears from all nodes. */
 static void say_silent_nodes(const struct facts *facts, const char *before, char *text) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        if (!document_node_is_seen(facts, n)) {
+        if (!document_node_is_present(facts, n)) {
             concern_say(text, "%s%s", before, facts->state->nodes[n].name);
             before = ", ";
         }
@@ -84,9 +84,9 @@ bool concern_halted(const struct facts *facts, uint32_t group, struct concern *c
     if (!facts->state->halted) {
         return false;
     }
-    concern_say(concern->text,
-                "nodes hold different states: %s shows which; replace the wrong node, then",
-                ADVICE(history));
+    concern_say(concern->text, "nodes hold different states: %s shows which%s", ADVICE(history),
+                document_is_cut_off(facts) ? ". First start the silent nodes"
+                                           : "; replace the wrong node, then");
     concern_advise(concern, ADVICE(resume_automation));
     concern_say(concern->sentence, "Nothing moves by itself: nodes hold different states.");
     return true;
@@ -135,7 +135,10 @@ bool concern_misconfigured(const struct facts *facts, uint32_t node, struct conc
     if (!node_file_judge_for_list(facts, node, &trouble)) {
         return false;
     }
-    concern_say(concern->text, "%s. %s", trouble.what, trouble.cure);
+    bool must_wait =
+        document_is_cut_off(facts) && text_equal(trouble.command, ADVICE(nodes_accept_regions));
+    concern_say(concern->text, "%s. %s", trouble.what,
+                must_wait ? "First start the silent nodes" : trouble.cure);
     concern_advise(concern, trouble.command);
     concern_say(concern->sentence, "%s.", trouble.what);
     return true;

@@ -165,7 +165,7 @@ bool concern_backup_missing(const struct facts *facts, uint32_t service, struct 
     uint64_t wall_ms = spec->runbook_count > 0 && service_is_managed(s) ? agreed_wall_ms(facts) : 0;
     for (uint32_t i = 0; i < spec->runbook_count && wall_ms != 0; i++) {
         if (schedule_lacks_backup(&spec->runbooks[i], &s->records[i], wall_ms)) {
-            concern_say(concern->text, "%s has not ended well for two periods",
+            concern_say(concern->text, "%s has not succeeded for two periods",
                         spec->runbooks[i].name);
             concern_advise(concern, ADVICE(runs));
             return true;

@@ -56,8 +56,10 @@ static bool node_is_silent(const struct subject *subject, struct concern *calm) 
         }
     }
     if (count > 0) {
-        concern_say(calm->sentence, " %s silent, but the group has a quorum",
-                    count == 1 ? "is" : "are");
+        struct quorum quorum = document_quorum(subject->facts, NONE_INDEX);
+        concern_say(calm->sentence, " %s silent, %s", count == 1 ? "is" : "are",
+                    quorum.seen >= quorum.need ? "but the group has a quorum"
+                                               : "so the group is losing its quorum");
         concern_offer(calm, "The nodes", ADVICE(nodes));
     }
     return count > 0;

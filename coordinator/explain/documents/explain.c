@@ -217,7 +217,7 @@ static json_t *headline(const struct story *story) {
     if (story->is_down && !story->of_execution) {
         char down[CONCERN_TEXT_SIZE] = "";
         outage_say_down(story->facts, &story->outage, down);
-        return document_format("NOT MOVED: %s, and no confirm window runs", down);
+        return document_format("NOT MOVED: %s, but no countdown to a failover has begun", down);
     }
     struct concern errors = {0};
     if (concern_errors(story->facts, story->service, &errors)) {
@@ -387,8 +387,7 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     }
     if (mode == MODE_ADVISE && to != NONE_INDEX && !story->lags && !s->suspect.approved) {
         uint32_t own = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
-        document_offer(choices,
-                       (story->automatic.failing & ~own) == 0 ? "" : "for when the gates pass",
+        document_offer(choices, (story->automatic.failing & ~own) == 0 ? "" : "once the gates pass",
                        ADVICE(approve, s->name, document_region_name(state, to)));
         if (!s->suspect.rejected) {
             document_offer(choices, "", ADVICE(reject, s->name));

@@ -175,7 +175,7 @@ static json_t *quorum_sentence(const struct facts *facts, const struct quorum *v
         return document_format("No quorum: %" PRIu32 " of %" PRIu32 " nodes seen, %" PRIu32
                                " needed. %s; nothing moves.",
                                seen, total, need,
-                               facts_give_routes(facts) ? "Endpoints hold their answers"
+                               facts_give_routes(facts) ? "The endpoints keep their last answers"
                                                         : "This node's endpoints answer 503");
     }
     const char *why = why_automation_stopped(facts);

@@ -186,8 +186,12 @@ static json_t *run_step_row(const struct facts *facts, const struct run *run, ui
     return row;
 }
 
-/* Returns the commands with which a person can continue or abort a run that waits. */
+/* Returns the commands with which a person can continue or abort a run that waits. All of them need
+ * a quorum. */
 static json_t *run_choices(const struct facts *facts, const struct run *run) {
+    if (document_is_cut_off(facts)) {
+        return json_array();
+    }
     const struct node *unsure = run_is_open(run) && facts->state->feature_level >= 3
                                     ? document_unsure_node(facts, run)
                                     : NULL;

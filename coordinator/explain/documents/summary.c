@@ -156,8 +156,8 @@ json_t *document_outlook(const struct facts *facts) {
         return document_text("Too few regions vote: until more do, each failover needs a person.");
     }
     if (spare == 0) {
-        return document_text("An automatic failover needs the vote of every region that still "
-                             "votes, except the active one.");
+        return document_text("If one more region stops voting, other than the active one, a "
+                             "failover needs a person.");
     }
     return document_format("Failovers still start by themselves if %d more region%s voting.", spare,
                            spare == 1 ? " stops" : "s stop");

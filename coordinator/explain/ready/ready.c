@@ -227,6 +227,16 @@ struct failures {
     uint32_t rehearsal, latch, all;
 };
 
+/* Only the leader reads the targets, and it puts that off during moves. */
+static bool reads_targets(const struct facts *facts) {
+    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
+        if (execution_is_moving(&facts->state->services[s].execution)) {
+            return false;
+        }
+    }
+    return facts->leads;
+}
+
 /* Returns the sentence that sums up the output of `noctuactl ready`. If a row fails, the sentence
  * says which of these cases applies:
  * - The service can be moved, and only its latch isn't ready.
@@ -270,7 +280,8 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
     struct rehearsal rehearsal;
     struct failures failures;
     rehearse(facts, preview->service, preview->to, &rehearsal);
-    struct ready ready = {facts, preview->service, &rehearsal, json_array(), 0, ""};
+    struct ready ready = {
+        .facts = facts, .service = preview->service, .rehearsal = &rehearsal, .rows = json_array()};
     ready_add_rehearsal(&ready, preview);
     failures.rehearsal = ready.failures;
     ready_add_latch(&ready);
@@ -304,6 +315,7 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
     document_set(object, "ready", document_bool(failures.all == 0));
     document_set(object, "summary", summarize_rows(&ready, preview, failures));
     document_set(object, "rows", ready.rows);
+    document_set(object, "reading", document_bool(ready.has_unread && reads_targets(facts)));
     *ret_ready = failures.all == 0;
     memcpy(ret_faults, ready.faults, REASON_SIZE);
     return object;

@@ -25,6 +25,7 @@ struct ready {
     const struct rehearsal *rehearsal;
     json_t *rows;
     uint32_t failures; /* the number of failing rows */
+    bool has_unread;   /* a row fails because its target hasn't been read yet */
     /* The names of the failing rows, such as "quorum, target_healthy", for the text of the alarm
      * `not_ready`. The row `vetoed` is never listed, because a veto is a person's order and not a
      * fault. */

@@ -247,7 +247,7 @@ TEST(test_explain) {
           "GATE      VALUE  LIMIT  RESULT\n"
           "cooldown  2m     30m    FAIL\n"
           "Loss: none acked w:majority; w:1 ~94s.\n"
-          "Nothing was sent to any target. Evidence: log 18211 18213.\n"
+          "Nothing was sent to any target. Evidence: log entries 18211 18213.\n"
           "Choices:\n  wait\n  veto\n");
 }
 

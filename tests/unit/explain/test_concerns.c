@@ -580,6 +580,22 @@ TEST(test_runs, SHOWN) {
     expect_concerns(NULL, 0);
 }
 
+TEST(test_without_a_quorum_no_command_is_offered_that_needs_one, SHOWN) {
+    struct facts facts;
+    add_run(7, RUN_OPEN)->asked_wall_ms = group.wall_ms;
+    scene_facts(&group, LEADER_PLACE, &facts);
+    keep(document_runs(&facts, "", 7));
+    assert_int_equal(json_array_size(at("runs.0.choices")), 2);
+    facts.quorum_contact_ms = facts.now_ms - 20000;
+    keep(document_runs(&facts, "", 7));
+    assert_int_equal(json_array_size(at("runs.0.choices")), 0);
+    group.state->halted = true;
+    keep(document_status(&facts));
+    expect_text("concerns.1.text", "nodes hold different states: noctuactl history shows which. "
+                                   "First start the silent nodes");
+    expect_text("concerns.1.command", "noctuactl nodes");
+}
+
 /* The leader shows it, and only the node itself pages. */
 TEST(test_a_certificate_in_its_last_week, SHOWN) {
     group.reports[0]->certificate_days = 6;

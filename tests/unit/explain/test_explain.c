@@ -49,6 +49,21 @@ TEST(test_explain_standby, SHOWN) {
     expect_text("headline", "LOWERED: epoch 2, us-west-2, done in 0s");
 }
 
+TEST(test_the_plan_to_lower_a_standby_in_maintenance_fails_like_the_command, SHOWN) {
+    const uint32_t gate = GATE_BIT(GATE_TARGET_MAINTENANCE);
+    uint32_t west = spec_find_region(&group.state->spec, "us-west-2");
+    struct facts facts;
+    struct move_preview plan;
+    spec_add_capacity(&group.state->spec, "app")->has_standby = true;
+    assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-west-2", 0), CORE_OK);
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_STANDBY, 0), CORE_MAINTENANCE);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    assert_int_equal(preview_move(&facts, 0, EXECUTION_STANDBY, west, 0, &plan), CORE_OK);
+    assert_int_equal(plan.failing, gate);
+    assert_int_equal(preview_move(&facts, 0, EXECUTION_STANDBY, west, gate, &plan), CORE_OK);
+    assert_int_equal(plan.failing, 0);
+}
+
 TEST(test_explain_prepared, SHOWN) {
     group_service(&group)->execution.kind = EXECUTION_PREPARE;
     explain();

@@ -59,7 +59,7 @@ TEST(test_all_is_well, SHOWN) {
     expect_alarms(EU, 0);
     expect_text("summary", "All is well: nocturnal serves from us-east-1.");
     expect_null("level");
-    expect_within("outlook", "needs the vote of every region");
+    expect_within("outlook", "If one more region stops voting");
 }
 
 /* The wait for `down` runs from the start, or the page would come a minute after the suspicion. */
@@ -130,7 +130,8 @@ TEST(test_the_witness_is_away, SHOWN) {
                 "us-east-1 looks down. nocturnal does not move by itself: a move needs the votes "
                 "of 2 other regions and has 1, n3 doesn't vote. To move it: " FAILOVER);
     explain();
-    expect_text("headline", "NOT MOVED: us-east-1 looks down, and no confirm window runs");
+    expect_text("headline",
+                "NOT MOVED: us-east-1 looks down, but no countdown to a failover has begun");
     expect_text("choices.0", FAILOVER);
 }
 

@@ -44,6 +44,20 @@ TEST(test_a_node_without_a_link_is_not_counted, SHOWN) {
     expect_number("quorum.seen", 2);
 }
 
+/* Links that have only just dropped raise no alarm, but nor may `status` promise a quorum. */
+TEST(test_a_leader_that_has_just_lost_all_links, SHOWN) {
+    struct facts facts;
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.links[0].up = facts.links[2].up = false;
+    keep(document_status(&facts));
+    assert_int_equal(json_array_size(at("concerns")), 0);
+    expect_text("summary",
+                "n1, n3 are silent, so the group is losing its quorum. The nodes: noctuactl nodes");
+    facts.quorum_contact_ms = facts.now_ms - 20000;
+    keep(document_status(&facts));
+    assert_non_null(strstr(json_string_value(at("summary")), "Start the silent nodes: n1, n3."));
+}
+
 /* What `evacuate` goes by. */
 TEST(test_status_of_moves, SHOWN) {
     (void)spec_add_capacity(&group.state->spec, "app");
