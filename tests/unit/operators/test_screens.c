@@ -300,6 +300,9 @@ static void walk(void) {
         struct spec *spec = &node.group.state->spec;
         spec_add_capacity(spec, "app")->has_standby = true;
         spec->services[0].policy.prepare = PREPARE_SUSPECTED;
+    } else if (seed % 5 > 2) {
+        /* Slow probes turn the countdown into a range. */
+        node.group.state->spec.services[0].checks[0].timeout_ms = 10000;
     }
     open_as(&admin, ADMIN);
     node.group.state->spec.services[0].mode = modes[seed % 4 % 3];
