@@ -460,7 +460,8 @@ static int setup_standby(void **state) {
     }
     scene_open_with(&scene, spec);
     free(spec);
-    (void)TEXT_COPY(scene.targets[scene.target_count++].service, "nocturnal");
+    (void)TEXT_COPY(scene.targets[scene.target_count].service, "nocturnal");
+    scene.target_count++;
     *state = &scene;
     return 0;
 }
