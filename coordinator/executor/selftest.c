@@ -513,6 +513,16 @@ struct selftest *selftest_create(const struct poller_options *options,
     return test;
 }
 
+/* An earlier failure to list the zone's name servers says nothing about them now, so the test waits
+ * for a new attempt. */
+static void learn_servers_anew(struct selftest *test) {
+    const struct driver_target target = move_target(test);
+    struct zone_servers *servers = zone_servers_learn(driver_of(test), &target.zone);
+    if (servers != NULL) {
+        servers->trouble[0] = '\0';
+    }
+}
+
 const struct selftest_report *selftest_begin(struct selftest *test,
                                              const struct selftest_plan *plan) {
     if (test->is_running) {
@@ -523,6 +533,7 @@ const struct selftest_report *selftest_begin(struct selftest *test,
     (void)TEXT_COPY(test->reports[0].id, plan->id);
     test->plan = *plan;
     test->is_running = true;
+    learn_servers_anew(test);
     begin_check(test, SELFTEST_LEFTOVERS);
     return &test->reports[0];
 }
