@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/allocate.h"
+#include "base/directory.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "replica/trial.h"
@@ -128,14 +129,6 @@ static int open_up(const char *path, const struct stat *status, int kind, struct
     return 0;
 }
 
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *place) {
-    (void)status;
-    (void)kind;
-    (void)place;
-    (void)remove(path);
-    return 0;
-}
-
 /* Waits for the child. A signal that asks this process to end, ends the child, and is left pending.
  * The caller has blocked `signals`. */
 static bool wait_for_child(pid_t child, const sigset_t *signals, int *ret_status) {
@@ -179,7 +172,7 @@ static int try_start_in_child(struct noctuad *node, const char *user, const char
     bool has_ended = child > 0 && wait_for_child(child, &signals, &status);
     int reason = errno;
     (void)nftw(folder, open_up, OPEN_FOLDERS_MAX, FTW_PHYS);
-    (void)nftw(folder, remove_entry, OPEN_FOLDERS_MAX, FTW_PHYS | FTW_DEPTH);
+    directory_remove(folder);
     (void)sigprocmask(SIG_SETMASK, &before, NULL);
     if (!has_ended) {
         return tell_not_tried(node, strerror(reason));
