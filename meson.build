@@ -149,5 +149,6 @@ alias_target(
   aws_tools,
   manual_tools,
   hang,
+  stopper,
 )
 alias_target('bench', product, world_exe, bench_tools)

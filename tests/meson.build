@@ -8,3 +8,4 @@ subdir('manual')
 
 # What integration tests put in front of the C library.
 hang = shared_module('hang', 'support/hang.c')
+stopper = shared_module('stopper', 'support/stopper.c')

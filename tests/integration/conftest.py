@@ -9,6 +9,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
+import disks  # noqa: E402
 import name_servers  # noqa: E402
 import noctua  # noqa: E402
 from receiver import Receiver  # noqa: E402
@@ -149,6 +150,13 @@ def own_network():
         except name_servers.NoNamespace as reason:
             pytest.skip(str(reason))
         yield
+
+
+@pytest.fixture
+def own_mounts():
+    """The test may make a disks.Disk. Name this fixture before those that start processes."""
+    if disks.why_no_mounts():
+        pytest.skip(disks.why_no_mounts())
 
 
 @pytest.fixture
