@@ -1,5 +1,5 @@
 # The only ones that use FEATURE_LEVEL_NEWEST (core/state.h).
-codec_level_sources = files('state_codec.c', 'state_tables.c')
+codec_level_sources = files('backup_codec.c', 'state_codec.c', 'state_tables.c')
 codec_sources = codec_level_sources + files(
   'command_codec.c',
   'command_tables.c',

@@ -34,6 +34,7 @@ fuzz_midlife = static_library(
 fuzz_targets = {
   'apply': {'message': 'batch', 'link_with': [core_group, fuzz_midlife]},
   'aws': {},
+  'backup': {'dependencies': openssl_dep},
   'certificate': {'dependencies': openssl_dep},
   'check': {'dependencies': [probe_dep, curl_dep]},
   'command': {'message': 'batch'},

@@ -11,6 +11,7 @@
 
 #include "base/allocate.h"
 #include "base/text.h"
+#include "codec/backup_codec.h"
 #include "codec/command_codec.h"
 #include "codec/lease_codec.h"
 #include "codec/report_codec.h"
@@ -192,6 +193,14 @@ static void write_state(const struct state *state, unsigned number) {
     enum error_code code = codec_encode_state(state, &bytes, &error);
     assert(code == ERROR_OK);
     write_buffer("state", "state", number, &bytes);
+    buffer_init(&bytes, 0);
+    if (codec_encode_backup(state, "n1", 1, &bytes, &error) == ERROR_OK) {
+        struct buffer seed = {0};
+        buffer_append(&seed, "\1", 1); /* the mode that makes the checksums right */
+        buffer_append(&seed, bytes.data, bytes.size_bytes);
+        write_buffer("backup", "backup", number, &seed);
+    }
+    buffer_finish(&bytes);
 }
 
 static void write_states(void) {

@@ -5,7 +5,7 @@ codec_scene = static_library(
   dependencies: codec_test_deps,
 )
 
-foreach name : ['command', 'lease', 'moves', 'report', 'state', 'tables']
+foreach name : ['backup', 'command', 'lease', 'moves', 'report', 'state', 'tables']
   test(
     'codec-' + name,
     executable(
@@ -13,7 +13,7 @@ foreach name : ['command', 'lease', 'moves', 'report', 'state', 'tables']
       'test_' + name + '.c',
       link_with: [codec_scene, core_play, core_group],
       include_directories: include_directories('../core'),
-      dependencies: codec_test_deps,
+      dependencies: [codec_test_deps, openssl_dep],
     ),
     suite: 'unit',
     timeout: 120,
