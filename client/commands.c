@@ -2,6 +2,7 @@
  * group. The longer commands have their own files. An argument that was left out is NULL. */
 #include "commands.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -59,20 +60,31 @@ static int run_explain(const struct options *options) {
 }
 
 #define READING_WITHIN_MS 5000
-#define READING_EVERY_MS 250
+#define PROBING_WITHIN_MS 20000
+#define READY_EVERY_MS 250
 
 /* After an adoption, a move, a new spec or an election, the leader needs a moment to read the
- * service's targets. Until then it answers "not ready", with the key `reading`. */
+ * service's targets, and the nodes may need some probes. Until then the answer is "not ready", with
+ * the key `reading` or `probing`. */
 static int run_ready(const struct options *options) {
-    uint64_t end_ms = clock_boottime_ms(&clock_system) + READING_WITHIN_MS;
-    for (;;) {
+    uint64_t began_ms = clock_boottime_ms(&clock_system);
+    for (uint32_t look = 0;; look++) {
         struct answer answer = ask_question(options, "ready", options->arguments[0], ASK_LEADER);
-        if (!field_true(answer.document, "reading") || clock_boottime_ms(&clock_system) >= end_ms) {
+        bool is_probing = field_true(answer.document, "probing");
+        uint64_t limit_ms = is_probing                               ? PROBING_WITHIN_MS
+                            : field_true(answer.document, "reading") ? READING_WITHIN_MS
+                                                                     : 0;
+        if (clock_boottime_ms(&clock_system) - began_ms >= limit_ms) {
             answer_show(options, &answer, options->gates ? view_ready_with_gates : view_ready);
             return answer_finish(&answer);
         }
         (void)answer_finish(&answer);
-        (void)usleep(READING_EVERY_MS * 1000);
+        if (look == 1) { /* a shorter wait needs no explanation */
+            (void)fprintf(stderr, "Waiting up to %" PRIu64 " s for %s.\n", limit_ms / 1000,
+                          is_probing ? "the nodes' first probes of the service"
+                                     : "the leader to read the service's targets");
+        }
+        (void)usleep(READY_EVERY_MS * 1000);
     }
 }
 

@@ -274,8 +274,8 @@ def test_the_page_leads_to_a_drill_with_route_53(own_network, desk):
         spec.write_text(text)
         noctua.wait_until(lambda: "nodes 3/3" in desk.ctl("status", status=None), 60, "the group answers")
         for command in commands:
-            if command[0] == "ready":  # the page says to repeat it
-                noctua.wait_until(lambda: "could be moved" in desk.ctl(*command, status=None), 30, "ready passes")
+            if command[0] == "ready":
+                assert "could be moved" in desk.ctl(*command)
                 continue
             said = desk.ctl(*command, *(["--yes"] if "--wait" in command else []))
             assert "warning" not in said.lower(), said

@@ -47,6 +47,15 @@ def test_all_is_well(group):
 
 
 @pytest.mark.slow
+def test_ready_waits_for_the_first_probes(bare_group):
+    """The probes take 4 s. On a very busy machine they are over before `ready` begins, which then says nothing."""
+    bare_group.apply_spec(bare_group.spec_text().replace("rise: 2", "rise: 20"))
+    bare_group.adopt()
+    done = bare_group.ctl("ready", "nocturnal", "-o", "json")
+    assert noctua.json.loads(done.stdout)["ready"] and done.stderr.count("Waiting") <= 1
+
+
+@pytest.mark.slow
 def test_a_record_that_somebody_else_changed(group, world, receiver):
     """It is told with both states, paged, and over when the record is put back."""
     wait_for(group, zone(), "pass")

@@ -164,9 +164,6 @@ def typed_page():
     for command in COMMANDS:
         if command.startswith("editor"):  # a person edits for longer than the group needs to form
             wait_for_output("noctuactl status", "nodes 3/3")
-        if command.startswith("noctuactl ready"):
-            assert "Repeat `ready` until it passes" in PAGE
-            wait_for_output(command, "could be moved")
         screens.append(type_in(command + (OWN_OPTIONS if command.startswith("noctuactl init") else "")))
     return screens
 

@@ -117,6 +117,18 @@ bool document_node_is_probing(const struct facts *facts, uint32_t node, uint32_t
     return opinion->value != OPINION_UNKNOWN || (counts && !is_cut_off);
 }
 
+bool document_awaits_probes(const struct facts *facts, uint32_t service, uint32_t region) {
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct report_opinion *opinion = reported_opinion(facts, n, service, region);
+        if (facts->state->services[service].opinions[region][n].value == OPINION_UNKNOWN &&
+            document_node_is_probing(facts, n, service, region) &&
+            (opinion == NULL || find_reason_by_code(opinion->worst_code) == NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* If the probe's result `code` is about one of the check's TLS files (CA, certificate or key),
  * returns that file's name as the spec gives it. Otherwise returns "". */
 static const char *file_of_code(const struct spec_check *check, const char *code) {

@@ -31,6 +31,9 @@ const struct report_opinion *document_worst_opinion(const struct facts *facts, u
 /* Whether the node has an opinion of the region, or is making the probes that lead to one. */
 bool document_node_is_probing(const struct facts *facts, uint32_t node, uint32_t service,
                               uint32_t region);
+/* Whether some node has no committed opinion of the region, but will have one without anybody's
+ * help. */
+bool document_awaits_probes(const struct facts *facts, uint32_t service, uint32_t region);
 
 /* Returns the JSON array [{region, check, percent, day_percent}], with an entry for each region in
  * which a critical check has failed in the last 24 hours. `percent` is the current share of failed

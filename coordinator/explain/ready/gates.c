@@ -170,10 +170,14 @@ static void add_gate(struct ready *ready, const struct move_preview *today, enum
     document_gate_limit(gate, reading, limit);
     json_t *shown = fails_today ? NULL : rehearsed_value(ready, gate, value);
     bool passes = reading->result != GATE_FAIL;
+    uint32_t failures = ready->failures;
     ready_add(ready, gate_word(gate), shown == NULL ? document_text(value) : shown,
               gate == GATE_OBSERVERS ? "0" : limit,
               !fails_today && (only_warn & GATE_BIT(gate)) != 0 ? ready_warn_unless(passes)
                                                                 : ready_pass_if(passes));
+    bool needs_probes =
+        gate == GATE_OBSERVERS || gate == GATE_TARGET_HEALTHY || gate_is_of_set(gate);
+    ready->unprobed += ready->failures > failures && needs_probes && ready->is_probing;
 }
 
 static void add_quorum(struct ready *ready) {

@@ -282,6 +282,8 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
     rehearse(facts, preview->service, preview->to, &rehearsal);
     struct ready ready = {
         .facts = facts, .service = preview->service, .rehearsal = &rehearsal, .rows = json_array()};
+    ready.is_probing = document_awaits_probes(facts, preview->service, rehearsal.lost) ||
+                       document_awaits_probes(facts, preview->service, rehearsal.to);
     ready_add_rehearsal(&ready, preview);
     failures.rehearsal = ready.failures;
     ready_add_latch(&ready);
@@ -315,7 +317,10 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
     document_set(object, "ready", document_bool(failures.all == 0));
     document_set(object, "summary", summarize_rows(&ready, preview, failures));
     document_set(object, "rows", ready.rows);
-    document_set(object, "reading", document_bool(ready.has_unread && reads_targets(facts)));
+    document_set(object, "reading", document_bool(ready.unread > 0 && reads_targets(facts)));
+    document_set(
+        object, "probing",
+        document_bool(ready.unprobed > 0 && ready.unprobed + ready.unread == failures.all));
     *ret_ready = failures.all == 0;
     memcpy(ret_faults, ready.faults, REASON_SIZE);
     return object;

@@ -25,7 +25,11 @@ struct ready {
     const struct rehearsal *rehearsal;
     json_t *rows;
     uint32_t failures; /* the number of failing rows */
-    bool has_unread;   /* a row fails because its target hasn't been read yet */
+    /* How many of them fail because their target hasn't been read yet, and how many depend on
+     * first probes that are still being made. */
+    uint32_t unread, unprobed;
+    /* Some node is still making its first probes of the active region or the destination. */
+    bool is_probing;
     /* The names of the failing rows, such as "quorum, target_healthy", for the text of the alarm
      * `not_ready`. The row `vetoed` is never listed, because a veto is a person's order and not a
      * fault. */

@@ -276,6 +276,7 @@ static void add_set_config(struct ready *ready, const struct mongo_facts *set) {
                         ? document_text(why)
                         : document_text("never read");
     ready_add(ready, "mongo config", value, "read", ready_pass_if(set->member_total > 0));
+    ready->unprobed += set->member_total == 0 && ready->is_probing;
 }
 
 void ready_add_set(struct ready *ready) {

@@ -26,7 +26,7 @@ static void add_target(struct ready *ready, const char *zone, const char *limit)
         (void)snprintf(what, sizeof what, "zone %s", zone);
     }
     bool right = target.result == TARGET_RIGHT;
-    ready->has_unread = ready->has_unread || target.result == TARGET_NOT_READ;
+    ready->unread += target.result == TARGET_NOT_READ;
     document_target_line(facts, ready->service, &target, wrong, sizeof wrong);
     ready_add(ready, what,
               right ? document_format("as it should be, read %s ago",

@@ -15,11 +15,10 @@ static void target_is_right(const void *context, const char *service, const char
     *ret = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
 }
 
-static bool is_ready(void) {
+static bool is_ready_by_reports(void) {
     struct facts facts;
     static struct move_preview preview;
     bool ready = false;
-    group_report(&group, EVERYBODY, all_up);
     for (uint32_t n = 0; n < 3; n++) {
         group.reports[n]->certificate_days = 60;
     }
@@ -28,6 +27,11 @@ static bool is_ready(void) {
     assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
     keep(document_ready(&facts, &preview, &ready));
     return ready;
+}
+
+static bool is_ready(void) {
+    group_report(&group, EVERYBODY, all_up);
+    return is_ready_by_reports();
 }
 
 /* What a row says; "pass" where there is none. */
@@ -175,6 +179,27 @@ TEST(test_every_gate_has_a_row, SHOWN) {
             fail_msg("%s: '%s'", gate_word((enum gate)gate), value);
         }
     }
+}
+
+/* No node has an opinion of the west, and its last probe there has this result. */
+static bool waits_for_probes(const char *code) {
+    group_report(&group, EVERYBODY, all_up);
+    for (uint32_t n = 0; n < 3; n++) {
+        group_service(&group)->opinions[WEST][n].value = OPINION_UNKNOWN;
+        group.reports[n]->opinions[0][WEST].value = OPINION_UNKNOWN;
+        (void)TEXT_COPY(group.reports[n]->opinions[0][WEST].worst_code, code);
+    }
+    assert_false(is_ready_by_reports());
+    return json_is_true(at("probing"));
+}
+
+TEST(test_only_first_probes_are_worth_waiting_for, SHOWN) {
+    assert_true(is_ready());
+    assert_true(json_is_false(at("probing")));
+    assert_true(waits_for_probes("ok"));
+    assert_false(waits_for_probes("ca_missing"));
+    veto(NULL);
+    assert_false(waits_for_probes("ok"));
 }
 
 TEST(test_no_majority_of_clocks, SHOWN) {

@@ -77,9 +77,10 @@
  *           may_not: in a dry run, why the user may not carry the plan out; null if the user may
  *           loss {case, acked, lag_ms, age_ms, writes, text}: the writes that may be lost; null if
  *           no member is promoted. acked: even writes that a majority acknowledged may be lost
- * ready     {service, from, to, ready, reading, rows [{what, value, limit, result}]}
+ * ready     {service, from, to, ready, reading, probing, rows [{what, value, limit, result}]}
  *           result: pass, FAIL, skipped or warning
  *           reading: the leader is about to read a target for which a row fails
+ *           probing: rows fail only because first probes, and perhaps readings, are missing
  * moved     (the answer to a move) the keys of `plan`, and {index, repeated, execution}
  * findings  {file, findings [{severity, line, column, message}], errors, warnings, left_out,
  *           services {added [], removed [], changed []}}
