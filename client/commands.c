@@ -292,6 +292,8 @@ const struct client_command client_commands[] = {
      "take the nodes' regions from their files", .run = run_nodes_accept_regions},
     {"nodes prepare-stop", "NODE", 1, 1, TAKES(OPTION_WAIT),
      "wait until NODE can stop safely (5 minutes at most)", .run = run_nodes_prepare_stop},
+    {"backup", "FILE", 1, 1, NULL, "save the group's state; - is standard output",
+     .run = run_backup},
     {"ready", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_GATES),
      "rehearses a failover (exit 3: it would not work)", .run = run_ready},
     {"plan", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_SKIP, OPTION_DEAD, OPTION_SHELL),

@@ -26,7 +26,9 @@
 #define SILENT_MS 2000          /* a node that is silent this long doesn't delay a stale answer */
 #define REPLY_DEADLINE_MS 10000 /* a line without a reply is closed after this time */
 #define REPLY_LEAST_MS 1000     /* wait this long for a reply, even beyond the timeout */
-#define WATCH_SILENT_MS 12000   /* a node sends a reply to a watch at least every 5 s */
+#define AGAIN_EVERY_MS 200      /* a request that the leader has put off is repeated */
+#define AGAIN_WITHIN_MS 60000
+#define WATCH_SILENT_MS 12000 /* a node sends a reply to a watch at least every 5 s */
 
 struct connection {
     uv_loop_t loop;
@@ -325,6 +327,8 @@ static uint64_t alone_ms(const Noctua__Request *request, bool command) {
     case NOCTUA__REQUEST__BODY_NOTIFY:
     case NOCTUA__REQUEST__BODY_TRANSFER_LEADER:
         return REPLY_DEADLINE_MS;
+    case NOCTUA__REQUEST__BODY_BACKUP:
+        return COMMAND_ALONE_MS; /* a large reply needs time */
     case NOCTUA__REQUEST__BODY_MOVE:
         if (request->move->kind == NOCTUA__MOVE_REQUEST__KIND__PREPARE) {
             return REPLY_DEADLINE_MS;
@@ -345,7 +349,12 @@ enum error_code connection_call(struct connection *c, Noctua__Request *request, 
         }
     }
     fill_envelope(c, request, command);
+    uint64_t end_ms = now_ms() + AGAIN_WITHIN_MS;
     enum error_code code = ask_nodes(c, request, alone_ms(request, command), allow_stale, error);
+    while (code == ERROR_OK && text_equal(c->reply->error_code, "AGAIN") && now_ms() < end_ms) {
+        run_for(c, AGAIN_EVERY_MS);
+        code = ask_nodes(c, request, alone_ms(request, command), allow_stale, error);
+    }
     if (code == ERROR_OK) {
         c->newest_index = c->reply->index > c->newest_index ? c->reply->index : c->newest_index;
         if (command && c->reply->exit_code == 0 && !is_dry_run(request)) {

@@ -24,7 +24,7 @@ static const struct task {
     {"Put things right", {"repair", "release", "mongo ", "resume-automation"}},
     {"Carry out runbooks", {"run", "runs", "runs ", "report"}},
     {"Set services up", {"spec ", "adopt", "dns ", "notify", "selftest"}},
-    {"Look after the group", {"init", "nodes ", "transfer-leader", "pki "}},
+    {"Look after the group", {"init", "nodes ", "transfer-leader", "backup", "pki "}},
     {"Other commands", {NULL}},
 };
 

@@ -34,6 +34,7 @@ client_commands = static_library(
   'approve_command.c',
   'arguments.c',
   'ask.c',
+  'backup_command.c',
   'commands.c',
   'completion.c',
   'evacuate_commands.c',

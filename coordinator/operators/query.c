@@ -14,6 +14,7 @@
 
 bool request_only_asks(const Noctua__Request *message) {
     switch (message->body_case) {
+    case NOCTUA__REQUEST__BODY_BACKUP:
     case NOCTUA__REQUEST__BODY_HELLO:
     case NOCTUA__REQUEST__BODY_QUERY:
     case NOCTUA__REQUEST__BODY_SPEC_GET:
@@ -324,6 +325,9 @@ static void answer_now(struct operator_request *request, bool stale) {
         break;
     case NOCTUA__REQUEST__BODY_SPEC_GET:
         answer_spec(request, &facts);
+        break;
+    case NOCTUA__REQUEST__BODY_BACKUP:
+        operator_backup_answer(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_WATCH:
         watch_begin(request, &facts);

@@ -193,6 +193,7 @@ static void on_sweep(uv_timer_t *timer) {
     }
     remove_answered(server);
     pass_sweep(server);
+    operator_backups_sweep(server);
     operator_server_on_applied(server); /* sends heartbeats and delayed events to watches */
 }
 
@@ -286,6 +287,7 @@ void operator_server_close(struct operator_server *server, void (*closed)(void *
         operator_client_close(c);
     }
     pass_end(server);
+    operator_backups_sweep(server);
     uv_close((uv_handle_t *)&server->sweep, on_sweep_closed);
     tls_listener_close(server->listener, on_listener_closed, server);
 }

@@ -25,6 +25,14 @@
 #define ANSWER_MESSAGE_SIZE 768
 #define ANSWER_AGE_SIZE 192
 
+/* The file of a backup, which a client fetches in parts. */
+struct kept_backup {
+    struct buffer file; /* empty if this place is free */
+    uint64_t id;        /* chosen by the client */
+    uint64_t asked_ms;  /* when a part was last asked for */
+    bool is_sent;       /* the last part was sent */
+};
+
 struct operator_server {
     struct clock clock;
     struct operator_calls calls;
@@ -36,6 +44,7 @@ struct operator_server {
     uint64_t passed_count;           /* requests ever passed on; gives each its number */
     uint32_t request_count;          /* requests that haven't been freed yet */
     uint64_t refused_logged_ms;
+    struct kept_backup backups[2]; /* a further client waits */
     bool closing, listener_closed, sweep_closed;
     void (*closed)(void *context);
     void *closed_context;
@@ -94,6 +103,8 @@ struct answer {
     json_t *document; /* released when the answer is sent */
     uint64_t index;
     bool more, stale;
+    ProtobufCBinaryData part; /* of a backup, which has `whole_bytes` */
+    uint64_t whole_bytes;
 };
 
 /* server.c */
@@ -128,6 +139,8 @@ bool request_fail(struct operator_request *request, enum exit_code exit_code,
                   const char *error_code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 void request_fail_not_leader(struct operator_request *request);
+/* Answers that nothing was done yet, and why. noctuactl then repeats the request for a while. */
+void request_put_off(struct operator_request *request, const char *why);
 /* Call this first in a callback that a request waits for. If the client no longer waits for the
  * answer, this frees the request and returns false. */
 bool request_resume(struct operator_request *request);
@@ -209,6 +222,11 @@ void operator_selftest_begin(struct operator_request *request, const struct fact
 void operator_member_begin(struct operator_request *request, const struct facts *facts);
 /* A request for a program's output needs no leader, so this handler runs on any node. */
 void operator_output_begin(struct operator_request *request);
+
+/* backup.c */
+void operator_backup_answer(struct operator_request *request, const struct facts *facts);
+/* Frees the backups that nobody fetches any more, or all of them if the server is closing. */
+void operator_backups_sweep(struct operator_server *server);
 
 /* runs.c: fills the answer to a runbook command that was applied. */
 void operator_run_say_done(const Noctua__Request *message, const struct facts *facts,

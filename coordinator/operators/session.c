@@ -143,6 +143,8 @@ void session_send(struct operator_client *client, uint64_t sequence, struct answ
     reply.leader_name = (char *)(leader == NONE_INDEX ? "" : facts.state->nodes[leader].name);
     reply.stale = answer->stale;
     reply.sequence = sequence;
+    reply.part = answer->part;
+    reply.whole_bytes = answer->whole_bytes;
     send_reply(client, &reply);
     free(document);
 }
@@ -194,6 +196,11 @@ void request_fail_not_leader(struct operator_request *request) {
         request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER", "%s doesn't lead: ask %s%s",
                      facts.node, name, why);
     }
+}
+
+void request_put_off(struct operator_request *request, const char *why) {
+    request_fail(request, EXIT_CODE_STILL_RUNNING, "AGAIN",
+                 "%s. Repeat the command in a few seconds", why);
 }
 
 /* A command needs a client ID and a sequence number, so that the log can apply it only once. */

@@ -34,6 +34,7 @@ QUESTIONS = [
     (f"plan nocturnal --to {WEST}", 0, 1), ("plan nocturnal --shell", 0, 1),
     ("capacity nocturnal", 0, 1), ("runs", 0, 1), ("report", 0, 1),
     ("spec get", 0, 1), ("spec history", 0, 1), ("watch --wait 1", 5, None), ("status nobody", 2, 0),
+    ("backup {spec}.backup", 0, 1),
 ]
 CHANGES = [
     (f"veto nocturnal {WHY}", 0, 1), ("unveto nocturnal", 0, 1), (f"pause --all {WHY}", 0, 1), ("resume --all", 0, 1),

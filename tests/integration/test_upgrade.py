@@ -258,6 +258,7 @@ def test_from_a_release(release, released_group, tmp_path, world):
             is_refused(group, spec, 3, f"{ours} needs a newer version on n2 (")
             lead(group, "n2")
             is_refused(group, spec, 2, "the leader n2 can't read this spec", theirs)
+            assert "too old for backups" in group.ctl("backup", tmp_path / "backup", check=False).stderr
             restart(group, "n2", noctua.NOCTUAD)
             noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {THIS}, 30, "level")
             group.ctl("spec", "apply", spec)

@@ -15,7 +15,7 @@ typed_client = static_library(
   dependencies: client_command_deps,
 )
 
-foreach name : ['choices', 'declared', 'screens', 'server', 'server_commands', 'server_pass']
+foreach name : ['backup', 'choices', 'declared', 'screens', 'server', 'server_commands', 'server_pass']
   test(
     'operators-' + name,
     executable(
@@ -25,7 +25,7 @@ foreach name : ['choices', 'declared', 'screens', 'server', 'server_commands', '
       link_with: [
         operators_played,
         explain_scene,
-        name in ['choices', 'screens'] ? [typed_client, client_commands, client_render] : [],
+        name in ['backup', 'choices', 'screens'] ? [typed_client, client_commands, client_render] : [],
       ],
       dependencies: operators_test_deps,
     ),

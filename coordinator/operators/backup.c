@@ -1,0 +1,105 @@
+/* `noctuactl backup`. The leader encodes its state after a barrier, so a backup has every command
+ * that was answered before it was asked for. The file may be larger than a reply. So the leader
+ * keeps it, and the client fetches one part with each request, which other nodes pass on as usual.
+ *
+ * A viewer may take a backup, because a viewer may read the state anyway, and a scheduled job
+ * shouldn't hold a certificate that can move services. */
+#include "base/text.h"
+#include "codec/backup_codec.h"
+#include "server_private.h"
+
+/* Small enough not to delay Raft's messages, which share the link to a node that passes it on. */
+#define PART_BYTES (256 * 1024)
+#define KEPT_MS 15000 /* after the last request for a part */
+
+static struct kept_backup *find_kept(struct operator_server *server, uint64_t id) {
+    for (size_t i = 0; i < ARRAY_LENGTH(server->backups); i++) {
+        if (server->backups[i].file.size_bytes > 0 && server->backups[i].id == id) {
+            return &server->backups[i];
+        }
+    }
+    return NULL;
+}
+
+static void forget(struct kept_backup *kept) {
+    buffer_finish(&kept->file);
+    *kept = (struct kept_backup){0};
+}
+
+/* Returns an empty place, or else that of a backup whose last part was sent, or NULL. Such a backup
+ * is kept while there is room, because its client may repeat the last request. */
+static struct kept_backup *find_room(struct operator_server *server) {
+    struct kept_backup *room = NULL;
+    for (size_t i = 0; i < ARRAY_LENGTH(server->backups); i++) {
+        struct kept_backup *kept = &server->backups[i];
+        room = kept->file.size_bytes == 0 || (kept->is_sent && room == NULL) ? kept : room;
+    }
+    return room;
+}
+
+static struct kept_backup *take_backup(struct operator_request *request,
+                                       const struct facts *facts) {
+    struct kept_backup *kept = find_room(request->server);
+    struct error error;
+    if (facts->state->spec_index == 0) {
+        /* A group that has lost all its disks must not replace its good backup with nothing. */
+        request_fail(request, EXIT_CODE_REFUSED, "NO_REVISION",
+                     "the group has no spec, so there is nothing to back up");
+        return NULL;
+    }
+    if (kept == NULL) {
+        request_put_off(request, "the leader is sending other backups");
+        return NULL;
+    }
+    forget(kept);
+    if (codec_encode_backup(facts->state, facts->node, facts->wall_ms, &kept->file, &error) !=
+        ERROR_OK) {
+        forget(kept);
+        request_fail(request, EXIT_CODE_INTERNAL, "NO_BACKUP", "%s can't make a backup: %s",
+                     facts->node, error.message);
+        return NULL;
+    }
+    kept->id = request->message->backup->id;
+    return kept;
+}
+
+static void send_part(struct operator_request *request, struct kept_backup *kept) {
+    uint64_t offset = request->message->backup->offset;
+    if (offset >= kept->file.size_bytes) {
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "the backup has only %zu bytes",
+                     kept->file.size_bytes);
+        return;
+    }
+    size_t rest_bytes = kept->file.size_bytes - (size_t)offset;
+    struct answer answer = {.part = {.data = (uint8_t *)kept->file.data + offset,
+                                     .len = rest_bytes < PART_BYTES ? rest_bytes : PART_BYTES},
+                            .whole_bytes = kept->file.size_bytes};
+    kept->is_sent = kept->is_sent || rest_bytes <= PART_BYTES;
+    kept->asked_ms = clock_boottime_ms(&request->server->clock);
+    request_answer(request, &answer);
+}
+
+void operator_backup_answer(struct operator_request *request, const struct facts *facts) {
+    const Noctua__BackupRequest *wanted = request->message->backup;
+    struct kept_backup *kept = find_kept(request->server, wanted->id);
+    if (request->is_stale) {
+        request_fail_not_leader(request); /* this node's state may lack the newest commands */
+    } else if (kept == NULL && wanted->offset > 0) {
+        request_fail(request, EXIT_CODE_UNREACHABLE, "GONE",
+                     "the backup was interrupted by a change of leader, or by a slow network");
+    } else {
+        kept = kept != NULL ? kept : take_backup(request, facts);
+        if (kept != NULL) {
+            send_part(request, kept);
+        }
+    }
+}
+
+void operator_backups_sweep(struct operator_server *server) {
+    uint64_t now_ms = clock_boottime_ms(&server->clock);
+    for (size_t i = 0; i < ARRAY_LENGTH(server->backups); i++) {
+        if (server->closing || now_ms - server->backups[i].asked_ms >= KEPT_MS) {
+            forget(&server->backups[i]);
+        }
+    }
+}
