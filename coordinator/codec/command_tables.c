@@ -77,6 +77,13 @@ static DEFINE_TABLE(nodes_table, struct command_nodes, nodes_command,
     ROW_INDEX(struct command_nodes, nodes_index),
 );
 
+static DEFINE_TABLE(recover_command_table, struct command_recover, recover_command,
+    ROW_INDEX(struct command_recover, incarnation),
+    ROW_MESSAGE(struct command_recover, node, configured_node_table),
+    ROW_TIME(struct command_recover, copy_wall_ms),
+    ROW_BOOL(struct command_recover, from_backup),
+);
+
 static DEFINE_TABLE(leader_table, MEMBER(leader), leader_command,
     ROW_ID(MEMBER(leader), id),
 );

@@ -192,6 +192,14 @@ static DEFINE_TABLE(started_program_table, struct started_program, started_progr
     ROW_ID(struct started_program, node_id),
 );
 
+static DEFINE_TABLE(service_before_table, struct service_before, service_before,
+    ROW_NAME_OR_NONE(struct service_before, active),
+    ROW_NAME_OR_NONE(struct service_before, other),
+    ROW_INDEX(struct service_before, epoch),
+    ROW_BOOL(struct service_before, was_released),
+    ROW_BOOL(struct service_before, was_half_moved),
+);
+
 DEFINE_TABLE(service_table, struct service, service,
     ROW_NAME(struct service, name),
     ROW_BOOL(struct service, adopted),
@@ -233,6 +241,7 @@ DEFINE_TABLE(service_table, struct service, service,
     ROW_NUMBER(struct service, users_behind, UINT64_C(1) << (REGION_MAX - 1)),
     ROW_NUMBER(struct service, raised_early, (UINT64_C(1) << REGION_MAX) - 1),
     ROW_PLACES_NUMBERS(struct service, early_copies, COPIES_MAX),
+    ROW_MESSAGE(struct service, before, service_before_table),
 );
 
 DEFINE_TABLE(override_table, struct override, override,
@@ -334,6 +343,15 @@ static DEFINE_TABLE(run_table, struct run, run,
     ROW_BOOL(struct run, of_undo),
 );
 
+static DEFINE_TABLE(recovery_table, struct last_recovery, recovery,
+    ROW_INDEX(struct last_recovery, index),
+    ROW_TIME(struct last_recovery, wall_ms),
+    ROW_TIME(struct last_recovery, copy_wall_ms),
+    ROW_BOOL(struct last_recovery, from_backup),
+    ROW_BOOL(struct last_recovery, is_halting),
+    ROW_COUNTED_NUMBERS(struct last_recovery, earlier, earlier_count, BIND_INDEX_MAX),
+);
+
 DEFINE_TABLE(state_table, struct state, state,
     ROW_NAME_OR_NONE(struct state, cluster),
     ROW_INDEX(struct state, incarnation),
@@ -366,5 +384,6 @@ DEFINE_TABLE(state_table, struct state, state,
     ROW_RING(struct state, outages, outage_count, outage_record_table),
     ROW_INDEX(struct state, run_day_count),
     ROW_RING(struct state, run_days, run_day_count, run_day_table),
+    ROW_MESSAGE(struct state, recovery, recovery_table),
 );
 /* clang-format on */

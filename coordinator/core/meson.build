@@ -35,6 +35,7 @@ core_sources = files(
   'apply/ledger.c',
   'apply/left_out.c',
   'apply/operator_commands.c',
+  'apply/recover.c',
   'apply/repair.c',
   'apply/spec.c',
   'apply/step.c',

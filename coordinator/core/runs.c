@@ -627,7 +627,7 @@ bool run_gave_way(const struct run *run) {
     for (uint32_t i = 0; i < run->step_count; i++) {
         const char *why = run->steps[i].detail;
         gave = gave || text_equal(why, WORDS_SPEC) || text_equal(why, WORDS_LEFT_ALONE) ||
-               text_equal(why, WORDS_MOVE_RUNS_IT) ||
+               text_equal(why, WORDS_MOVE_RUNS_IT) || text_equal(why, WORDS_RECOVERED) ||
                (run->scheduled && text_equal(why, WORDS_MOVED));
     }
     return gave;

@@ -50,5 +50,6 @@
 #define WORDS_UNDO "undoes the move to a region that has failed: "
 #define WORDS_REDIRECT "redirects the move from a region that has failed: "
 #define WORDS_MOVE_ENDED "the move has ended"
+#define WORDS_RECOVERED "the group was lost, and has been recovered"
 
 #endif

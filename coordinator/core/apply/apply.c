@@ -272,6 +272,7 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
          * impossible, so this is a bug. Stop automation instead of crashing, because no log entry
          * may ever crash a node. */
         state->halted = true;
+        state->recovery.is_halting = false;
         error = CORE_INVARIANT;
     }
     if (error == CORE_OK && state->feature_level >= 3) {

@@ -31,7 +31,8 @@ enum core_error apply_note(struct apply *a);
 enum core_error apply_halt(struct apply *a);
 enum core_error apply_roster(struct apply *a);
 /* Stops automation for all services. Automatic moves that are decided but have not begun end as
- * lapsed (dropped before anything was sent). Does nothing if automation is stopped already. */
+ * lapsed (dropped before anything was sent). Does nothing if automation is stopped already, unless
+ * a recovery is the only reason. */
 void automation_halt(struct apply *a);
 /* Ends the suspicion of the service's active region, and so closes its confirm window. If the
  * service's execution is decided but has not begun, it ends as lapsed. `why` becomes the detail of
@@ -101,6 +102,9 @@ void left_out_remember(struct service *service, const struct command_step *c);
 /* Called when a step `readmit` is done. Removes the member from service->left_out if this
  * readmission has given it its vote back. */
 void left_out_note_readmission(struct service *service);
+
+/* recover.c */
+enum core_error apply_recover(struct apply *a);
 
 /* repair.c */
 enum core_error apply_repair(struct apply *a);

@@ -531,10 +531,11 @@ enum core_error apply_note(struct apply *a) {
 
 void automation_halt(struct apply *a) {
     struct state *state = a->state;
-    if (state->halted) {
+    if (state->halted && !state->recovery.is_halting) {
         return;
     }
     state->halted = true;
+    state->recovery.is_halting = false;
     struct event *event = event_add(a, EVENT_HALT);
     if (a->command->kind == COMMAND_HALT) {
         event->value = a->command->halt.index;

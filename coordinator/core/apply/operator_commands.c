@@ -477,6 +477,7 @@ enum core_error apply_resume_automation(struct apply *a) {
         return CORE_NO_OVERRIDE;
     }
     a->state->halted = false;
+    a->state->recovery.is_halting = false;
     event_add(a, EVENT_HALT_END);
     return CORE_OK;
 }

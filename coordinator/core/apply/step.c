@@ -482,6 +482,7 @@ static enum core_error apply_switch(struct apply *a, struct service *service, st
     move_note_redirect(a->state, c->service);
     service->promoted_away = false;
     service->adopted = true;
+    memset(&service->before, 0, sizeof service->before);
     service->released = service->execution.kind == EXECUTION_RELEASE;
     early_raise_forget(service, service->released ? UINT32_MAX : UINT32_C(1) << service->active);
     if (!stays || service->released) {

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "core/capacity.h"
 #include "explain/document_mongo.h"
@@ -53,7 +54,11 @@ static json_t *run_sentence(const struct event *event) {
 }
 
 static json_t *group_sentence(const struct event *event) {
+    char time[CLOCK_TEXT_SIZE];
     switch (event->kind) {
+    case EVENT_RECOVERED:
+        return document_format("%s made a new group from the state of %s", event->subject,
+                               clock_format_utc(event->value, time));
     case EVENT_NODES:
         return event->subject[0] == '\0'
                    ? document_format("%" PRIu64 " nodes", event->value)

@@ -62,6 +62,7 @@ static const char *shown_detail(const struct state *state, const struct event *e
     case EVENT_RUN:
     case EVENT_RUN_MISSED:
     case EVENT_RAISING:
+    case EVENT_RECOVERED:
         return event->detail;
     case EVENT_RUN_ASKS:
     case EVENT_RUN_ENDED:

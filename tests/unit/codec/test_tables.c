@@ -274,6 +274,9 @@ TEST(every_byte_of_core_is_bound) {
     ASSERT_COVERS_LARGE(struct command_decide, command_table(COMMAND_TURN));
     ASSERT_COVERS(struct command_repair, command_table(COMMAND_REPAIR));
     ASSERT_COVERS(struct command_raise, command_table(COMMAND_RAISE));
+    ASSERT_COVERS(struct command_recover, command_table(COMMAND_RECOVER));
+    ASSERT_COVERS(struct service_before, table_of("ServiceBefore"));
+    ASSERT_COVERS(struct last_recovery, table_of("Recovery"));
     ASSERT_COVERS(struct command_outage, command_table(COMMAND_OUTAGE));
     ASSERT_COVERS(struct outage_notes, table_of("OutageNotes"));
     ASSERT_COVERS(struct outage_record, table_of("OutageRecord"));

@@ -41,6 +41,7 @@ foreach name : [
   'random',
   'random_moves',
   'read',
+  'recover',
   'remembered',
   'repair',
   'restored',

@@ -6,7 +6,10 @@
 
 #include "core_test.h"
 #include "../same.h"
+#include "apply/apply.h"
 #include "base/allocate.h"
+#include "core/debts.h"
+#include "core/recovery.h"
 
 #define COMMANDS 100000
 #define SERVICES 2
@@ -474,6 +477,33 @@ static void any_command(struct world *w, struct command *command, struct spec *s
     }
 }
 
+/* RECOVER would leave the walk no group to go on with, so a copy of the state takes it. */
+static void recover_copy(const struct world *w) {
+    const struct state *s = w->group.state;
+    struct state *copy = allocate_zeroed(sizeof *copy);
+    const struct command_recover recover = {s->incarnation + 1, {.id = 1, .name = "n1"}, 0, false};
+    memcpy(copy, s, offsetof(struct state, spec));
+    state_install_spec(copy, &s->spec);
+    memcpy(copy->services, s->services, s->spec.service_count * sizeof s->services[0]);
+    memcpy(copy->runs, s->runs, s->run_count * sizeof s->runs[0]);
+    copy->run_count = s->run_count;
+    for (uint32_t i = 0; i < BLOB_MAX; i++) {
+        if (s->blobs[i].used) {
+            copy->blobs[i].used = true;
+        }
+    }
+    assert_int_equal(recovery_apply(copy, &recover, w->group.wall_ms), CORE_OK);
+    assert_int_equal(blobs_used(copy), 0);
+    for (uint32_t i = 0; i < s->spec.service_count; i++) {
+        assert_false(execution_is_open(&copy->services[i].execution));
+        assert_true(copy->services[i].debt_count >= debts_count(&s->services[i]));
+    }
+    for (uint32_t i = 0; i < s->run_count; i++) {
+        assert_false(run_is_open(&copy->runs[i]));
+    }
+    free(copy);
+}
+
 static struct spec *two_services(void) {
     struct spec *spec = spec_example();
     spec->services[0].policy = (struct spec_policy){.confirm_ms = 3000,
@@ -523,6 +553,9 @@ TEST(test_random_commands) {
         if (i % 8 == 0) {
             go_on(&w);
         }
+        if (i % 500 == 499) {
+            recover_copy(&w);
+        }
         if (i % 5000 == 4999) {
             assert_int_equal(group_leader(&w.group, 1 + below(&w, 3)), CORE_OK);
             keep(&w);
@@ -534,7 +567,7 @@ TEST(test_random_commands) {
     for (unsigned kind = COMMAND_OPINION; kind < COMMAND_KIND_END; kind++) {
         bool rare = kind == COMMAND_DECIDE || kind == COMMAND_LAPSE || kind == COMMAND_REJECT ||
                     kind == COMMAND_SUSPECT || kind == COMMAND_NOTE || kind == COMMAND_REPAIR ||
-                    kind == COMMAND_TURN || kind == COMMAND_RAISE;
+                    kind == COMMAND_TURN || kind == COMMAND_RAISE || kind == COMMAND_RECOVER;
         if (!rare && count >= COMMANDS && w.accepted_by_kind[kind] == 0) {
             fail_msg("never accepted: %s", command_kind_text((enum command_kind)kind));
         }

@@ -32,6 +32,15 @@ struct command_nodes {
     uint32_t count;
 };
 
+/* Makes a new group from a copy of a lost group's state. No leader proposes this command. It is
+ * applied to the copy, and the result is the new group's first snapshot (core/recovery.h). */
+struct command_recover {
+    uint64_t incarnation;
+    struct configured_node node; /* the new group's only node */
+    uint64_t copy_wall_ms;       /* see struct last_recovery */
+    bool from_backup;
+};
+
 struct command_opinion {
     uint64_t node_id, boot, sequence;
     uint32_t service, region;
@@ -353,6 +362,7 @@ struct command {
         struct command_repair repair;
         struct command_outage outage;
         struct command_raise raise;
+        struct command_recover recover;
     };
 };
 

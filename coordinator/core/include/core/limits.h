@@ -118,6 +118,10 @@
 /* An adoption chooses an epoch that is higher than the epoch of every fence that it finds at the
  * targets. This is the most by which one adoption may raise the service's epoch. */
 #define ADOPT_EPOCHS_MAX UINT64_C(1000000)
+/* RECOVER raises every epoch by this much. A lease shows its epoch without the incarnation, so the
+ * new epochs must exceed those of moves that the recovered copy has missed. */
+#define RECOVER_EPOCHS UINT64_C(1000)
+#define EARLIER_INCARNATION_MAX 8 /* that a recovered group remembers */
 #define LEASE_MAX_MS 600000
 /* The highest time value. JSON numbers are exact up to 2^53, which as a date is the year 287396. */
 #define TIME_MAX_MS (UINT64_C(1) << 53)

@@ -61,6 +61,7 @@
  *      OUTAGE: an outage ends when the leader has seen users served
  *      RAISE: `prepare: suspected`
  *      NODES may correct a node's region; reports say how `peers` differs from the group
+ *      RECOVER: a new group from a survivor's data or a backup
  *   5  only in the tests' build that plays the next version: a minimum length for reasons */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -198,6 +199,18 @@ struct repairs {
     char region[NAME_SIZE];
 };
 
+/* What the group knew of an adopted service when RECOVER ended the adoption. The service may have
+ * moved since, because the recovered copy may be old. */
+struct service_before {
+    char active[NAME_SIZE]; /* the active region */
+    /* Another region in which an unfinished move or the runbook `before_switch` may have left a
+     * part of the service, or "". */
+    char other[NAME_SIZE];
+    uint64_t epoch; /* before RECOVER raised it */
+    bool was_released;
+    bool was_half_moved; /* also if a move was under way */
+};
+
 /* The committed state of one service. Its configuration is in state->spec.services, at the same
  * index. */
 struct service {
@@ -301,6 +314,7 @@ struct service {
     /* For each capacity, how many copies the last early raise asked for. The numbers are 0 if no
      * standby is still raised, or if the service's spec has changed since. */
     uint32_t early_copies[CAPACITY_MAX];
+    struct service_before before; /* all zero unless the service awaits adoption after RECOVER */
 };
 
 enum override_kind {
@@ -373,7 +387,8 @@ enum event_kind {
     X(RUN_ASKS, "run-asks", "a run of a runbook waits for a person")                               \
     X(RUN_ENDED, "run-ended", "a run of a runbook ended")                                          \
     X(RUN_MISSED, "run-missed", "a runbook wasn't started at its time")                            \
-    X(RAISING, "raising", "a standby is asked for its copies ahead of a failover")
+    X(RAISING, "raising", "a standby is asked for its copies ahead of a failover")                 \
+    X(RECOVERED, "recovered", "a new group was made from a survivor's data or a backup")
 #define X(name, text, doc) EVENT_##name,
     EVENT_TABLE(X)
 #undef X
@@ -442,6 +457,17 @@ struct blob {
     uint8_t bytes[BLOB_SIZE];
 };
 
+/* The group's last RECOVER entry. All fields are zero if there was none. */
+struct last_recovery {
+    uint64_t index, wall_ms;
+    uint64_t copy_wall_ms; /* the recovered copy knows nothing that happened after this time */
+    bool from_backup;
+    bool is_halting; /* the recovery is the reason why state->halted is set */
+    /* The incarnations from which this state descends, the newest first. */
+    uint64_t earlier[EARLIER_INCARNATION_MAX];
+    uint32_t earlier_count;
+};
+
 struct state {
     char cluster[NAME_SIZE];
     uint64_t incarnation; /* rises when the group is created anew; 0 before the first NODES entry */
@@ -498,6 +524,8 @@ struct state {
     struct blob blobs[BLOB_MAX];
     struct run runs[RUN_MAX]; /* in no order */
     uint32_t run_count;
+
+    struct last_recovery recovery;
 };
 
 /* Whether Noctua may act on a service. */

@@ -1,0 +1,168 @@
+/* Applies the entry RECOVER (core/recovery.h).
+ *
+ * The lost group may have gone on after the copy was taken. So the new group keeps what people have
+ * said and what has happened, such as the spec, vetoes and history. It continues no work, and
+ * trusts nothing that the copy says about the present. */
+#include "core/recovery.h"
+
+#include <string.h>
+
+#include "apply.h"
+#include "base/text.h"
+#include "core/before_switch.h"
+#include "words.h"
+
+#define RECOVER_LEVEL 4
+#define INCARNATION_SPREAD 1000
+
+static bool is_under_way(const struct execution *execution) {
+    return execution->begun_index != 0 && execution_is_moving(execution);
+}
+
+static void remember_service(const struct state *state, struct service *s) {
+    const struct execution *execution = &s->execution;
+    bool moves = execution_kind_moves(execution->kind);
+    bool is_half_moved = s->half_moved || (moves && is_under_way(execution));
+    uint32_t other = before_switch_stray_region(s);
+    if (is_half_moved && moves) {
+        other = execution->to != s->active ? execution->to : execution->from;
+    }
+    s->before = (struct service_before){
+        .epoch = s->epoch, .was_released = s->released, .was_half_moved = is_half_moved};
+    (void)TEXT_COPY(s->before.active, region_name(state, s->active));
+    (void)TEXT_COPY(s->before.other, region_name(state, other));
+}
+
+/* A step that has sent a request with a fence becomes a debt, whatever the kind of operation. */
+static void end_execution(struct apply *a, uint32_t service) {
+    struct execution *execution = &a->state->services[service].execution;
+    lapse(a, service, WORDS_RECOVERED);
+    if (!execution_is_open(execution)) {
+        return;
+    }
+    execution->gave_way = execution_is_moving(execution);
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        struct step *step = &execution->steps[i];
+        if (step_is_ended(step->phase)) {
+            continue;
+        }
+        bool was_sent = step->attempts > 0;
+        bool is_owed =
+            was_sent && step_is(step->kind, CLASS_FENCED) && debt_add(a, service, i) == CORE_OK;
+        step_end(a, step, is_owed ? STEP_RELEASED : was_sent ? STEP_UNKNOWN : STEP_REFUSED);
+        (void)TEXT_COPY(step->detail, WORDS_RECOVERED);
+    }
+    execution_give_way(a, service, ENDING_NONE);
+}
+
+/* The lost group may have begun any run that is due, so none is due any more. A schedule without a
+ * last slot only notes the current one (schedule_counts). */
+static void forget_due_runs(struct service *s) {
+    for (uint32_t i = 0; i < RUNBOOK_MAX; i++) {
+        s->records[i].slot_ms = 0;
+        s->records[i].moved_wall_ms = 0;
+    }
+    memset(&s->program, 0, sizeof s->program);
+}
+
+static void forget_present(struct service *s) {
+    s->adopted = false;
+    s->released = false;
+    s->active = NONE_INDEX;
+    s->half_moved = false;
+    s->promoted_away = false;
+    s->writable = 0;
+    s->users_behind = 0;
+    memset(s->opinions, 0, sizeof s->opinions);
+    memset(s->back_ms, 0, sizeof s->back_ms);
+    memset(s->down_ms, 0, sizeof s->down_ms);
+}
+
+static void recover_service(struct apply *a, uint32_t service) {
+    struct state *state = a->state;
+    struct service *s = &state->services[service];
+    if (s->adopted) {
+        remember_service(state, s);
+    }
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        struct run *run = &state->runs[i];
+        if (run_is_open(run) && text_equal(run->service, s->name)) {
+            run_cut_short(a, run, WORDS_RECOVERED, RUN_STOPPED);
+        }
+    }
+    end_execution(a, service);
+    unsuspect(a, service, WORDS_RECOVERED);
+    forget_due_runs(s);
+    forget_present(s);
+    s->epoch += RECOVER_EPOCHS;
+}
+
+static void record_recovery(struct apply *a) {
+    const struct command_recover *c = &a->command->recover;
+    struct last_recovery *recovery = &a->state->recovery;
+    recovery->index = a->index;
+    recovery->wall_ms = a->command->wall_ms;
+    recovery->copy_wall_ms = c->copy_wall_ms;
+    recovery->from_backup = c->from_backup;
+    recovery->is_halting = true;
+    memmove(&recovery->earlier[1], &recovery->earlier[0],
+            sizeof recovery->earlier - sizeof recovery->earlier[0]);
+    recovery->earlier[0] = a->state->incarnation;
+    recovery->earlier_count += recovery->earlier_count < EARLIER_INCARNATION_MAX;
+    struct event *event = event_add(a, EVENT_RECOVERED);
+    memcpy(event->subject, c->node.name, sizeof event->subject);
+    event->value = c->copy_wall_ms;
+}
+
+static void keep_only_node(struct apply *a) {
+    const struct configured_node *only = &a->command->recover.node;
+    struct state *state = a->state;
+    struct node *node = &state->nodes[0];
+    memset(state->nodes, 0, sizeof state->nodes);
+    node->id = only->id;
+    memcpy(node->name, only->name, sizeof node->name);
+    memcpy(node->region, only->region, sizeof node->region);
+    memcpy(node->storage, only->storage, sizeof node->storage);
+    state->node_count = 1;
+    state->nodes_index = a->index;
+    state->leader_id = 0;
+}
+
+enum core_error apply_recover(struct apply *a) {
+    const struct command_recover *c = &a->command->recover;
+    struct state *state = a->state;
+    if (state->feature_level < RECOVER_LEVEL) {
+        return CORE_NOT_SUPPORTED;
+    }
+    if (c->incarnation <= state->incarnation || c->incarnation > TIME_MAX_MS || c->node.id == 0 ||
+        !text_is_name(c->node.name, NAME_SIZE - 1)) {
+        return CORE_MALFORMED;
+    }
+    /* The services come first, because their debts name the old incarnation. */
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        recover_service(a, s);
+    }
+    record_recovery(a);
+    keep_only_node(a);
+    state->incarnation = c->incarnation;
+    state->epoch_floor += RECOVER_EPOCHS;
+    state->halted = true; /* the copy may lack a veto */
+    return CORE_OK;
+}
+
+uint64_t recovery_choose_incarnation(uint64_t last, uint64_t wall_ms, uint64_t random) {
+    return (wall_ms > last ? wall_ms : last) + 1 + random % INCARNATION_SPREAD;
+}
+
+enum core_error recovery_apply(struct state *state, const struct command_recover *recover,
+                               uint64_t wall_ms) {
+    struct command command = {
+        .kind = COMMAND_FEATURE, .term = state->leader_term, .wall_ms = wall_ms};
+    if (state->feature_level < RECOVER_LEVEL) {
+        command.feature.level = RECOVER_LEVEL;
+        (void)state_apply(state, state->applied_index + 1, &command);
+    }
+    command.kind = COMMAND_RECOVER;
+    command.recover = *recover;
+    return state_apply(state, state->applied_index + 1, &command);
+}
