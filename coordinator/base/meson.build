@@ -7,6 +7,7 @@ base_dep = declare_dependency(
     'arena.c',
     'aws_partition.c',
     'buffer.c',
+    'checksum.c',
     'clock.c',
     'directory.c',
     'entropy.c',

@@ -11,6 +11,7 @@
 
 #include "endpoints/routes.h"
 #include "base/allocate.h"
+#include "base/checksum.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "replica/background_file.h"
@@ -18,6 +19,7 @@
 
 /* The file is also written without a change, because its time shows how long the node was away. */
 #define STORE_EVERY_MS 5000
+#define CHECKSUM_LEVEL 4 /* older versions would refuse a file with a checksum */
 
 struct restart {
     struct restart_options options;
@@ -37,6 +39,7 @@ struct restart {
     struct buffer newest, next;   /* the newest answers, and a buffer for building the next */
     uint64_t newest_log_index;    /* the newest answers hold since this entry at the latest */
     bool is_stored;               /* the newest answers are published and were passed to the file */
+    bool has_checksum;            /* the file gets one */
     uint64_t stored_ms;           /* CLOCK_BOOTTIME of the last write */
     struct routes_time published; /* when the answers were last published */
     uint64_t age_ms;              /* facts_age_ms at that time */
@@ -56,8 +59,9 @@ enum error_code restart_create(const struct restart_options *options, struct res
         restart_destroy(restart);
         return error->code;
     }
-    restart->has_before =
-        routes_decode(restart->content.data, restart->content.size_bytes, &restart->before);
+    size_t size_bytes = restart->content.size_bytes;
+    restart->has_before = checksum_strip(restart->content.data, &size_bytes) &&
+                          routes_decode(restart->content.data, size_bytes, &restart->before);
     *ret_restart = restart;
     return ERROR_OK;
 }
@@ -163,6 +167,9 @@ static void write_routes_file(struct restart *restart) {
     struct buffer content;
     buffer_init(&content, ROUTES_FILE_MAX_BYTES);
     routes_encode(&record, &content);
+    if (restart->has_checksum) {
+        (void)checksum_append(&content);
+    }
     if (!content.failed) {
         background_file_replace(restart->file, &content);
     }
@@ -193,6 +200,7 @@ bool restart_store_routes(struct restart *restart, const struct facts *facts) {
         return false;
     }
     restart->age_ms = facts_age_ms(facts);
+    restart->has_checksum = facts->state->feature_level >= CHECKSUM_LEVEL;
     restart->published = (struct routes_time){facts->wall_ms, facts->now_ms};
     if (!restart->is_stored || facts->now_ms - restart->stored_ms >= STORE_EVERY_MS) {
         write_routes_file(restart);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/checksum.h"
 #include "base/file.h"
 #include "notify/alarms.h"
 
@@ -22,9 +23,15 @@ enum error_code incident_file_read(const struct node_config *config, struct buff
     char *bytes = NULL;
     size_t size_bytes = 0;
     enum error_code code =
-        file_read(incident_file_path(config, path), INCIDENT_TEXT_MAX, &bytes, &size_bytes, error);
+        file_read(incident_file_path(config, path), INCIDENT_TEXT_MAX + CHECKSUM_BYTES, &bytes,
+                  &size_bytes, error);
     if (code == ERROR_OK) {
-        buffer_append(out, bytes, size_bytes);
+        size_t text_bytes = size_bytes;
+        if (checksum_strip(bytes, &text_bytes)) {
+            buffer_append(out, bytes, text_bytes);
+        } else {
+            code = error_set(error, ERROR_CORRUPT, "%s is damaged", path);
+        }
         file_forget(bytes, size_bytes);
     }
     return code;
@@ -38,10 +45,14 @@ enum error_code incident_file_write(const struct node_config *config, const stru
     if (fd < 0) {
         return error_set(error, ERROR_IO, "can't open %s: %s", path, strerror(errno));
     }
+    struct buffer content = {0};
+    buffer_append(&content, text->data, text->size_bytes);
     errno = ENOSPC; /* a short write doesn't set errno */
-    bool written = write(fd, text->data, text->size_bytes) == (ssize_t)text->size_bytes &&
-                   ftruncate(fd, (off_t)text->size_bytes) == 0;
+    bool written = checksum_append(&content) &&
+                   write(fd, content.data, content.size_bytes) == (ssize_t)content.size_bytes &&
+                   ftruncate(fd, (off_t)content.size_bytes) == 0;
     int why = errno;
+    buffer_finish(&content);
     (void)close(fd);
     return written ? ERROR_OK
                    : error_set(error, ERROR_IO, "can't write %s: %s", path, strerror(why));

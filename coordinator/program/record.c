@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/checksum.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "core/limits.h"
@@ -24,6 +25,9 @@
  * space, and leaves no old content behind. JSON's escapes may double the size of the output. */
 enum { RECORD_BYTES = 12288, KEPT_MIN = 1000 };
 #define SINCE_NAME ".since" /* no id begins with a dot */
+#define SINCE_MAX_BYTES                                                                            \
+    32 /* older versions read 24: a time in milliseconds and its checksum fit                      \
+        */
 #define KEPT_SECONDS ((time_t)7 * 24 * 60 * 60)
 
 static const char *const end_words[] = {
@@ -147,7 +151,8 @@ bool record_read(int fd, struct record *ret) {
     json_int_t begin_ms = 0, end_ms = 0;
     const char *end = "", *output = "";
     ssize_t size = pread(fd, text, sizeof text, 0);
-    json_t *object = size <= 0 ? NULL : json_loadb(text, (size_t)size, 0, NULL);
+    bool is_intact = size > 0 && checksum_json_holds(text, (size_t)size);
+    json_t *object = is_intact ? json_loadb(text, (size_t)size, 0, NULL) : NULL;
     struct record record = {.runner = 0};
     bool is_whole = object != NULL &&
                     json_unpack(object, "{s:i, s:I, s:s, s:i, s:I, s:s}", "runner", &runner,
@@ -173,9 +178,7 @@ bool record_read(int fd, struct record *ret) {
 
 bool record_write(int fd, const struct record *record) {
     const struct program_report *report = &record->report;
-    char text[RECORD_BYTES];
-    /* The output comes last. If a power cut leaves the later part of the file unwritten, only the
-     * output is affected, and not the result. */
+    char text[RECORD_BYTES - CHECKSUM_JSON_BYTES];
     json_t *object = json_pack("{s:i, s:I, s:s, s:i, s:I, s:s}", "runner", (int)record->runner,
                                "begin_ms", (json_int_t)report->begin_ms, "end",
                                report->state == PROGRAM_ENDED ? end_words[report->end] : "",
@@ -190,11 +193,12 @@ bool record_write(int fd, const struct record *record) {
     }
     assert(size < sizeof text);
     text[sizeof text - 1] = '\n';
-    ssize_t written = pwrite(fd, text, sizeof text, 0);
-    if (written >= 0 && written != (ssize_t)sizeof text) {
-        errno = ENOSPC;
-    }
-    return written == (ssize_t)sizeof text;
+    struct buffer file = {0};
+    errno = ENOSPC; /* a short write doesn't set errno */
+    bool is_written = checksum_append_json(&file, text, sizeof text) &&
+                      pwrite(fd, file.data, file.size_bytes, 0) == (ssize_t)file.size_bytes;
+    buffer_finish(&file);
+    return is_written;
 }
 
 static bool sync_folder(const char *path) {
@@ -211,10 +215,10 @@ bool record_sync(int fd, const char *data) {
     return fsync(fd) == 0 && path_of(folder, data, "") && sync_folder(folder) && sync_folder(data);
 }
 
-/* The file isn't synced. If a power cut loses it, the next boot stores its own higher number, which
- * is safe because it claims less. */
+/* The file isn't synced. If it is lost or damaged, the next boot stores its own higher number,
+ * which is safe because it claims less. */
 uint64_t program_records_since(const char *data, uint64_t boot) {
-    char folder[PATH_MAX], path[PATH_MAX], number[24];
+    char folder[PATH_MAX], path[PATH_MAX];
     char *stored = NULL;
     size_t size = 0;
     struct error error;
@@ -222,16 +226,22 @@ uint64_t program_records_since(const char *data, uint64_t boot) {
     if (!path_of(folder, data, "") || !path_of(path, data, SINCE_NAME)) {
         return since;
     }
-    if (file_read(path, sizeof number, &stored, &size, &error) == ERROR_OK) {
-        (void)text_to_u64(stored, 0, UINT64_MAX, &since);
+    if (file_read(path, SINCE_MAX_BYTES, &stored, &size, &error) == ERROR_OK) {
+        if (checksum_strip(stored, &(size_t){size})) {
+            (void)text_to_u64(stored, 0, UINT64_MAX, &since);
+        }
         file_forget(stored, size);
     }
     if (since != UINT64_MAX) {
         return since;
     }
-    (void)snprintf(number, sizeof number, "%" PRIu64, boot);
+    struct buffer text = {0};
+    buffer_append_format(&text, "%" PRIu64, boot);
     (void)mkdir(folder, 0700);
-    return file_replace(path, number, strlen(number), &error) == ERROR_OK ? boot : UINT64_MAX;
+    bool is_stored = checksum_append(&text) &&
+                     file_replace(path, text.data, text.size_bytes, &error) == ERROR_OK;
+    buffer_finish(&text);
+    return is_stored ? boot : UINT64_MAX;
 }
 
 /* --- old ones --- */

@@ -153,6 +153,10 @@ static int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *entry, 
     if (apply_entry(replica, entry, &error) != ERROR_OK) {
         fail_entry(replica, &error);
     }
+    if (replica->has_unchecked_snapshot &&
+        replica->state->feature_level >= SNAPSHOT_CHECKSUM_LEVEL) {
+        replica_renew_snapshot(replica);
+    }
     return 0;
 }
 
@@ -177,13 +181,15 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
     if (replica->raft.configuration_committed_index > log_index) {
         return RAFT_BUSY;
     }
+    raft_set_snapshot_threshold(&replica->raft, replica->snapshot_threshold);
     buffer_init(&bytes, REPLICA_SNAPSHOT_BYTES_MAX);
-    if (codec_encode_state(replica->state, &bytes, &error) != ERROR_OK) {
+    if (snapshot_encode(replica->state, &bytes, &error) != ERROR_OK) {
         LOG_EVENT(SNAPSHOT_FAILED, LOG_U64("log_index", log_index), LOG_TEXT("why", error.message));
         replica->snapshot_retry_index = log_index + replica->snapshot_threshold;
         buffer_finish(&bytes);
         return RAFT_INVALID;
     }
+    replica->has_unchecked_snapshot = replica->state->feature_level < SNAPSHOT_CHECKSUM_LEVEL;
     struct raft_buffer *snapshot = allocate_zeroed(sizeof *snapshot);
     snapshot->len = bytes.size_bytes;
     snapshot->base = buffer_take(&bytes);
@@ -202,7 +208,7 @@ static int machine_restore(struct raft_fsm *fsm, struct raft_buffer *snapshot) {
         return 0;
     }
     replica_observe(replica);
-    if (codec_decode_state(snapshot->base, snapshot->len, replica->state, &error) != ERROR_OK) {
+    if (snapshot_decode(snapshot->base, snapshot->len, replica->state, &error) != ERROR_OK) {
         if (error.code == ERROR_UNSUPPORTED) {
             replica_fail(replica, ERROR_UNSUPPORTED,
                          "the snapshot was written by a newer version (%s): upgrade this node",
@@ -219,6 +225,8 @@ static int machine_restore(struct raft_fsm *fsm, struct raft_buffer *snapshot) {
         }
     } else {
         replica->has_digest = false;
+        replica->has_unchecked_snapshot =
+            snapshot_check(snapshot->base, snapshot->len) == SNAPSHOT_UNCHECKED;
         LOG_EVENT(SNAPSHOT_RESTORED, LOG_U64("index", replica->state->applied_index),
                   LOG_U64("size_bytes", snapshot->len));
         replica_check_own_storage(replica);

@@ -25,12 +25,20 @@ static void fail_disk(struct replica *replica, const char *doing, int code) {
                  replica_disk_words(words));
 }
 
+static void copy_vote(struct replica *replica, raft_term term, raft_id vote) {
+    struct error error;
+    if (!replica_is_mute(replica) && replica_copy_vote(replica, term, vote, &error) != ERROR_OK) {
+        replica_fail(replica, error.code, "%s", error.message);
+    }
+}
+
 static int io_set_term(struct raft_io *io, raft_term term) {
     struct replica *replica = of_io(io);
     int code = replica_is_mute(replica) ? 0 : replica->disk.set_term(io, term);
     if (code != 0) {
         fail_disk(replica, "can't store the term", code);
     }
+    copy_vote(replica, term, 0);
     return 0;
 }
 
@@ -40,6 +48,7 @@ static int io_set_vote(struct raft_io *io, raft_id id) {
     if (code != 0) {
         fail_disk(replica, "can't store the vote", code);
     }
+    copy_vote(replica, raft_current_term(&replica->raft), id);
     return 0;
 }
 
@@ -185,6 +194,7 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
             return 0;
         }
     }
+    replica_remember_snapshot(replica, snapshot);
     int code =
         replica->disk.snapshot_put(io, trailing, &replica->put.request, snapshot, on_snapshot_put);
     if (code != 0) {
@@ -200,7 +210,8 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
  * The snapshot that was read may be newer than the one that libraft decided to send. libraft
  * then corrects the index in its message, but not the term. The follower would get a wrong term
  * for its last entry, and compare votes and logs against that term. So this function stores the
- * right term, and io_send, which libraft calls from the callback, corrects the message. */
+ * right term, and io_send, which libraft calls from the callback, corrects the message. io_send
+ * also drops a snapshot that went bad, as if its link had broken. */
 static void on_snapshot_got(struct raft_io_snapshot_get *request, struct raft_snapshot *snapshot,
                             int status) {
     struct snapshot_get *get = CONTAINER_OF(request, struct snapshot_get, request);
@@ -212,6 +223,7 @@ static void on_snapshot_got(struct raft_io_snapshot_get *request, struct raft_sn
     } else {
         replica->read_snapshot_index = snapshot->index;
         replica->read_snapshot_term = snapshot->term;
+        replica->withholds_snapshot = !replica_check_stored_snapshot(replica, snapshot);
         get->callback(get->outer, snapshot, 0);
         replica->read_snapshot_index = 0;
     }
@@ -321,10 +333,16 @@ static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     if (code != 0) {
         return code;
     }
-    if (check_loaded(replica, *snapshot, *start_index, *entries, *count, &replica->start_error) !=
-        ERROR_OK) {
+    struct error *error = &replica->start_error;
+    raft_term snapshot_term = *snapshot != NULL ? (*snapshot)->term : 0;
+    raft_term log_term = *count > 0 ? (*entries)[*count - 1].term : snapshot_term;
+    if (check_loaded(replica, *snapshot, *start_index, *entries, *count, error) != ERROR_OK ||
+        replica_check_vote(replica, *term, *voted_for, log_term, error) != ERROR_OK) {
         release_loaded(*snapshot, *entries, *count);
         return RAFT_CORRUPT;
+    }
+    if (*snapshot != NULL) {
+        replica_remember_snapshot(replica, *snapshot);
     }
     for (size_t i = 0; i < *count; i++) {
         if ((*entries)[i].type == RAFT_COMMAND) {
@@ -471,6 +489,9 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
     }
     if (replica->failed) {
         outgoing->status = RAFT_CANCELED;
+    } else if (outgoing->snapshot_to != 0 && replica->withholds_snapshot) {
+        outgoing->status = RAFT_NOCONNECTION;
+        peer->snapshot_lost = true;
     } else if (!send_parts(replica, &corrected, outgoing)) {
         LOG_EVENT(RAFT_MESSAGE_TOO_BIG, LOG_U64("type", (uint64_t)message->type),
                   LOG_U64("to", message->server_id));

@@ -88,6 +88,11 @@ static void receive_raft(struct replica *replica, struct peer *peer, enum peers_
         (type == PEERS_MESSAGE_SNAPSHOT) != (message.type == RAFT_INSTALL_SNAPSHOT)) {
         impossible = "a snapshot in the wrong kind of frame";
     }
+    const struct raft_buffer *data = &message.install_snapshot.data;
+    if (impossible == NULL && message.type == RAFT_INSTALL_SNAPSHOT &&
+        snapshot_check(data->base, data->len) == SNAPSHOT_DAMAGED) {
+        impossible = "a snapshot with a wrong checksum";
+    }
     if (impossible != NULL) {
         complain(replica, peer, impossible);
     }

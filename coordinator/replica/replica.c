@@ -168,6 +168,7 @@ static void on_check(uv_check_t *check) {
 static void free_replica(struct replica *replica) {
     mark_close(&replica->mark);
     slots_close(&replica->peer_marks);
+    slots_close(&replica->vote);
     storage_close(&replica->storage);
     links_destroy(replica->own_transport);
     buffer_finish(&replica->part.head);
@@ -331,6 +332,7 @@ static struct replica *allocate_replica(void) {
     replica->storage.lock_fd = -1;
     replica->mark.slots.fd = -1;
     replica->peer_marks.fd = -1;
+    replica->vote.fd = -1;
     TAILQ_INIT(&replica->appends);
     TAILQ_INIT(&replica->refused);
     TAILQ_INIT(&replica->unsent);

@@ -6,6 +6,8 @@
  *   guards.c       corrections of messages that libraft would handle wrongly
  *   heap.c         libraft's allocator
  *   machine.c      libraft's access to the state: apply, snapshot, restore
+ *   stored_snapshots.c  snapshots that go bad on this node's disk
+ *   vote.c         the check of the stored term and vote
  *   proposals.c    the queues of proposals and barriers
  *   transfer.c     handing the leadership over
  *   members.c      nodes that join and leave
@@ -29,6 +31,7 @@
 #include "mark.h"
 #include "replica/replica.h"
 #include "replica/transport.h"
+#include "snapshot.h"
 #include "storage.h"
 #include "wire.h"
 
@@ -105,6 +108,12 @@ struct snapshot_get {
     struct raft_io_snapshot_get request, *outer;
     raft_io_snapshot_get_cb callback;
     struct replica *replica;
+};
+
+/* A snapshot as this node has loaded or written it. */
+struct stored_snapshot {
+    uint64_t log_index; /* 0: none */
+    uint8_t hash[SNAPSHOT_HASH_BYTES];
 };
 
 /* A message on its way out; the library's request completes when its last part has. */
@@ -185,7 +194,7 @@ struct replica {
 
     struct storage storage;
     struct mark mark;
-    struct slots peer_marks;
+    struct slots peer_marks, vote;
     struct state *state;
 
     /* libraft */
@@ -207,6 +216,7 @@ struct replica {
     uint64_t next_index; /* of the next entry to append */
     /* The last index and term of the snapshot that is being sent. The index is 0 otherwise. */
     uint64_t read_snapshot_index, read_snapshot_term;
+    bool withholds_snapshot; /* that snapshot must not leave this node */
     uint64_t truncations; /* counts truncations; an append from before one doesn't raise the mark */
     uint64_t pool_empty_since_ms;
     bool lacked_room;            /* the disk has been full since raft_uv began to need a segment */
@@ -272,6 +282,9 @@ struct replica {
     uint64_t digest_index;
     uint8_t digest[32];
     uint64_t snapshot_retry_index;
+    bool has_unchecked_snapshot; /* the newest snapshot has no checksum */
+
+    struct stored_snapshot stored[2]; /* the newest first (stored_snapshots.c) */
 
     /* failing and stopping */
     bool failed, failure_told;
@@ -356,6 +369,21 @@ void replica_note_entry(struct replica *replica, const struct raft_buffer *entry
 enum error_code replica_each_command(const struct raft_buffer *entry,
                                      void (*visit)(void *context, const struct command *command),
                                      void *context, struct error *error);
+
+/* stored_snapshots.c */
+void replica_remember_snapshot(struct replica *replica, const struct raft_snapshot *snapshot);
+/* Has libraft take a snapshot as soon as an entry follows the last one. */
+void replica_renew_snapshot(struct replica *replica);
+/* Returns whether a snapshot from the disk is as it was written. If not, has it renewed. */
+bool replica_check_stored_snapshot(struct replica *replica, const struct raft_snapshot *snapshot);
+
+/* vote.c */
+/* Opens the file `vote`, and checks what libraft has loaded. `log_term` is the last entry's. */
+enum error_code replica_check_vote(struct replica *replica, raft_term term, raft_id vote,
+                                   raft_term log_term, struct error *error);
+/* Call this after libraft has stored the term or the vote. */
+enum error_code replica_copy_vote(struct replica *replica, raft_term term, raft_id vote,
+                                  struct error *error);
 
 /* loaded.c */
 void replica_keep_loaded(struct replica *replica, uint64_t log_index,

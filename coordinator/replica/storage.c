@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/checksum.h"
 #include "base/entropy.h"
 #include "base/text.h"
 #include "replica/first_start.h"
@@ -110,11 +111,17 @@ static enum error_code check_is_empty(const char *directory, bool *ret_is_empty,
 static bool print_meta(int fd, const struct storage_meta *meta) {
     char uuid[2 * STORAGE_UUID_BYTES + 1];
     text_to_hex(meta->uuid, sizeof meta->uuid, uuid);
-    return dprintf(fd,
-                   "noctua-data %d\ncluster %s\nnode %s\nnode-id %016" PRIx64
-                   "\nstorage %s\norigin %s\nboot %" PRIu64 "\nend\n",
-                   STORAGE_FORMAT, meta->cluster, meta->node, meta->node_id, uuid,
-                   origin_words[meta->origin], meta->boot) > 0;
+    struct buffer text = {0};
+    buffer_append_format(&text,
+                         "noctua-data %d\ncluster %s\nnode %s\nnode-id %016" PRIx64
+                         "\nstorage %s\norigin %s\nboot %" PRIu64 "\nend\n",
+                         STORAGE_FORMAT, meta->cluster, meta->node, meta->node_id, uuid,
+                         origin_words[meta->origin], meta->boot);
+    errno = ENOSPC; /* a short write doesn't set errno */
+    bool is_written =
+        checksum_append(&text) && write(fd, text.data, text.size_bytes) == (ssize_t)text.size_bytes;
+    buffer_finish(&text);
+    return is_written;
 }
 
 static enum error_code write_meta(const struct storage *storage, struct error *error) {
@@ -211,8 +218,9 @@ static enum error_code read_meta(struct storage *storage, struct error *error) {
     (void)close(fd);
     text[length] = '\0';
     char *at = text;
+    bool is_intact = checksum_strip(text, &(size_t){(size_t)length});
     const char *version = take_line(&at, "noctua-data");
-    if (version == NULL || !text_to_u64(version, 1, UINT32_MAX, &format)) {
+    if (is_intact && (version == NULL || !text_to_u64(version, 1, UINT32_MAX, &format))) {
         return error_set(error, ERROR_CORRUPT, "%s is not the meta file of a data directory", path);
     }
     if (format > STORAGE_FORMAT) {
@@ -221,7 +229,7 @@ static enum error_code read_meta(struct storage *storage, struct error *error) {
                          "node, or give it the newer version back",
                          path, format, STORAGE_FORMAT);
     }
-    if (!parse_meta(at, &storage->meta)) {
+    if (!is_intact || !parse_meta(at, &storage->meta)) {
         return error_set(error, ERROR_CORRUPT,
                          "%s is damaged: restore the directory, or wipe the node and let it join "
                          "again under a new name",

@@ -1,9 +1,10 @@
 /* The data directory of one node:
  *
  *   lock        locked (flock) while a process uses the directory; holds that process's pid
- *   meta        which node the directory belongs to; text lines, replaced atomically
+ *   meta        which node the directory belongs to; text with a checksum, replaced atomically
  *   high-water  the highest log index that this node may have acknowledged (replica/mark.h)
  *   peer-marks  what the other nodes have reported to hold (replica/rollback.c)
+ *   vote        a copy of the term and the vote, with a checksum (replica/vote.c)
  *   routes      the last routing answers of the endpoints (endpoints/routes.h)
  *   raft/       libraft's log segments, snapshots, term and vote
  *

@@ -74,7 +74,7 @@ struct copying {
 
 static bool is_read_by_start(const char *name) {
     return text_equal(name, "meta") || text_equal(name, "high-water") ||
-           text_equal(name, "peer-marks");
+           text_equal(name, "peer-marks") || text_equal(name, "vote");
 }
 
 static enum error_code copy_folder(struct copying *copying, const char *from, const char *to,

@@ -33,7 +33,14 @@ def restart(group, node, change=lambda routes: None):
 
 
 def an_hour_older(routes):
-    routes.write_text(re.sub(r"wall_ms=(\d+)", lambda m: f"wall_ms={int(m[1]) - 3600000}", routes.read_text()))
+    without_checksum = routes.read_text().partition("\0")[0]
+    routes.write_text(re.sub(r"wall_ms=(\d+)", lambda m: f"wall_ms={int(m[1]) - 3600000}", without_checksum))
+
+
+def with_a_flipped_bit(routes):
+    content = bytearray(routes.read_bytes())
+    content[content.index(b" age_ms=") - 1] ^= 1
+    routes.write_bytes(content)
 
 
 def test_the_last_node_shows_its_disk_and_repeats_its_answers(bare_group):
@@ -76,6 +83,17 @@ def test_the_last_node_shows_its_disk_and_repeats_its_answers(bare_group):
 
     group.revive()
     noctua.wait_until(lambda: active(last, WEST)[0] == 200, 30, "it answers from the group's state")
+
+
+@pytest.mark.slow
+def test_damaged_answers_are_not_repeated(group):
+    last = group.followers()[0]
+    routes = last.directory / "data" / "routes"
+    noctua.wait_until(lambda: routes.exists() and f"active={EAST}" in routes.read_text(), 10, "stored")
+    for node in group.nodes.values():
+        node.kill()
+    assert restart(group, last, with_a_flipped_bit)["why"] == "no answers are stored"
+    group.revive()
 
 
 def test_a_store_that_hangs_holds_nothing_up_and_revives_no_region(group):

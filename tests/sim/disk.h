@@ -15,7 +15,7 @@
 
 #define DISK_ROUTES_SIZE 1024
 
-enum disk_file { DISK_HIGH_WATER, DISK_PEER_MARKS, DISK_FILE_COUNT };
+enum disk_file { DISK_HIGH_WATER, DISK_PEER_MARKS, DISK_VOTE, DISK_FILE_COUNT };
 
 struct disk_entry {
     raft_term term;

@@ -60,7 +60,9 @@ enum error_code slots_open(struct slots *slots, const char *directory, const cha
     (void)magic;
     (void)error;
     memset(slots, 0, sizeof *slots);
-    slots->fd = text_equal(name, "high-water") ? DISK_HIGH_WATER : DISK_PEER_MARKS;
+    slots->fd = text_equal(name, "high-water") ? DISK_HIGH_WATER
+                : text_equal(name, "vote")     ? DISK_VOTE
+                                               : DISK_PEER_MARKS;
     slots->word_count = word_count;
     memcpy(words, disk_own()->files[slots->fd], word_count * sizeof words[0]);
     return ERROR_OK;

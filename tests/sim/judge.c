@@ -8,8 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <openssl/evp.h>
-
 #include "base/text.h"
 #include "codec/state_codec.h"
 #include "parts.h"
@@ -168,13 +166,11 @@ static void judge_digest(struct sim_node *node, const struct state *state) {
 void judge_own_snapshot(struct sim_node *node, const void *bytes, size_t size_bytes) {
     const struct state *state = node_state(node);
     uint8_t digest[32];
-    unsigned digest_bytes = 0;
     if (state == NULL) {
         return; /* it reads its log */
     }
-    if (EVP_Digest(bytes, size_bytes, digest, &digest_bytes, EVP_sha256(), NULL) != 1) {
-        abort();
-    }
+    size_t head_bytes = state->feature_level >= SNAPSHOT_CHECKSUM_LEVEL ? SNAPSHOT_HEAD_BYTES : 0;
+    snapshot_hash((const char *)bytes + head_bytes, size_bytes - head_bytes, digest);
     compare_digests(node, state, digest);
 }
 

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/checksum.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -110,7 +111,7 @@ static void write_path(const struct entry *entry, char path[PATH_SIZE]) {
                    digits < ACCOUNT_DIGITS ? (int)digits : ACCOUNT_DIGITS, account);
 }
 
-/* Loads the cached address. A file that can't be read is treated as missing. */
+/* Loads the cached address. A file that is damaged or can't be read is treated as missing. */
 static void load_cluster(struct entry *entry) {
     char path[PATH_SIZE], *text = NULL;
     size_t size_bytes = 0;
@@ -118,6 +119,7 @@ static void load_cluster(struct entry *entry) {
     write_path(entry, path);
     if (file_read(path, FILE_MAX_BYTES, &text, &size_bytes, &error) == ERROR_OK) {
         entry->has_cluster =
+            checksum_json_holds(text, size_bytes) &&
             eks_cluster_read(text, size_bytes, &entry->name, &entry->cluster, &error) == ERROR_OK;
         free(text);
     }
@@ -125,7 +127,7 @@ static void load_cluster(struct entry *entry) {
 
 static void store_cluster(struct entry *entry, const struct eks_cluster *cluster) {
     char path[PATH_SIZE];
-    struct buffer text = {.limit_bytes = FILE_MAX_BYTES};
+    struct buffer json = {0}, text = {.limit_bytes = FILE_MAX_BYTES};
     struct error error;
     bool is_known = entry->has_cluster && memcmp(&entry->cluster, cluster, sizeof *cluster) == 0;
     entry->cluster = *cluster;
@@ -135,10 +137,12 @@ static void store_cluster(struct entry *entry, const struct eks_cluster *cluster
         return;
     }
     write_path(entry, path);
-    if (eks_cluster_write(cluster, &text) &&
+    if (eks_cluster_write(cluster, &json) &&
+        checksum_append_json(&text, json.data, json.size_bytes) &&
         file_replace(path, text.data, text.size_bytes, &error) != ERROR_OK) {
         LOG_EVENT(CLUSTER_NOT_KEPT, LOG_TEXT("why", error.message));
     }
+    buffer_finish(&json);
     buffer_finish(&text);
 }
 

@@ -2,6 +2,7 @@ foreach name : [
   'advice',
   'backoff',
   'buffer',
+  'checksum',
   'clock',
   'entropy',
   'error',

@@ -419,6 +419,20 @@ TEST(test_eks_is_silent, set_up, tear_down) {
     assert_string_equal(outcome.server, "https://a.eks.test");
 }
 
+TEST(test_a_damaged_address_of_eks_is_not_used, set_up, tear_down) {
+    char text[256] = "";
+    get(ARN, false);
+    close_access();
+    FILE *file = fopen("eks-eu-west-1-nocturnal.json", "r+");
+    assert_true(fread(text, 1, sizeof text - 1, file) > 0);
+    assert_int_equal(fseek(file, strstr(text, "a.eks.test") - text, SEEK_SET), 0);
+    assert_int_equal(fputc('c', file), 'c');
+    assert_int_equal(fclose(file), 0);
+    create_access();
+    get(ARN, false);
+    assert_string_equal(outcome.server, "https://a.eks.test");
+}
+
 TEST(test_eks_refuses, set_up, tear_down) {
     test.eks_status = 404;
     assert_fails("eks/nocturnal", ERROR_NOT_FOUND,

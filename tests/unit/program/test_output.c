@@ -87,3 +87,14 @@ TEST(test_a_new_folder_proves_nothing_of_earlier_boots, SCENE) {
     assert_int_equal(program_records_since(scene.data, 5), 5);
     assert_int_equal(program_records_since(folder + 1, 5), UINT64_MAX); /* no such directory */
 }
+
+TEST(test_a_damaged_age_of_the_folder_proves_nothing, SCENE) {
+    char path[128];
+    assert_int_equal(program_records_since(scene.data, 3), 3);
+    (void)snprintf(path, sizeof path, "%s/programs/.since", scene.data);
+    FILE *file = fopen(path, "r+");
+    assert_non_null(file);
+    assert_int_equal(fputc('1', file), '1');
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(program_records_since(scene.data, 4), 4);
+}

@@ -102,6 +102,20 @@ TEST(test_marked_and_not_begun, SCENE) {
     assert_int_equal(program_stop(scene.data, ID, &scene.error), ERROR_NOT_FOUND);
 }
 
+/* With status 1 read as 0, a runbook would go on after a step that has failed. */
+TEST(test_a_damaged_record_has_no_result, SCENE) {
+    const struct record failed = {.report = {.state = PROGRAM_ENDED, .number = 1}};
+    char text[256] = "";
+    int fd = -1;
+    assert_int_equal(record_create(scene.data, ID, &fd, &scene.error), ERROR_OK);
+    assert_true(record_write(fd, &failed));
+    assert_true(pread(fd, text, sizeof text - 1, 0) > 0);
+    assert_int_equal(pwrite(fd, "0", 1, strstr(text, "\"number\": 1") + 10 - text), 1);
+    assert_int_equal(close(fd), 0);
+    assert_int_equal(program_look(scene.data, ID, &scene.report, &scene.error), ERROR_OK);
+    assert_int_equal(scene.report.state, PROGRAM_UNKNOWN);
+}
+
 static pid_t runner_of(const char *id) {
     struct record record = {.runner = 0};
     int fd = -1;

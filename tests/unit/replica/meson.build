@@ -10,13 +10,14 @@ replica_test_deps = [
   raft_dep,
   uv_dep,
 ]
-replica_scene = static_library('test_replica_scene', ['group.c', 'mesh.c'], dependencies: replica_test_deps)
+replica_scene = static_library('test_replica_scene', ['damage.c', 'group.c', 'mesh.c'], dependencies: replica_test_deps)
 
 foreach name : [
   'wire',
   'storage',
   'proposals',
   'snapshot',
+  'checksums',
   'guards',
   'votes',
   'rollback',

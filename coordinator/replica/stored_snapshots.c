@@ -1,0 +1,47 @@
+/* Keeps a leader from sending a snapshot that went bad on its disk, and renews a stored snapshot
+ * that is damaged or has no checksum.
+ *
+ * The node remembers the hash of each snapshot that it loads or writes. That also protects the
+ * snapshots below feature level 4, which have no checksum of their own. */
+#include <assert.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "replica_private.h"
+
+static struct stored_snapshot describe(const struct raft_snapshot *snapshot) {
+    struct stored_snapshot stored = {.log_index = snapshot->index};
+    assert(snapshot->n_bufs == 1);
+    snapshot_hash(snapshot->bufs[0].base, snapshot->bufs[0].len, stored.hash);
+    return stored;
+}
+
+void replica_remember_snapshot(struct replica *replica, const struct raft_snapshot *snapshot) {
+    replica->stored[1] = replica->stored[0];
+    replica->stored[0] = describe(snapshot);
+}
+
+void replica_renew_snapshot(struct replica *replica) {
+    raft_set_snapshot_threshold(&replica->raft, 1); /* machine_snapshot sets it back */
+}
+
+static void on_barrier(void *context, enum error_code code) {
+    (void)context;
+    (void)code;
+}
+
+bool replica_check_stored_snapshot(struct replica *replica, const struct raft_snapshot *snapshot) {
+    const struct stored_snapshot read = describe(snapshot);
+    /* The snapshot that was read is the one before the newest while the newest is being written. */
+    const struct stored_snapshot *written =
+        &replica->stored[replica->stored[0].log_index == read.log_index ? 0 : 1];
+    if (written->log_index == read.log_index &&
+        memcmp(written->hash, read.hash, sizeof read.hash) == 0) {
+        return true;
+    }
+    LOG_EVENT(SNAPSHOT_DAMAGED, LOG_U64("log_index", read.log_index));
+    replica_renew_snapshot(replica);
+    /* libraft takes a snapshot only if an entry follows the last snapshot. */
+    replica_barrier(replica, on_barrier, NULL);
+    return false;
+}

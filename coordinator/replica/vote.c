@@ -1,0 +1,49 @@
+/* Checks the term and the vote, which libraft stores without a checksum (raft/metadata1 and
+ * metadata2). A node that has forgotten either could vote twice in a term.
+ *
+ * Those files can't take a checksum, because older versions must still read them. So the file
+ * `vote` holds a copy that has one (slots.h). The copy is written after libraft's file, and nothing
+ * waits for it. It may therefore be older than libraft's file, also because an older version has
+ * run meanwhile, but never newer.
+ *
+ * A term that damage has raised a little goes unnoticed. That is safe, because any node may begin a
+ * higher term at any time. A term that is far too high would spread, and use up the group's
+ * terms. */
+#include <errno.h>
+#include <string.h>
+
+#include "replica_private.h"
+
+#define VOTE_MAGIC UINT64_C(0x6e6f637475615654)
+#define TERM_LEAD_MAX (UINT64_C(1) << 20) /* elections, which the copy and the log have missed */
+
+enum { WORD_TERM, WORD_VOTE, WORD_COUNT };
+
+enum error_code replica_copy_vote(struct replica *replica, raft_term term, raft_id vote,
+                                  struct error *error) {
+    const uint64_t words[WORD_COUNT] = {[WORD_TERM] = term, [WORD_VOTE] = vote};
+    return slots_write(&replica->vote, words)
+               ? ERROR_OK
+               : error_set(error, ERROR_IO, "data directory %s: can't write vote: %s",
+                           replica->storage.directory, strerror(errno));
+}
+
+enum error_code replica_check_vote(struct replica *replica, raft_term term, raft_id vote,
+                                   raft_term log_term, struct error *error) {
+    const char *directory = replica->storage.directory;
+    uint64_t copy[WORD_COUNT];
+    enum error_code code =
+        slots_open(&replica->vote, directory, "vote", VOTE_MAGIC, copy, WORD_COUNT, error);
+    if (code != ERROR_OK && code != ERROR_CORRUPT) { /* a damaged copy reads as zeros */
+        return code;
+    }
+    raft_term known_term = copy[WORD_TERM] > log_term ? copy[WORD_TERM] : log_term;
+    bool has_lost_vote = term == copy[WORD_TERM] && copy[WORD_VOTE] != 0 && vote != copy[WORD_VOTE];
+    if (term < known_term || term - known_term > TERM_LEAD_MAX || has_lost_vote) {
+        return error_set(error, ERROR_CORRUPT,
+                         "%s/raft/metadata1 or metadata2 is damaged, so this node doesn't know how "
+                         "it has voted: wipe it and let it join again under a new name",
+                         directory);
+    }
+    return replica_copy_vote(replica, term, vote, error);
+}
