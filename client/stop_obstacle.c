@@ -59,6 +59,10 @@ static struct stop_obstacle check_group(const json_t *rows, const json_t *own, c
  * a working link and a report that is on time. */
 static struct stop_obstacle check_voter(const json_t *row, uint64_t applied_index) {
     const char *name = field_text(row, "name");
+    if (field_true(row, "disk_is_full")) { /* the node stops when its log next grows by a segment */
+        return obstacle(STOP_DISK_FULL, name,
+                        "the disk of %s is full: make room in its data directory", name);
+    }
     if (has(row, "role", "leader")) {
         return none;
     }

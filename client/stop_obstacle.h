@@ -1,6 +1,6 @@
 /* Decides from the leader's documents whether a node can be stopped now, for
- * `noctuactl nodes prepare-stop`. It reads only JSON keys that the releases have too, because an
- * upgrade begins with their nodes. */
+ * `noctuactl nodes prepare-stop`. It needs only JSON keys that the releases have too, because an
+ * upgrade begins with their nodes. A leader without the key `disk_is_full` hides full disks. */
 #ifndef CLIENT_STOP_OBSTACLE_H
 #define CLIENT_STOP_OBSTACLE_H
 
@@ -23,6 +23,7 @@ enum stop_cause {
     STOP_NO_LEADER,
     STOP_NODE_AWAY,
     STOP_NODE_BEHIND,
+    STOP_DISK_FULL,
     STOP_MOVE_OPEN,
     STOP_FAILOVER_PENDING,
     STOP_PROGRAM_RUNS,

@@ -124,6 +124,7 @@ static json_t *node_row(const struct facts *facts, uint32_t node) {
     document_set(row, "certificate_days",
                  last == NULL ? NULL : document_number(last->certificate_days));
     document_set(row, "version", last == NULL ? NULL : document_text(last->version));
+    document_set(row, "disk_is_full", report == NULL ? NULL : document_bool(report->disk_is_full));
     document_set(row, "link", document_bool(link->up || is_self));
     document_set(row, "match_index", document_nonzero(link->match_index));
     if (link->joining && link->match_index > 0) {
@@ -145,6 +146,7 @@ static json_t *stranger_row(const struct facts *facts, const struct stranger_fac
     document_set(row, "control", json_null());
     document_set(row, "certificate_days", json_null());
     document_set(row, "version", json_null());
+    document_set(row, "disk_is_full", json_null());
     document_set(row, "link", document_bool(stranger->up));
     document_set(row, "match_index", document_number_if(stranger->joining, stranger->match_index));
     document_set(row, "last_index", document_number(facts->last_log_index));
@@ -202,7 +204,7 @@ static void warn_of_link(const struct facts *facts, const char *peer, const char
     }
 }
 
-/* Lists what is wrong with the nodes' files, and why links are down. */
+/* Lists what is wrong with the nodes' files and disks, and why links are down. */
 static json_t *node_warnings(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *warnings = json_array();
@@ -213,6 +215,13 @@ static json_t *node_warnings(const struct facts *facts) {
             document_append(warnings, document_format("%s. %s%s%s", trouble.what, trouble.cure,
                                                       trouble.command[0] == '\0' ? "" : ": ",
                                                       trouble.command));
+        }
+        const struct report *report = document_node_report(facts, n);
+        if (report != NULL && report->disk_is_full) {
+            document_append(warnings,
+                            document_format("The disk of %s is full: make room in its data "
+                                            "directory",
+                                            state->nodes[n].name));
         }
         for (uint32_t other = 0; other < n; other++) {
             if (reach_link_is_cut(facts, n, other)) {

@@ -67,6 +67,17 @@ TEST(test_every_other_voter_must_be_back) {
     expect("n2", STOP_NODE_BEHIND, "n3 hasn't caught up");
 }
 
+TEST(test_a_voter_with_a_full_disk_would_not_last) {
+    reset();
+    change_node(N3, "{\"disk_is_full\": true}");
+    expect("n2", STOP_DISK_FULL, "the disk of n3 is full");
+    expect("n3", STOP_SAFE, "");
+    reset();
+    change_node(0, "{\"disk_is_full\": true}");
+    expect("n2", STOP_DISK_FULL, "the disk of n1 is full");
+    expect("n1", STOP_LEADS, "");
+}
+
 TEST(test_nodes_without_a_vote_dont_count) {
     reset();
     add_node("n4", "joining");

@@ -21,6 +21,14 @@ static void start_in(uint32_t node, const char *region) {
     (void)TEXT_COPY(group.reports[node]->region, region);
 }
 
+TEST(test_a_full_disk_is_listed, SHOWN) {
+    group.reports[EU]->disk_is_full = true;
+    show(document_nodes, LEADER_PLACE);
+    assert_true(json_is_false(at("nodes.0.disk_is_full")));
+    assert_true(json_is_true(at("nodes.2.disk_is_full")));
+    expect_text("warnings.0", "The disk of n3 is full: make room in its data directory");
+}
+
 TEST(a_file_names_another_region, SHOWN) {
     expect_warning(NULL);
     (void)TEXT_COPY(group.reports[EU]->region, "eu-west-2");
