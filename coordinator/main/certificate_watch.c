@@ -3,7 +3,9 @@
  * Every second, a thread of libuv's pool looks at the files, because a disk may hang. Changed files
  * are loaded once two looks in a row have found them the same, so a copy of several files can end
  * first. Files that can't be used are tried again at each look, because a certificate may become
- * valid by waiting. Meanwhile the node keeps its identity, and reports the cause. */
+ * valid by waiting. Meanwhile the node keeps its identity, and reports the cause.
+ *
+ * The same thread notes the CAs of each identity in the data directory (authorities.c). */
 #include "node.h"
 
 #include "base/log.h"
@@ -22,6 +24,7 @@ struct certificate_watch {
     enum { FILES_IN_USE, FILES_CHANGING, FILES_LOADED, FILES_REFUSED } result;
     struct tls_identity *loaded; /* with FILES_LOADED */
     struct error error;          /* with FILES_REFUSED */
+    struct tls_identity *noted;  /* the identity whose CAs were last noted, with a reference */
 };
 
 /* Runs on the pool's thread. Of the configuration, it reads only keys that no reload changes. */
@@ -29,6 +32,11 @@ static void look(uv_work_t *work) {
     struct certificate_watch *watch = work->data;
     const struct node_config *config = &watch->node->config;
     uint64_t last_stamp = watch->stamp;
+    if (watch->noted != watch->running) {
+        tls_identity_unref(watch->noted);
+        watch->noted = tls_identity_ref(watch->running);
+        node_note_authorities(config->data, watch->noted);
+    }
     watch->stamp = tls_directory_stamp(config->tls, TLS_KIND_NODE);
     if (watch->stamp == tls_identity_stamp(watch->running)) {
         watch->result = FILES_IN_USE;
@@ -107,5 +115,5 @@ void node_watch_certificates(struct noctuad *node) {
     watch.timer.data = watch.work.data = &watch;
     /* The timer doesn't keep the loop running, so the shutdown needn't close it. */
     uv_unref((uv_handle_t *)&watch.timer);
-    (void)uv_timer_start(&watch.timer, on_timer, LOOK_EVERY_MS, 0);
+    (void)uv_timer_start(&watch.timer, on_timer, 0, 0);
 }

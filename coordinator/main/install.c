@@ -135,9 +135,9 @@ static enum error_code list_targets(struct work *work, struct error *error) {
 
 /* Loads the certificate as the node will, from a temporary copy. A damaged key that was installed
  * would make this machine refuse the intact bundle. */
-static enum error_code check_certificate(const struct work *work, struct error *error) {
+static enum error_code load_certificate(const struct work *work, struct tls_identity **ret_identity,
+                                        struct error *error) {
     struct node_config config = work->installation.config;
-    struct tls_identity *identity = NULL;
     config.tls[0] = '\0';
     if (!TEXT_APPEND(config.tls, "%s/.noctuad-install", work->directory)) {
         return error_set(error, ERROR_INVALID, "the path %.120s is too long", work->directory);
@@ -149,11 +149,10 @@ static enum error_code check_certificate(const struct work *work, struct error *
         code = directory_write(config.tls, file->name, 0600, DIRECTORY_OWN_GROUP, file->text,
                                strlen(file->text), error);
     }
-    if (code == ERROR_OK && node_load_identity(&config, &identity, error) != ERROR_OK) {
+    if (code == ERROR_OK && node_load_identity(&config, ret_identity, error) != ERROR_OK) {
         (void)error_prefix(error, "the bundle's certificate can't be used");
         code = error->code = ERROR_INVALID;
     }
-    tls_identity_unref(identity);
     directory_remove(config.tls);
     return code;
 }
@@ -204,6 +203,27 @@ static enum error_code check_is_free(const struct work *work, struct error *erro
         }
     }
     return ERROR_OK;
+}
+
+/* Refuses the data of a group that had the same names. Its node would bring the old group's spec
+ * and history into the new group. */
+static enum error_code check_data(const struct work *work, const struct tls_identity *identity,
+                                  struct error *error) {
+    const struct node_config *config = &work->installation.config;
+    if (work->targets[0].presence == FILE_SAME ||
+        node_check_authorities(config->data, identity, error) == ERROR_OK) {
+        return ERROR_OK;
+    }
+    if (error->code != ERROR_EXISTS) {
+        return error->code;
+    }
+    (void)fprintf(stderr, "noctuad: %s holds the data of an earlier group named %s: %s\n",
+                  config->data, config->cluster, error->message);
+    return error_set(error, ERROR_EXISTS,
+                     "nothing was installed. To discard that group, stop the node, empty %.80s, "
+                     "and repeat this command. To keep that group, restore this node's own "
+                     "configuration and certificates",
+                     config->data);
 }
 
 /* --- writing --- */
@@ -271,11 +291,14 @@ static enum error_code lock_directory(const char *directory, int *ret_fd, struct
 
 static enum error_code install_files(struct work *work, struct error *error) {
     int lock = -1;
+    struct tls_identity *identity = NULL;
     enum error_code code = lock_directory(work->directory, &lock, error);
     code = code != ERROR_OK ? code : list_targets(work, error);
     code = code != ERROR_OK ? code : check_is_free(work, error);
-    code = code != ERROR_OK ? code : check_certificate(work, error);
+    code = code != ERROR_OK ? code : load_certificate(work, &identity, error);
+    code = code != ERROR_OK ? code : check_data(work, identity, error);
     code = code != ERROR_OK ? code : write_targets(work, error);
+    tls_identity_unref(identity);
     if (lock >= 0) {
         (void)close(lock);
     }

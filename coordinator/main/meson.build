@@ -12,6 +12,7 @@ noctuad_simulated_sources = files(
   'wiring.c',
 )
 noctuad_process_sources = files(
+  'authorities.c',
   'certificate_watch.c',
   'check.c',
   'container_init.c',

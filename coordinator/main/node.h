@@ -251,6 +251,15 @@ enum error_code node_make_directory(const struct noctuad *node, bool bootstrap,
  * lists the errors. */
 enum error_code node_first_start(const struct noctuad *node, struct error *error);
 
+/* --- authorities.c --- */
+
+/* Writes the CAs of the identity into the data directory. A failure is only logged. */
+void node_note_authorities(const char *data, const struct tls_identity *identity);
+/* Returns ERROR_EXISTS, with the reason, if a node has run in `data` without any of the identity's
+ * CAs. Other errors are failures to read. */
+enum error_code node_check_authorities(const char *data, const struct tls_identity *identity,
+                                       struct error *error);
+
 /* --- check.c, own_process.c --- */
 
 /* Does the work of `noctuad --check-config`, and returns the exit status. */

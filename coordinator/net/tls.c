@@ -10,6 +10,7 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/sha.h>
 #include <openssl/x509v3.h>
 
 #include "base/advice.h"
@@ -33,6 +34,7 @@ struct tls_identity {
     int64_t crl_end_ms; /* when the revocation list expires; INT64_MAX if there is none */
     uint64_t stamp;
     bool has_crl, hides_another;
+    char authorities[AUTHORITIES_MAX * (2 * SHA256_DIGEST_LENGTH + 1) + 1];
 };
 
 /* Empties OpenSSL's queue of errors, and returns `code`. If a failure was caused by a lack of
@@ -56,6 +58,16 @@ static const char *file_name(const char *path) {
     return strrchr(path, '/') + 1;
 }
 
+static bool note_authority(struct tls_identity *identity, const X509 *certificate) {
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    char hex[2 * sizeof digest + 1];
+    if (X509_pubkey_digest(certificate, EVP_sha256(), digest, NULL) != 1) {
+        return false;
+    }
+    text_to_hex(digest, sizeof digest, hex);
+    return TEXT_APPEND(identity->authorities, "%s\n", hex);
+}
+
 static enum error_code load_ca(struct tls_identity *identity, const char *path,
                                struct error *error) {
     STACK_OF(X509) *authorities = NULL;
@@ -68,7 +80,8 @@ static enum error_code load_ca(struct tls_identity *identity, const char *path,
         X509 *certificate = sk_X509_value(authorities, i);
         if (X509_check_ca(certificate) != 1) {
             code = error_set(error, ERROR_INVALID, "%s: certificate %d is not a CA's", path, i + 1);
-        } else if (X509_STORE_add_cert(identity->store, certificate) != 1) {
+        } else if (X509_STORE_add_cert(identity->store, certificate) != 1 ||
+                   !note_authority(identity, certificate)) {
             code = error_set(error, ERROR_INVALID, "%s: certificate %d can't be used", path, i + 1);
         }
     }
@@ -336,6 +349,10 @@ uint64_t tls_identity_stamp(const struct tls_identity *identity) {
 
 bool tls_identity_hides_another(const struct tls_identity *identity) {
     return identity->hides_another;
+}
+
+const char *tls_identity_authorities(const struct tls_identity *identity) {
+    return identity->authorities;
 }
 
 static bool trusts(struct tls_identity *identity, struct tls_identity *other) {

@@ -6,6 +6,7 @@
  *   peer-marks  what the other nodes have reported to hold (replica/rollback.c)
  *   vote        a copy of the term and the vote, with a checksum (replica/vote.c)
  *   routes      the last routing answers of the endpoints (endpoints/routes.h)
+ *   authorities the CAs with which the node last ran (main/authorities.c)
  *   raft/       libraft's log segments, snapshots, term and vote
  *
  * Each new directory gets a random storage UUID, which never changes. So the peers notice a node

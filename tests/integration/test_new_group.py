@@ -225,6 +225,37 @@ def test_install_replaces_nothing_and_can_be_repeated(desk):
     assert before.items() <= desk.files().items() and config.exists()
 
 
+def test_install_refuses_the_data_of_an_earlier_group(desk):
+    nodes, data = free_nodes(), desk.home / "m/data"
+    desk.init("--control=none", nodes=nodes)
+    desk.init("--control=none", "--out=again", nodes=nodes, variables={"XDG_CONFIG_HOME": str(desk.home / "other")})
+    first, second, config = desk.bundle("n1", "m"), desk.bundle("n1", "m", "again"), desk.home / "m/noctuad.yaml"
+
+    def forget_files():
+        config.unlink(), shutil.rmtree(desk.home / "m/tls")
+
+    desk.install("m", first)
+    config.write_text(config.read_text().replace("first_start: bootstrap", ""))
+    desk.run(noctua.NOCTUAD, "--config", config, "bootstrap")
+    node = noctua.Process("n1", [*noctua.ENDS_WITH_US, noctua.NOCTUAD, "--config", config], desk.home / "n1.log", {})
+    node.start()
+    try:
+        noctua.wait_until(lambda: (data / "authorities").exists(), 30, "the node has noted its CA")
+    finally:
+        node.kill()
+    forget_files()
+    before = desk.files()
+    said = desk.install("m", second, status=USAGE)
+    assert "earlier group" in said and "another CA" in said and f"empty {data}" in said
+    assert desk.files() == before
+    assert "Kept the node's data" in desk.install("m", first)
+
+    forget_files(), (data / "authorities").unlink()  # as the released version leaves the directory
+    assert "older version" in desk.install("m", second, status=USAGE)
+    shutil.rmtree(data)
+    desk.install("m", second)
+
+
 def test_install_spares_other_files_and_shows_no_key(desk):
     desk.init("--control=none", nodes=free_nodes())
     bundle, mine = desk.bundle("n1", "m"), desk.home / "m/.new/notes"

@@ -74,6 +74,9 @@ bool tls_identity_hides_another(const struct tls_identity *identity);
 enum error_code tls_identity_check_successor(struct tls_identity *running,
                                              struct tls_identity *next, struct error *error);
 
+/* Returns a line for each CA that the identity trusts: the SHA-256 of its public key, in hex. */
+const char *tls_identity_authorities(const struct tls_identity *identity);
+
 /* Our own certificate. Valid as long as the identity. */
 const struct tls_peer *tls_identity_self(const struct tls_identity *identity);
 /* Returns the whole days until our certificate or the revocation list expires, whichever is

@@ -1,0 +1,59 @@
+/* Tells the data of one group from that of another group with the same names. Every `noctuactl
+ * init` makes a new CA, so a running node notes its CAs in its data directory, and `noctuad
+ * install` compares a bundle with that note.
+ *
+ * A start doesn't compare, because a person may replace the CA while the node is stopped. */
+#include "node.h"
+
+#include <string.h>
+
+#include "base/directory.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "replica/first_start.h"
+
+#define FILE_NAME "authorities"
+#define FILE_MAX_BYTES 4096
+
+void node_note_authorities(const char *data, const struct tls_identity *identity) {
+    const char *lines = tls_identity_authorities(identity);
+    struct error error;
+    if (directory_write(data, FILE_NAME, 0600, DIRECTORY_OWN_GROUP, lines, strlen(lines), &error) !=
+        ERROR_OK) {
+        LOG_EVENT(FILE_NOT_WRITTEN, LOG_TEXT("why", error.message));
+    }
+}
+
+/* Returns whether `lines` has one of the lines of `noted`, which is overwritten. */
+static bool share_a_line(char *noted, const char *lines) {
+    size_t length = strcspn(lines, "\n");
+    for (const char *line; (line = strsep(&noted, "\n")) != NULL;) {
+        if (strlen(line) == length && strstr(lines, line) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum error_code node_check_authorities(const char *data, const struct tls_identity *identity,
+                                       struct error *error) {
+    char path[PATH_MAX];
+    char *noted = NULL;
+    size_t size_bytes = 0;
+    if (replica_stage_of(data) != REPLICA_STAGE_OTHER) {
+        return ERROR_OK; /* no node has run here */
+    }
+    enum error_code code = directory_path(data, FILE_NAME, path, error);
+    code = code != ERROR_OK ? code : file_read(path, FILE_MAX_BYTES, &noted, &size_bytes, error);
+    if (code == ERROR_NOT_FOUND) {
+        return error_set(error, ERROR_EXISTS,
+                         "it names no CA, so an older version without bundles wrote it");
+    }
+    if (code == ERROR_OK && !share_a_line(noted, tls_identity_authorities(identity))) {
+        code =
+            error_set(error, ERROR_EXISTS, "the node last ran with another CA than the bundle's");
+    }
+    file_forget(noted, size_bytes);
+    return code;
+}
