@@ -525,6 +525,10 @@ static void on_ready(struct tls_stream *stream, const struct tls_peer *peer, voi
         refuse(connection, PEERS_REFUSAL_CERTIFICATE, &why);
         return;
     }
+    if (!link->dials) { /* an examination only waits for the peer's verdict on our certificate */
+        begin_hello(connection, CONNECTION_WAIT_OK, 0);
+        return;
+    }
     begin_hello(connection, CONNECTION_WAIT_OK,
                 FRAME_SET(FRAME_HELLO_OK) | FRAME_SET(FRAME_REFUSED));
     send_hello(connection, FRAME_HELLO);

@@ -1,4 +1,8 @@
-/* The link to one peer: decides when to dial the peer, and records whether the link is up. */
+/* The link to one peer: decides when to dial the peer, and records whether the link is up.
+ *
+ * Only one of two nodes dials. If its TLS handshake fails, the other node can't know who has tried,
+ * because nobody has authenticated. That node then *examines* its peers that are down: it makes
+ * only the TLS handshake with their configured addresses, and so learns what a dialler would. */
 #include <assert.h>
 #include <string.h>
 
@@ -11,6 +15,13 @@ _Static_assert(PEERS_HOST_SIZE <= RESOLVER_NAME_SIZE, "the resolver takes each p
 
 static void begin_attempt(struct link *link);
 
+static void forget_error(struct link *link) {
+    (void)error_set(&link->seen.last_error, ERROR_UNAVAILABLE, "%s",
+                    link->dials ? "not connected yet"
+                                : "that node dials, and hasn't got through yet; if it runs, its "
+                                  "log says why");
+}
+
 void link_init(struct link *link, struct peers *peers, const struct peers_peer *peer) {
     link->peers = peers;
     link->numeric_id = peer->numeric_id;
@@ -19,10 +30,7 @@ void link_init(struct link *link, struct peers *peers, const struct peers_peer *
     link->backoff_ms = PEERS_BACKOFF_MIN_MS;
     bool fits = TEXT_COPY(link->id, peer->id) && TEXT_COPY(link->host, peer->host);
     assert(fits); /* peers_create has checked it */
-    (void)error_set(&link->seen.last_error, ERROR_UNAVAILABLE, "%s",
-                    link->dials ? "not connected yet"
-                                : "that node dials, and hasn't got through yet; if it runs, its "
-                                  "log says why");
+    forget_error(link);
     int rv = uv_timer_init(peers->loop, &link->timer);
     assert(rv == 0);
     link->timer.data = link;
@@ -42,7 +50,8 @@ static void on_timer(uv_timer_t *timer) {
 
 static void wait_before_dialling(struct link *link, bool long_wait) {
     struct peers *peers = link->peers;
-    if (!link->dials || peers->closing || link->up != NULL || link->dialing != NULL) {
+    if ((!link->dials && !link->is_examined) || peers->closing || link->up != NULL ||
+        link->dialing != NULL) {
         return;
     }
     if (long_wait) {
@@ -60,6 +69,15 @@ void link_on_attempt_failed(struct link *link, const struct error *error, bool r
     if (link->peers->closing) {
         return;
     }
+    if (!link->dials && error->code != ERROR_DENIED) {
+        /* The examination found no fault in a certificate, so an earlier finding is void. */
+        if (link->seen.last_error.code == ERROR_DENIED) {
+            forget_error(link);
+        }
+        link->is_examined = false;
+        link->phase = DIAL_IDLE;
+        return;
+    }
     link->seen.last_error = *error;
     /* connection.c logs refusals, so they aren't logged again here. */
     if (!refused &&
@@ -68,7 +86,7 @@ void link_on_attempt_failed(struct link *link, const struct error *error, bool r
                   LOG_U64("port", link->port), LOG_TEXT("why", error->message),
                   LOG_U64("held_back", held_back));
     }
-    wait_before_dialling(link, refused);
+    wait_before_dialling(link, refused || !link->dials);
 }
 
 static void dial(struct link *link) {
@@ -130,12 +148,23 @@ void link_start(struct link *link) {
     }
 }
 
+void link_examine(struct link *link) {
+    if (!link->dials && !link->is_examined && link->up == NULL) {
+        link->is_examined = true;
+        /* The wait keeps a stranger's failed handshakes from causing many of this node's. */
+        wait_before_dialling(link, true);
+    }
+}
+
 void link_on_up(struct link *link, struct connection *connection, const struct tls_stream *stream,
                 const struct peer_hello *hello) {
     struct peers *peers = link->peers;
     if (link->dialing == connection) {
         link->dialing = NULL;
+    } else if (link->dialing != NULL) {
+        connection_end(link->dialing, ERROR_CANCELLED, "the examined peer has got through");
     }
+    link->is_examined = false;
     if (link->up != NULL) {
         /* The peer has dialled again, so it must have given up the old connection. */
         connection_end(link->up, ERROR_UNAVAILABLE, "replaced by a new connection of the peer");

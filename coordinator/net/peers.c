@@ -177,6 +177,10 @@ static void on_rejected(struct tls_listener *listener, const char *address,
         LOG_EVENT(PEER_REJECTED, LOG_TEXT("address", address), LOG_TEXT("why", error->message),
                   LOG_U64("held_back", held_back));
     }
+    for (size_t i = 0; i < peers->link_count && peers->started && error->code == ERROR_DENIED;
+         i++) {
+        link_examine(&peers->links[i]);
+    }
 }
 
 static enum error_code open_listener(struct peers *peers, const struct peers_options *options,

@@ -39,6 +39,7 @@ struct link {
     char host[PEERS_HOST_SIZE];
     uint16_t port;
     bool dials;
+    bool is_examined; /* only if this node doesn't dial; see link.c */
     struct connection *up;
     struct connection *dialing;
     uv_timer_t timer;
@@ -87,6 +88,8 @@ uint64_t peers_now_ms(const struct peers *peers);
 /* link.c */
 void link_init(struct link *link, struct peers *peers, const struct peers_peer *peer);
 void link_start(struct link *link);
+/* If the peer should dial and the link is down, looks for a fault in the certificates. */
+void link_examine(struct link *link);
 void link_on_up(struct link *link, struct connection *connection, const struct tls_stream *stream,
                 const struct peer_hello *hello);
 /* A connection calls one of these two functions when it ends. `refused` is true if one side

@@ -111,6 +111,25 @@ def test_a_node_that_was_bootstrapped_with_other_peers_is_named(tmp_path):
         group.end()
 
 
+def test_both_ends_of_a_link_name_a_foreign_certificate(tmp_path):
+    """Only one of the two dials."""
+    group = noctua.Group(tmp_path / "group", None, noctua.REGIONS[:2]).make()
+    n1, n2 = group.nodes.values()
+    other = noctua.Group(tmp_path / "other", None, noctua.REGIONS[:2]).make()
+    shutil.rmtree(n2.directory / "tls")
+    shutil.copytree(other.nodes["n2"].directory / "tls", n2.directory / "tls")
+
+    def is_named(users, node):
+        shown = users.ctl("nodes", "--endpoints", node.api, "--timeout", "500ms", check=False).stdout
+        return "is not signed by our CA" in " ".join(shown.split())
+
+    try:
+        n1.start(), n2.start()
+        noctua.wait_until(lambda: is_named(group, n1) and is_named(other, n2), 30, "both nodes name the cause")
+    finally:
+        group.end()
+
+
 def test_a_dialler_learns_why_it_gets_no_link(tmp_path):
     group = noctua.Group(tmp_path / "group", None, noctua.REGIONS[:2]).make()
     nodes = group.nodes.values()
