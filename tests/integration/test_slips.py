@@ -111,6 +111,7 @@ def test_a_node_that_was_bootstrapped_with_other_peers_is_named(tmp_path):
         group.end()
 
 
+@pytest.mark.slow
 def test_both_ends_of_a_link_name_a_foreign_certificate(tmp_path):
     """Only one of the two dials."""
     group = noctua.Group(tmp_path / "group", None, noctua.REGIONS[:2]).make()
@@ -119,13 +120,20 @@ def test_both_ends_of_a_link_name_a_foreign_certificate(tmp_path):
     shutil.rmtree(n2.directory / "tls")
     shutil.copytree(other.nodes["n2"].directory / "tls", n2.directory / "tls")
 
-    def is_named(users, node):
-        shown = users.ctl("nodes", "--endpoints", node.api, "--timeout", "500ms", check=False).stdout
-        return "is not signed by our CA" in " ".join(shown.split())
+    def says(node, words):
+        users = group if node is n1 else other
+        shown = users.ctl("nodes", "--endpoints", node.api, "--timeout", "200ms", check=False).stdout
+        return words in " ".join(shown.split())
 
     try:
-        n1.start(), n2.start()
-        noctua.wait_until(lambda: is_named(group, n1) and is_named(other, n2), 30, "both nodes name the cause")
+        n1.start()
+        dialler, acceptor = noctua.wait_until(lambda: (says(n1, "that node dials") and (n2, n1)) or
+                                              (n1.logged("peer_dial_failed") and (n1, n2)), 30, "who dials")
+        n2.start()
+        for node in (dialler, acceptor):
+            noctua.wait_until(lambda: says(node, "is not signed by our CA"), 30, f"{node.name} names the cause")
+        dialler.kill()
+        noctua.wait_until(lambda: says(acceptor, "that node dials"), 30, "the cause goes with the peer")
     finally:
         group.end()
 
