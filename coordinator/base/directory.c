@@ -49,12 +49,16 @@ static bool write_all(int fd, const char *bytes, size_t size_bytes) {
     return true;
 }
 
-static void sync_directory(const char *directory) {
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0) {
-        (void)fsync(fd);
-        (void)close(fd);
+enum error_code directory_sync(const char *path, struct error *error) {
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) {
+        return error_set(error, ERROR_IO, "can't open %s: %s", path, strerror(errno));
     }
+    enum error_code code = fsync(fd) == 0 ? ERROR_OK
+                                          : error_set(error, ERROR_IO, "can't write (fsync) %s: %s",
+                                                      path, strerror(errno));
+    (void)close(fd);
+    return code;
 }
 
 enum error_code directory_write(const char *directory, const char *name, mode_t mode, gid_t group,
@@ -88,7 +92,7 @@ enum error_code directory_write(const char *directory, const char *name, mode_t 
         (void)unlink(beside);
         return error_set(error, ERROR_IO, "can't write %s: %s", path, strerror(reason));
     }
-    sync_directory(directory);
+    (void)directory_sync(directory, NULL);
     return ERROR_OK;
 }
 

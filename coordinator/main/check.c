@@ -79,17 +79,6 @@ static int tell_not_tried(const struct noctuad *node, const char *why) {
     return EXIT_NOT_TRIED;
 }
 
-/* Makes a message about the copy name the real data directory. */
-static void name_real_directory(const char *copy, const char *real, struct error *error) {
-    struct error told = {error->code, ""};
-    const char *rest = error->message;
-    for (const char *at; (at = strstr(rest, copy)) != NULL; rest = at + strlen(copy)) {
-        (void)TEXT_APPEND(told.message, "%.*s%s", (int)(at - rest), rest, real);
-    }
-    (void)TEXT_APPEND(told.message, "%s", rest);
-    *error = told;
-}
-
 /* Runs in the child. `folder` is empty, and is removed afterwards. */
 static int try_start(struct noctuad *node, const char *user, const char *folder) {
     struct node_config *config = &node->config;
@@ -115,7 +104,7 @@ static int try_start(struct noctuad *node, const char *user, const char *folder)
     }
     if (code != ERROR_OK || node_first_start(node, &error) != ERROR_OK ||
         node_create_modules(node, &error) != ERROR_OK) {
-        name_real_directory(copy, real, &error);
+        trial_name_real_directory(&trial, &error);
         return tell_failure(node, user, error.message);
     }
     return EXIT_SUCCESS;

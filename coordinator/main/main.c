@@ -19,6 +19,7 @@
 #include "net/pem.h"
 #include "node.h"
 #include "program/program.h"
+#include "recover.h"
 
 #define DOCUMENTS_EVERY_MS 250
 
@@ -29,6 +30,8 @@ enum mode {
     MODE_BOOTSTRAP,
     MODE_JOIN,
     MODE_INSTALL,
+    MODE_RECOVER,
+    MODE_RESTORE,
     MODE_CHECK,
     MODE_REFERENCE,
     MODE_MANUAL,
@@ -38,10 +41,21 @@ enum mode {
 struct arguments {
     enum mode mode;
     bool is_init;
-    const char *config, *last_word, *bundle;
+    const char *config, *last_word;
+    const char *file; /* the bundle of `install`, or the backup of `restore` */
+    struct recover_request recover;
 };
 
-enum { KEY_CHECK = 256, KEY_INIT, KEY_REFERENCE, KEY_MANUAL, KEY_LAST_WORD };
+enum {
+    KEY_CHECK = 256,
+    KEY_INIT,
+    KEY_REFERENCE,
+    KEY_MANUAL,
+    KEY_LAST_WORD,
+    KEY_SHOW,
+    KEY_DRY,
+    KEY_YES
+};
 
 static const struct argp_option options[] = {
     {"config", 'c', "FILE", 0, "the node's configuration (default " CONFIG_DEFAULT ")", 0},
@@ -49,6 +63,10 @@ static const struct argp_option options[] = {
      0},
     {"init", KEY_INIT, NULL, 0,
      "be a container's init, and run the node as a child (the default for process 1)", 0},
+    {"show", KEY_SHOW, NULL, 0, "recover, restore: only print what the data or the backup holds",
+     0},
+    {"dry-run", KEY_DRY, NULL, 0, "recover, restore: check and explain, but change nothing", 0},
+    {"yes", KEY_YES, NULL, 0, "recover, restore: don't ask", 0},
     {"last-word", KEY_LAST_WORD, "WHY", OPTION_HIDDEN, "page that this node has stopped, and exit",
      0},
     {"print-config-reference", KEY_REFERENCE, NULL, 0, "print every key of the configuration", 0},
@@ -64,7 +82,10 @@ static const char doc[] =
     "  install     install a bundle of `noctuactl init` (a file, or standard input),\n"
     "              check it, and have systemd start the node; replaces no file\n"
     "  bootstrap   make the data directory for a NEW group; run once on each node\n"
-    "  join        make an empty data directory for a node that joins a running group\n\n"
+    "  join        make an empty data directory for a node that joins a running group\n"
+    "  recover     when the quorum is lost for good: make a new group from this\n"
+    "              stopped node's data, and have systemd start the node\n"
+    "  restore     the same from the file of `noctuactl backup`, when no node is left\n\n"
     "Signals: SIGTERM and SIGINT stop the node cleanly: it hands leadership over and\n"
     "answers open requests. A second signal stops it at once. SIGHUP reloads the\n"
     "certificates, the revocation list and the configuration's reloadable keys.\n"
@@ -76,20 +97,37 @@ static void take_word(const char *word, struct argp_state *state) {
     enum mode mode = text_equal(word, "install")     ? MODE_INSTALL
                      : text_equal(word, "bootstrap") ? MODE_BOOTSTRAP
                      : text_equal(word, "join")      ? MODE_JOIN
+                     : text_equal(word, "recover")   ? MODE_RECOVER
+                     : text_equal(word, "restore")   ? MODE_RESTORE
                                                      : MODE_RUN;
-    if (arguments->mode == MODE_INSTALL && arguments->bundle == NULL) {
-        arguments->bundle = word;
+    if ((arguments->mode == MODE_INSTALL || arguments->mode == MODE_RESTORE) &&
+        arguments->file == NULL) {
+        arguments->file = word;
+    } else if (arguments->mode == MODE_RECOVER || arguments->mode == MODE_RESTORE) {
+        argp_error(state, "recover takes no argument, and restore takes one file");
     } else if (arguments->mode == MODE_INSTALL) {
         argp_error(state, "install takes one bundle: this machine's");
     } else if (mode == MODE_RUN) {
-        argp_error(state,
-                   "there is no command '%s'; try install, bootstrap, join, or none. A "
-                   "configuration is named by --config=FILE",
-                   word);
+        argp_error(
+            state,
+            "there is no command '%s'; try install, bootstrap, join, recover, restore, or none. A "
+            "configuration is named by --config=FILE",
+            word);
     } else if (arguments->mode != MODE_RUN) {
         argp_error(state, "one command at a time");
     } else {
         arguments->mode = mode;
+    }
+}
+
+static void check_recovery_words(struct argp_state *state) {
+    const struct arguments *arguments = state->input;
+    const struct recover_request *request = &arguments->recover;
+    bool has_option = request->shows_only || request->is_dry || request->is_confirmed;
+    if (arguments->mode == MODE_RESTORE && arguments->file == NULL) {
+        argp_error(state, "restore needs the file that `noctuactl backup` has written");
+    } else if (has_option && arguments->mode != MODE_RECOVER && arguments->mode != MODE_RESTORE) {
+        argp_error(state, "--show, --dry-run and --yes belong to recover and restore");
     }
 }
 
@@ -114,6 +152,18 @@ static error_t parse_option(int key, char *argument, struct argp_state *state) {
     case KEY_LAST_WORD:
         arguments->mode = MODE_LAST_WORD;
         arguments->last_word = argument;
+        return 0;
+    case KEY_SHOW:
+        arguments->recover.shows_only = true;
+        return 0;
+    case KEY_DRY:
+        arguments->recover.is_dry = true;
+        return 0;
+    case KEY_YES:
+        arguments->recover.is_confirmed = true;
+        return 0;
+    case ARGP_KEY_END:
+        check_recovery_words(state);
         return 0;
     case ARGP_KEY_ARG:
         take_word(argument, state);
@@ -225,11 +275,11 @@ static int print_manual(void) {
     const char *commands = strchr(doc, '\v') + 1;
     struct buffer text;
     buffer_init(&text, 0);
-    buffer_append_text(
-        &text, ".TH NOCTUAD 8 \"\" \"Noctua " NOCTUA_VERSION "\"\n.SH NAME\n"
-               "noctuad \\- the daemon of Noctua, a distributed failover "
-               "coordinator\n.SH SYNOPSIS\n.B noctuad\n[\\fIOPTION\\fR...] "
-               "[\\fBinstall\\fR [\\fIBUNDLE\\fR]|\\fBbootstrap\\fR|\\fBjoin\\fR]\n.SH OPTIONS\n");
+    buffer_append_text(&text, ".TH NOCTUAD 8 \"\" \"Noctua " NOCTUA_VERSION "\"\n.SH NAME\n"
+                              "noctuad \\- the daemon of Noctua, a distributed failover "
+                              "coordinator\n.SH SYNOPSIS\n.B noctuad\n[\\fIOPTION\\fR...] "
+                              "[\\fBinstall\\fR [\\fIBUNDLE\\fR]|\\fBbootstrap\\fR|\\fBjoin\\fR|"
+                              "\\fBrecover\\fR|\\fBrestore\\fR \\fIFILE\\fR]\n.SH OPTIONS\n");
     append_options(&text);
     buffer_append_text(&text, ".SH COMMANDS, SIGNALS, EXIT STATUS\n.nf\n");
     buffer_append_troff(&text, commands);
@@ -243,8 +293,9 @@ static int print_manual(void) {
 
 int main(int argc, char **argv) {
     static const struct argp parser = {
-        options, parse_option, "[install [BUNDLE]|bootstrap|join]", doc, NULL, NULL, NULL};
-    struct arguments arguments = {MODE_RUN, getpid() == 1, CONFIG_DEFAULT, NULL, NULL};
+        options, parse_option, "[install [BUNDLE]|bootstrap|join|recover|restore FILE]", doc, NULL,
+        NULL,    NULL};
+    struct arguments arguments = {.is_init = getpid() == 1, .config = CONFIG_DEFAULT};
     static struct noctuad node;
     const struct node_config *config = &node.config;
     if (program_is_runner(argv)) {
@@ -265,7 +316,7 @@ int main(int argc, char **argv) {
         return print_manual();
     }
     if (arguments.mode == MODE_INSTALL) {
-        return install_bundle(arguments.bundle, arguments.config);
+        return install_bundle(arguments.file, arguments.config);
     }
     if (arguments.mode == MODE_RUN && arguments.is_init) {
         container_init_fork_daemon();
@@ -284,6 +335,11 @@ int main(int argc, char **argv) {
     case MODE_CHECK:
         prepare_node(&node, arguments.config);
         return node_check_config(&node);
+    case MODE_RECOVER:
+    case MODE_RESTORE:
+        prepare_node(&node, arguments.config);
+        arguments.recover.backup = arguments.file;
+        return node_recover(&node, &arguments.recover);
     case MODE_BOOTSTRAP:
     case MODE_JOIN:
         return make_directory(&node, arguments.mode == MODE_BOOTSTRAP);

@@ -21,6 +21,8 @@ noctuad_process_sources = files(
   'install_start.c',
   'main.c',
   'own_process.c',
+  'recover.c',
+  'recover_report.c',
   'reload.c',
   'shutdown_deadline.c',
 )

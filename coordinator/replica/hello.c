@@ -8,16 +8,29 @@
  *
  * A group that is made again gets a higher incarnation number. Only the node with the higher
  * number refuses for that reason, so a node that gets this refusal knows that it belongs to the
- * older group. */
+ * older group. A node that has applied nothing yet takes the number from its log if it can. Nodes
+ * of earlier versions don't, so a recovered group also recognizes them by their logs. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "replica_private.h"
 
+/* Returns 0 if this node doesn't know it yet. */
+static uint64_t own_incarnation(const struct replica *replica) {
+    uint64_t applied = replica->state->incarnation;
+    return applied != 0 ? applied : replica->loaded_incarnation;
+}
+
+/* Whether this group was recovered, and the peer hasn't been added to it. */
+static bool is_outside_recovery(const struct replica *replica, uint64_t id) {
+    return replica->state->recovery.index != 0 && replica->started &&
+           replica_member_of(replica, id) == REPLICA_STRANGER;
+}
+
 void replica_fill_hello(struct peer_hello *hello, void *context) {
     struct replica *replica = context;
-    hello->incarnation = replica->state->incarnation;
+    hello->incarnation = own_incarnation(replica);
     memcpy(hello->storage_uuid, replica->storage.meta.uuid, sizeof hello->storage_uuid);
     hello->boot = replica->storage.meta.boot;
     hello->last_log_index = raft_last_index(&replica->raft);
@@ -32,7 +45,20 @@ static bool is_zero(const uint8_t bytes[STORAGE_UUID_BYTES]) {
 
 static enum peers_refusal check_incarnation(struct replica *replica, const struct peer_hello *hello,
                                             struct error *reason) {
-    uint64_t own = replica->state->incarnation;
+    uint64_t own = own_incarnation(replica);
+    /* A recovered group's log begins with a snapshot, which has the incarnation. So a log without
+     * one is another group's, unless its node has just been added and is storing that snapshot.
+     * Only the leader is sure to know of every added node, so only its refusal is final. */
+    if (hello->incarnation == 0 && hello->last_log_index > 0 &&
+        is_outside_recovery(replica, hello->numeric_id)) {
+        (void)error_set(reason, ERROR_REFUSED,
+                        "the group was made again (incarnation %" PRIu64
+                        "), and node %s has the log of another group: stop that node, wipe it and "
+                        "let it join under a new name",
+                        own, hello->node);
+        return raft_state(&replica->raft) == RAFT_LEADER ? PEERS_REFUSAL_INCARNATION
+                                                         : PEERS_REFUSAL_OTHER;
+    }
     if (own == 0 || hello->incarnation == 0 || hello->incarnation == own) {
         return PEERS_REFUSAL_NONE;
     }
@@ -53,6 +79,10 @@ static enum peers_refusal check_incarnation(struct replica *replica, const struc
 }
 
 void replica_note_storage(struct replica *replica, const struct command *command) {
+    /* A first NODES may never have been committed. A later one repeats what was. */
+    if (command->kind == COMMAND_NODES && command->nodes.nodes_index != 0) {
+        replica->loaded_incarnation = command->nodes.incarnation;
+    }
     for (uint32_t i = 0; command->kind == COMMAND_NODES && i < command->nodes.count; i++) {
         const struct configured_node *node = &command->nodes.nodes[i];
         struct peer *peer = replica_find_peer(replica, node->id);
@@ -145,7 +175,9 @@ void replica_on_refused(uint64_t id, enum peers_refusal refusal, const char *rea
      * level is committed. */
     bool for_good = refusal == PEERS_REFUSAL_STORAGE || refusal == PEERS_REFUSAL_INCARNATION ||
                     refusal == PEERS_REFUSAL_VERSION;
-    if (for_good || log_behind) {
+    /* A node of the lost group compares this node with what it remembers, which is void. */
+    bool is_void = refusal != PEERS_REFUSAL_INCARNATION && is_outside_recovery(replica, id);
+    if ((for_good || log_behind) && !is_void) {
         replica_fail(replica, ERROR_REFUSED, "node %s refuses this one: %s", name, reason);
     }
 }

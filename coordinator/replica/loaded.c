@@ -33,7 +33,7 @@ void replica_drop_outdated_loaded(struct replica *replica) {
 
 /* Copies the state by encoding and decoding it. memcpy would be correct too, but would make all
  * of the copy's memory resident, although most of it is unused. */
-static struct state *copy_state(const struct state *state) {
+struct state *replica_copy_state(const struct state *state) {
     struct state *copy = calloc(1, sizeof *copy);
     struct buffer bytes;
     struct error error;
@@ -49,9 +49,17 @@ static struct state *copy_state(const struct state *state) {
     return copy;
 }
 
+struct replay {
+    struct state *state;
+    uint32_t level; /* the highest that an entry has named */
+};
+
 static void apply_to(void *context, const struct command *command) {
-    struct state *state = context;
-    (void)state_apply(state, state->applied_index + 1, command);
+    struct replay *replay = context;
+    if (command->kind == COMMAND_FEATURE && command->feature.level > replay->level) {
+        replay->level = command->feature.level;
+    }
+    (void)state_apply(replay->state, replay->state->applied_index + 1, command);
 }
 
 enum error_code replica_read_loaded(struct replica *replica, struct state **ret_state,
@@ -61,19 +69,26 @@ enum error_code replica_read_loaded(struct replica *replica, struct state **ret_
         *ret_state = NULL;
         return ERROR_OK;
     }
-    struct state *state = kept->failed ? NULL : copy_state(replica->state);
+    struct state *state = kept->failed ? NULL : replica_copy_state(replica->state);
     if (state == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for a second state");
     }
     enum error_code code = ERROR_OK;
+    struct replay replay = {state, 0};
     struct kept_head head;
     for (size_t at = 0; code == ERROR_OK && at < kept->size_bytes;
          at += sizeof head + head.size_bytes) {
         memcpy(&head, kept->data + at, sizeof head);
         struct raft_buffer entry = {kept->data + at + sizeof head, head.size_bytes};
         if (head.log_index > raft_last_applied(&replica->raft)) {
-            code = replica_each_command(&entry, apply_to, state, error);
+            code = replica_each_command(&entry, apply_to, &replay, error);
         }
+    }
+    if (code == ERROR_OK && replay.level > replica->feature_level) {
+        code = error_set(
+            error, ERROR_UNSUPPORTED,
+            "the log has reached feature level %u, and this version supports %u: upgrade this node",
+            replay.level, replica->feature_level);
     }
     if (code != ERROR_OK) {
         free(state);

@@ -295,7 +295,7 @@ static enum error_code check_loaded(struct replica *replica, const struct raft_s
     return ERROR_OK;
 }
 
-static bool votes_alone(const struct raft_configuration *configuration, uint64_t id) {
+bool replica_votes_alone(const struct raft_configuration *configuration, uint64_t id) {
     bool votes = false;
     for (unsigned i = 0; i < configuration->n; i++) {
         bool is_voter = configuration->servers[i].role == RAFT_VOTER;
@@ -315,12 +315,12 @@ static bool is_sole_voter(uint64_t id, const struct raft_snapshot *snapshot,
         count--;
     }
     if (count == 0) {
-        return snapshot != NULL && votes_alone(&snapshot->configuration, id);
+        return snapshot != NULL && replica_votes_alone(&snapshot->configuration, id);
     }
     struct raft_configuration configuration;
     raft_configuration_init(&configuration);
     bool alone = raft_configuration_decode(&entries[count - 1].buf, &configuration) == 0 &&
-                 votes_alone(&configuration, id);
+                 replica_votes_alone(&configuration, id);
     raft_configuration_close(&configuration);
     return alone;
 }

@@ -225,8 +225,9 @@ struct replica {
     uint64_t outgoing_count;
 
     /* loaded.c */
-    struct buffer loaded;      /* the entries behind the snapshot, as they were at the start */
-    uint64_t loaded_log_index; /* where the log ended then */
+    struct buffer loaded;        /* the entries behind the snapshot, as they were at the start */
+    uint64_t loaded_log_index;   /* where the log ended then */
+    uint64_t loaded_incarnation; /* as that log proves it, or 0 (hello.c) */
 
     /* the snapshot that must wait (guards.c) */
     bool has_held;
@@ -333,6 +334,7 @@ const char *replica_disk_words(const char *words);
 void replica_io_override(struct replica *replica);
 void replica_io_complete_unsent(struct replica *replica);
 void replica_io_free_refused(struct replica *replica); /* raft_uv is closed */
+bool replica_votes_alone(const struct raft_configuration *configuration, uint64_t id);
 void replica_no_transport_init(struct raft_uv_transport *transport);
 
 /* receive.c */
@@ -388,6 +390,7 @@ enum error_code replica_copy_vote(struct replica *replica, raft_term term, raft_
 /* loaded.c */
 void replica_keep_loaded(struct replica *replica, uint64_t log_index,
                          const struct raft_buffer *entry);
+struct state *replica_copy_state(const struct state *state); /* NULL if memory is short */
 void replica_drop_outdated_loaded(struct replica *replica);
 
 /* proposals.c */

@@ -199,3 +199,14 @@ enum error_code trial_prepare(const struct trial *trial, struct error *error) {
     }
     return code == ERROR_OK && trial->is_locked ? forget_log(trial, error) : code;
 }
+
+void trial_name_real_directory(const struct trial *trial, struct error *error) {
+    struct error told = {error->code, ""};
+    const char *rest = error->message;
+    for (const char *at; (at = strstr(rest, trial->copy)) != NULL;
+         rest = at + strlen(trial->copy)) {
+        (void)TEXT_APPEND(told.message, "%.*s%s", (int)(at - rest), rest, trial->directory);
+    }
+    (void)TEXT_APPEND(told.message, "%s", rest);
+    *error = told;
+}

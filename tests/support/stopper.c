@@ -115,6 +115,10 @@ int mkdir(const char *path, mode_t mode) {
     return after_path(REAL(mkdir)(path, mode), "mkdir", path);
 }
 
+int renameat2(int from_folder, const char *from, int to_folder, const char *to, unsigned flags) {
+    return after_path(REAL(renameat2)(from_folder, from, to_folder, to, flags), "rename", to);
+}
+
 int rename(const char *from, const char *to) {
     return after_path(REAL(rename)(from, to), "rename", to);
 }

@@ -227,7 +227,7 @@ static void render_node(const struct facts *facts, struct buffer *out) {
     metrics_gauge(out, "noctua_spec_index", "Revision of the spec: the entry that brought it.",
                   state->spec_index);
     metrics_gauge(out, "noctua_automation_halted",
-                  "Whether automation stopped because replicas differ.", state->halted);
+                  "Whether automation has halted until an admin resumes it.", state->halted);
     metrics_family(out, "noctua_log_lines_dropped_total", "counter",
                    "Lines of the log that were dropped, because nobody read standard error.");
     buffer_append_format(out, "noctua_log_lines_dropped_total %" PRIu64 "\n",

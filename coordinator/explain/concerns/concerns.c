@@ -42,6 +42,8 @@ static const struct row rows[] = {
     ROW("AUTOMATION HALTED",   GROUP,    NOW,  DIGESTS_DIFFER,    halted,            NULL,
         "Two nodes hold different states, because of damaged data or a bug. Nothing moves "
         "automatically.", NULL),
+    ROW("AUTOMATION HALTED",   GROUP,    NOW,  RECOVERED,         recovered,         NULL,
+        "Also shown after a recovery.", NULL),
     ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           blocked,           NULL,
         "The active region is confirmed down, but a [gate](cli.md#gates) forbids the move.", NULL),
     ROW("DOWN",                SERVICE,  NOW,  DOWN,              down,              NULL,

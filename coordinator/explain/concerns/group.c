@@ -81,7 +81,7 @@ bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern
 
 bool concern_halted(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
-    if (!facts->state->halted) {
+    if (!facts->state->halted || facts->state->recovery.is_halting) {
         return false;
     }
     concern_say(concern->text, "nodes hold different states: %s shows which%s", ADVICE(history),
@@ -89,6 +89,21 @@ bool concern_halted(const struct facts *facts, uint32_t group, struct concern *c
                                            : "; replace the wrong node, then");
     concern_advise(concern, ADVICE(resume_automation));
     concern_say(concern->sentence, "Nothing moves by itself: nodes hold different states.");
+    return true;
+}
+
+bool concern_recovered(const struct facts *facts, uint32_t group, struct concern *concern) {
+    (void)group;
+    if (!facts->state->recovery.is_halting) {
+        return false;
+    }
+    concern->since_wall_ms = facts->state->recovery.wall_ms;
+    concern_say(concern->text,
+                "the group was recovered, and may lack the newest spec and vetoes. "
+                "Check those%s, then",
+                facts->state->node_count < VERDICT_REGIONS_MIN ? " and add nodes" : "");
+    concern_advise(concern, ADVICE(resume_automation));
+    concern_say(concern->sentence, "Nothing moves by itself: the group was recovered.");
     return true;
 }
 

@@ -445,7 +445,10 @@ static json_t *choices_of(const struct story *story) {
         offer_unmaintenance(story, choices);
     }
     if (state->halted) {
-        document_offer(choices, "after replacing the node that differs", ADVICE(resume_automation));
+        document_offer(choices,
+                       state->recovery.is_halting ? "after finishing the recovery"
+                                                  : "after replacing the node that differs",
+                       ADVICE(resume_automation));
     }
     bool has_set_choices =
         (wants_move || story->asked == NULL) && execution_kind_moves(story->move->kind) &&

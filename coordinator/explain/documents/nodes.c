@@ -158,7 +158,8 @@ static json_t *stranger_row(const struct facts *facts, const struct stranger_fac
 static const char *why_automation_stopped(const struct facts *facts) {
     char clocks[REASON_SIZE];
     if (facts->state->halted) {
-        return "nodes hold different states";
+        return facts->state->recovery.is_halting ? "the group was recovered"
+                                                 : "nodes hold different states";
     }
     if (document_clock_line(facts, clocks, sizeof clocks) == CLOCKS_DIFFER) {
         return "the nodes' clocks differ";

@@ -24,6 +24,9 @@ enum error_code directory_make(const char *directory, mode_t mode, gid_t group,
 enum error_code directory_write(const char *directory, const char *name, mode_t mode, gid_t group,
                                 const void *bytes, size_t size_bytes, struct error *error);
 
+/* Waits until the disk has the names in a directory, or the content of a file. */
+enum error_code directory_sync(const char *path, struct error *error);
+
 /* Removes the directory with all that it holds, as far as that is possible. Follows no link. */
 void directory_remove(const char *directory);
 

@@ -26,4 +26,7 @@ bool trial_is_locked(const char *directory);
  * Returns ERROR_UNAVAILABLE if `folder` is unfit for a trial. Other errors would fail the start. */
 enum error_code trial_prepare(const struct trial *trial, struct error *error);
 
+/* Makes a message about the copy name the real data directory. */
+void trial_name_real_directory(const struct trial *trial, struct error *error);
+
 #endif

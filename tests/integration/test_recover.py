@@ -1,0 +1,288 @@
+"""`noctuad recover` and `noctuad restore`. test_adopt_all.py has what follows with old backups and old majorities.
+With NOCTUA_SWEEP=ext4 or xfs, the crashes include power cuts."""
+
+import contextlib
+import hashlib
+import os
+import pty
+import re
+import shutil
+import subprocess
+
+import disks
+import noctua
+import pytest
+import released
+from conftest import running_group, running_world, serve
+from noctua import wait_until
+
+EAST, WEST, _ = noctua.REGIONS
+SWEEP = os.environ.get("NOCTUA_SWEEP")
+
+
+def files(node):
+    data = node.directory / "data"
+    return {str(path.relative_to(data)): path.is_file() and path.read_bytes() for path in data.rglob("*")}
+
+
+def refusal(node, *arguments):
+    """The command fails, and leaves the data directory as it was."""
+    before = files(node)
+    done = node.daemon(*arguments)
+    assert done.returncode == 1 and done.stderr.endswith("Nothing was changed\n"), done
+    assert files(node) == before
+    return done.stderr
+
+
+def succeeds(node, *arguments):
+    done = node.daemon(*arguments)
+    assert done.returncode == 0, done
+    return done.stdout
+
+
+def overrides(group, **options):
+    return sorted(row["kind"] for row in group.detail(**options)["overrides"])
+
+
+def by_number(group):
+    """The nodes in the order of their Raft ids. Each dials those after it."""
+    return sorted(group.nodes.values(), key=lambda n: hashlib.sha256(f"{group.cluster}/{n.name}".encode()).digest())
+
+
+def lose_all_but(group, survivor):
+    """The survivor has the whole log, and still runs."""
+    index = group.leaders_status()["applied_index"]
+    wait_until(lambda: survivor.status()["applied_index"] >= index, 20, f"{survivor.name} has caught up")
+    group.check()
+    for node in group.nodes.values():
+        if node is not survivor:
+            node.kill()
+
+
+def ends_as_old(node):
+    wait_until(lambda: not node.running(), 30, f"{node.name} ends")
+    why = node.logged("node_failed")[-1]["why"]
+    assert "incarnation" in why and "wipe" in why, why
+
+
+@contextlib.contextmanager
+def own_group(tmp_path, world, **config):
+    """Like running_group, for a test that leaves the automation halted."""
+    group = noctua.Group(tmp_path / "group", world).make(**config)
+    try:
+        yield group
+    finally:
+        complaints = group.end()
+    assert not complaints
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", ["this", pytest.param("released", marks=pytest.mark.skipif(
+    not SWEEP, reason="only with NOCTUA_SWEEP"))])
+def test_old_nodes_end_and_leave_the_new_group_alone(tmp_path, world, version):
+    """They have no snapshot, so they start without a state, and their logs are longer than the survivor's."""
+    with own_group(tmp_path, world) as group:
+        first, survivor, last = by_number(group)
+        for node in group.nodes.values():
+            node.program = released.noctuad() if version == "released" else noctua.NOCTUAD
+        group.start().wait_for_everybody().apply_spec()
+        lose_all_but(group, survivor)
+        survivor.kill()
+        survivor.program = noctua.NOCTUAD
+        first.start(), last.start()
+        group.wait_for_leader()
+        for _ in range(5):
+            group.ctl("veto", "nocturnal", "--reason", "the survivor misses this")
+        for running, other in [(last, first), (first, last)]:
+            other.kill()
+            running.running() or running.start()
+            wait_until(running.status, 20, f"{running.name} runs")
+            assert f"node {running.name} is running" in refusal(survivor, "recover", "--yes")
+        first.kill()
+
+        succeeds(survivor, "recover", "--yes")
+        survivor.start()
+        group.wait_for_leader()
+        roles = survivor.logged("raft_role")
+        first.start(), last.start()
+        if version == "this":
+            ends_as_old(first), ends_as_old(last)
+            shutil.rmtree(first.directory / "data")  # a slip: the wiped node is bootstrapped
+            succeeds(first, "bootstrap")
+            ends_as_old(first.start())
+        else:  # this node refuses the survivor before it has said who it is
+            ends_as_old(first)
+            survivor.wait_for_log("peer_refuses_us", peer=last.name)
+        group.ctl("pause", "nocturnal", "--reason", "it still works", nodes=[survivor.name])
+        assert survivor.logged("raft_role") == roles
+        assert overrides(group, nodes=[survivor.name]) == ["pause"]
+
+
+# --- one node, without peers, so that no command waits for a roll call
+
+
+@pytest.fixture(scope="module")
+def lost(tmp_path_factory):
+    """A stopped group that has a snapshot, a veto and a backup. A later pause is only in the nodes' logs."""
+    folder = tmp_path_factory.mktemp("lost")
+    with running_world(folder / "world") as world, running_group(folder / "group", world, threshold=64) as group:
+        group.wait_for_level()
+        serve(group)
+        while not group.nodes["n2"].logged("snapshot_stored"):
+            group.ctl("pause", "nocturnal", "--reason", "fills the log"), group.ctl("resume", "nocturnal")
+        group.ctl("veto", "nocturnal", "--reason", "kept")
+        group.ctl("backup", folder / "backup")
+        group.ctl("pause", "nocturnal", "--reason", "later")
+        lose_all_but(group, group.nodes["n2"])
+        assert "n2 is running. Stop it first" in group.nodes["n2"].daemon("recover", "--yes").stderr
+    group.backup = folder / "backup"
+    return group
+
+
+@pytest.fixture
+def node(lost, tmp_path):
+    """A copy of n2."""
+    group = noctua.Group(tmp_path / "group", None)
+    shutil.copytree(lost.directory, group.directory)
+    group.nodes = {"n2": group.nodes["n2"]}
+    group.nodes["n2"].write_config()
+    (group.nodes["n2"].directory / "noctuad.log").unlink()
+    yield group.nodes["n2"]
+    assert not group.end()
+
+
+def overrides_after_start(node):
+    node.start()
+    wait_until(lambda: node.is_ready() or not node.running(), 20, "the node leads")
+    assert node.running(), node.process.text()[-1000:]
+    status = node.group.ask("status")
+    assert (status["automation"], status["services"][0]["epoch"]) == ("halted", 1001)
+    return overrides(node.group)
+
+
+def test_recover_shows_and_asks_before_it_changes_anything(node):
+    before = files(node)
+    shown = succeeds(node, "recover", "--show")
+    for line in [r"log +term \d+, index \d+", r"last event +\S+Z, \w+ ago", "nodes +n1, n2, n3",
+                 f"nocturnal: active in {EAST}, epoch 1", "veto +nocturnal, by alice: kept"]:
+        assert re.search(line, shown), shown
+    dry = succeeds(node, "recover", "--dry-run", "--yes")
+    assert "vouch" not in shown and "old group (n1, n3) runs" in dry and "May be missing" in dry
+    assert files(node) == before
+
+    keys, terminal = pty.openpty()
+    command = [noctua.NOCTUAD, "--config", node.config, "recover"]
+
+    def answer(text, stdin=terminal):
+        os.write(keys, text)
+        return subprocess.run(command, stdin=stdin, capture_output=True, text=True, timeout=60, check=False)
+
+    assert "add --yes" in answer(b"", subprocess.DEVNULL).stderr
+    assert "wasn't yes" in answer(b"y\n").stderr and files(node) == before
+    with subprocess.Popen(command, stdin=terminal, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as waiting:
+        assert any(b"Recover on one node only" in line for line in iter(waiting.stdout.readline, b""))
+        wait_until(node.start().status, 20, "the node runs")
+        node.kill()
+        os.write(keys, b"yes\n")
+        assert b"has run since its data was read" in waiting.communicate(timeout=60)[1]
+    before = files(node)
+    old_log = re.search(r"old log is kept in .*/(\S+)\.\n", answer(b"yes\n").stdout)[1]
+    os.close(keys), os.close(terminal)
+    after = files(node)
+    assert all(after[name.replace("raft", old_log)] == before[name] for name in before if name.startswith("raft/"))
+    assert "needs no recovery" in succeeds(node, "recover", "--yes") and files(node) == after
+    assert overrides_after_start(node) == ["pause", "veto"]
+    assert "the group was recovered" in node.group.ctl("status").stdout
+
+
+def test_a_damaged_survivor_is_refused(node, lost):
+    for snapshot in (node.directory / "data/raft").glob("snapshot-*[0-9]"):
+        os.truncate(snapshot, snapshot.stat().st_size // 2)
+    assert "A damaged node can't be the source" in refusal(node, "recover", "--yes")
+    assert "Move the files of the data directory aside" in refusal(node, "restore", lost.backup, "--yes")
+
+
+def with_level(backup, level):
+    """The backup as a later version would write it (codec/backup_codec.h)."""
+    body = backup[:36] + level.to_bytes(4, "big") + backup[40:-32]
+    return body + hashlib.sha256(body).digest()
+
+
+def test_restore_refuses_a_bad_backup_and_takes_a_good_one(node, lost, tmp_path):
+    good, file = lost.backup.read_bytes(), tmp_path / "file"
+    assert "holds a state of the group" in refusal(node, "restore", lost.backup, "--yes")
+    shutil.rmtree(node.directory / "data")
+    assert "holds no state" in refusal(node, "recover", "--yes")
+    assert "No such file" in refusal(node, "restore", file, "--yes")
+    for content, cause in [(b"", "empty"), (good[:-1], "cut short"), (good[:300] + b"?!" + good[302:], "damaged"),
+                           (with_level(good, 99), "level 99"), (node.config.read_bytes(), "backup")]:
+        file.write_bytes(content)
+        assert cause in refusal(node, "restore", file, "--yes").removeprefix(f"noctuad: {file}")
+    config = node.config.read_text()
+    node.config.write_text(config.replace("cluster: test", "cluster: other"))
+    assert "of the group test" in refusal(node, "restore", lost.backup, "--yes")
+    node.config.write_text(config)
+    assert re.search(r"taken +\S+Z, \w+ ago", succeeds(node, "restore", lost.backup, "--dry-run"))
+    assert not (node.directory / "data").exists()
+
+    succeeds(node, "bootstrap")  # as the chart's nodes do on empty volumes
+    wait_until(node.start().is_ready, 20, "the empty group works")
+    node.kill()
+    succeeds(node, "restore", lost.backup, "--yes")
+    assert overrides_after_start(node) == ["veto"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_root_works_as_the_owner_of_the_data(node, tmp_path):
+    with contextlib.ExitStack() as stack:
+        for folder in [tmp_path, *tmp_path.parents]:
+            mode = folder.stat().st_mode
+            if not mode & 1:
+                stack.callback(folder.chmod, mode)
+                folder.chmod(mode | 1)
+        subprocess.run(["chown", "-R", "nobody", node.directory], check=True)
+        succeeds(node, "recover", "--yes")
+    assert {path.owner() for path in (node.directory / "data").rglob("*")} == {"nobody"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("how", list(disks.CRASHES) if SWEEP else ["power"])
+@pytest.mark.parametrize("command", ["recover"])
+def test_a_crash_after_any_step_loses_nothing(own_mounts, node, lost, tmp_path, command, how):
+    words = [command, "--yes", *([lost.backup] if command == "restore" else [])]
+    data, original = node.directory / "data", tmp_path / "original"
+    held = re.search("term .*", succeeds(node, "recover", "--show"))[0]
+    data.rename(original)
+    with disks.Disk(tmp_path / "image", data, SWEEP or "ext4") as disk:
+        stopper = disks.Stopper(tmp_path / "stopper", data)
+        stops = []
+        for n in range(1, 100):
+            for path in data.iterdir():
+                shutil.rmtree(path) if path.is_dir() else path.unlink()
+            if command == "recover":
+                shutil.copytree(original, data, dirs_exist_ok=True)
+            disk.sync()
+            process = noctua.Process(command, [noctua.NOCTUAD, "--config", node.config, *words], tmp_path / "log",
+                                     stopper.environment)
+            stopper.arm(n)
+            process.start()
+            wait_until(lambda: stopper.has_stopped() or not process.running(), 60, "the command stops or ends")
+            has_ended = not stopper.has_stopped()
+            stopper.disarm()
+            disks.crash(how, [process], [disk])
+            if command == "recover":
+                shown = succeeds(node, "recover", "--show")
+                assert held in shown or re.search("nodes +n2\n", shown), shown
+            if not has_ended:
+                succeeds(node, *words)
+            disks.crash("power", [], [disk])
+            try:
+                assert overrides_after_start(node) == (["pause", "veto"] if command == "recover" else ["veto"])
+            finally:
+                node.kill()
+            assert command == "restore" or len(list(data.glob("raft-before-*"))) == 1
+            if has_ended:
+                break
+            stops.append(stopper.steps()[n - 1])
+        print(stops)
+        assert has_ended and "rename ./raft" in stops
