@@ -122,7 +122,7 @@ def test_both_ends_of_a_link_name_a_foreign_certificate(tmp_path):
 
     def says(node, words):
         users = group if node is n1 else other
-        shown = users.ctl("nodes", "--endpoints", node.api, "--timeout", "200ms", check=False).stdout
+        shown = users.ctl("nodes", "--endpoints", node.api, "--timeout", "500ms", check=False).stdout
         return words in " ".join(shown.split())
 
     try:
