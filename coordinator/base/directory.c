@@ -6,6 +6,7 @@
 #include <ftw.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,10 +21,22 @@ enum error_code directory_path(const char *directory, const char *name, char ret
     return ERROR_OK;
 }
 
+/* Sets the mode and the group in the same call, because a command that is repeated after a crash
+ * leaves an existing directory as it is. */
+static int make_exactly(const char *directory, mode_t mode, gid_t group) {
+    mode_t own_mask = umask(0);
+    gid_t own_group = (gid_t)setfsgid(group);
+    int result = mkdir(directory, mode);
+    (void)setfsgid(own_group);
+    (void)umask(own_mask);
+    return result;
+}
+
 enum error_code directory_make(const char *directory, mode_t mode, gid_t group,
                                struct error *error) {
     struct stat status;
-    if (mkdir(directory, mode) == 0 &&
+    /* The parent may have imposed its group, or a default ACL. */
+    if (make_exactly(directory, mode, group) == 0 &&
         (group == DIRECTORY_OWN_GROUP || chown(directory, (uid_t)-1, group) == 0)) {
         (void)chmod(directory, mode); /* some file systems have no modes */
         return ERROR_OK;

@@ -104,8 +104,10 @@ static int try_start(struct noctuad *node, const char *user, const char *folder)
     }
     if (code != ERROR_OK || node_first_start(node, &error) != ERROR_OK ||
         node_create_modules(node, &error) != ERROR_OK) {
+        char why[NODE_FAILURE_SIZE];
         trial_name_real_directory(&trial, &error);
-        return tell_failure(node, user, error.message);
+        node_describe_failure(node, &error, why);
+        return tell_failure(node, user, why);
     }
     return EXIT_SUCCESS;
 }

@@ -263,6 +263,8 @@ static enum error_code write_targets(struct work *work, struct error *error) {
                 return error->code;
             }
             installation->has_written = true;
+        } else {
+            (void)directory_sync(target->directory, NULL); /* an earlier run may have been killed */
         }
     }
     if (replica_stage_of(installation->config.data) != REPLICA_STAGE_EMPTY) {

@@ -4,6 +4,7 @@ noctuad_simulated_sources = files(
   'drivers.c',
   'event_log.c',
   'facts.c',
+  'failure.c',
   'outage_watch.c',
   'report.c',
   'round.c',

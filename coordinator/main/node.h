@@ -163,6 +163,14 @@ enum error_code node_create_modules(struct noctuad *node, struct error *error);
 int node_run(struct noctuad *node);
 /* Fills in all options of the replica (this node's part of Raft) except the callbacks. */
 void node_replica_options(const struct noctuad *node, struct replica_options *ret);
+
+/* --- failure.c --- */
+
+#define NODE_FAILURE_SIZE 640
+
+/* Writes the error's message, and what a person should do if the node's data is damaged. */
+void node_describe_failure(const struct noctuad *node, const struct error *error,
+                           char ret_text[NODE_FAILURE_SIZE]);
 /* Logs why the node can't go on, and starts a separate process that sends an alarm about the
  * failure. */
 void node_log_and_page_failure(const struct noctuad *node, const struct error *error);

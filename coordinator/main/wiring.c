@@ -160,12 +160,6 @@ static void on_link_lost(void *context, uint64_t id) {
     }
 }
 
-void node_log_and_page_failure(const struct noctuad *node, const struct error *error) {
-    LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error->code)),
-              LOG_TEXT("why", error->message));
-    last_word_spawn(&node->config, node->config_path, error->message);
-}
-
 static void on_failed(void *context, const struct error *error) {
     node_log_and_page_failure(context, error);
     log_flush();

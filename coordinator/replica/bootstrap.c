@@ -1,6 +1,5 @@
 /* Makes the data directory of a node, for a new group or for joining one. The file `meta` is
- * written last. So a directory whose making was interrupted is recognized: it has files, but no
- * `meta`. */
+ * written last. Until then the directory counts as empty, and its making can begin again. */
 #include "replica_private.h"
 
 /* The library wants a loop and a state machine even to write the first entry. */

@@ -30,11 +30,8 @@ static void fail_entry(struct replica *replica, const struct error *error) {
             " can't be applied, because memory is short: start this node again with more memory",
             log_index);
     } else {
-        replica_fail(
-            replica, ERROR_CORRUPT,
-            "log entry %" PRIu64
-            " can't be applied (%s): wipe this node and let it join again under a new name",
-            log_index, error->message);
+        replica_fail(replica, ERROR_CORRUPT, "log entry %" PRIu64 " can't be applied (%s)",
+                     log_index, error->message);
     }
 }
 
@@ -218,10 +215,7 @@ static int machine_restore(struct raft_fsm *fsm, struct raft_buffer *snapshot) {
                          "the snapshot can't be read, because memory is short: start this node "
                          "again with more memory");
         } else {
-            replica_fail(replica, ERROR_CORRUPT,
-                         "the snapshot can't be read (%s): wipe this node and let it join again "
-                         "under a new name",
-                         error.message);
+            replica_fail(replica, ERROR_CORRUPT, "the snapshot can't be read (%s)", error.message);
         }
     } else {
         replica->has_digest = false;

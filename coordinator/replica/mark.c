@@ -1,17 +1,16 @@
 /* The file that holds the high-water mark of the log (see mark.h). */
 #include "mark.h"
 
+#include "base/log.h"
+
 #define MARK_MAGIC UINT64_C(0x6e6f637475614857)
 
 enum error_code mark_open(struct mark *mark, const char *directory, struct error *error) {
     enum error_code code =
         slots_open(&mark->slots, directory, "high-water", MARK_MAGIC, &mark->index, 1, error);
     if (code == ERROR_CORRUPT) {
-        mark_close(mark);
-        return error_set(error, ERROR_CORRUPT,
-                         "%s/high-water is damaged, so the log may be incomplete: wipe this node "
-                         "and let it join again under a new name",
-                         directory);
+        LOG_EVENT(DAMAGED_FILE_DROPPED, LOG_TEXT("why", error->message));
+        return ERROR_OK;
     }
     return code;
 }

@@ -16,7 +16,8 @@ struct mark {
     uint64_t index;
 };
 
-/* Opens <directory>/high-water, at 0 when it isn't there. ERROR_CORRUPT: neither slot is whole. */
+/* Opens <directory>/high-water, at 0 when it is missing or damaged. The mark only checks the log,
+ * so a node can do without it. */
 enum error_code mark_open(struct mark *mark, const char *directory, struct error *error);
 /* Records that the log is durable up to `index`. Ignores an index below the mark. Returns false
  * if the file can't be written. */

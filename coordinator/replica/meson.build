@@ -12,6 +12,7 @@ replica_dep = declare_dependency(
     'leadership.c',
     'links.c',
     'loaded.c',
+    'log_files.c',
     'machine.c',
     'mark.c',
     'members.c',

@@ -13,6 +13,7 @@
 
 #include "base/allocate.h"
 #include "base/log.h"
+#include "log_files.h"
 #include "replica_private.h"
 
 static struct replica *of_io(struct raft_io *io) {
@@ -272,23 +273,21 @@ static enum error_code check_loaded(struct replica *replica, const struct raft_s
     if (snapshot == NULL && count == 0) {
         if (replica->storage.meta.origin == STORAGE_BOOTSTRAPPED || replica->mark.index > 0) {
             return error_set(error, ERROR_CORRUPT,
-                             "the log in %s is gone: this node acknowledged entries up to %llu. "
-                             "Let it join again, wiped and under a new name",
+                             "the log in %s is gone: this node acknowledged entries up to %llu",
                              directory, (unsigned long long)replica->mark.index);
         }
         return ERROR_OK;
     }
     if (snapshot == NULL && (start_index != 1 || entries[0].type != RAFT_CHANGE)) {
         return error_set(error, ERROR_CORRUPT,
-                         "the log in %s begins at %llu and its snapshot is gone: wipe this node "
-                         "and let it join again under a new name",
-                         directory, (unsigned long long)start_index);
+                         "the log in %s begins at %llu and its snapshot is gone", directory,
+                         (unsigned long long)start_index);
     }
     raft_index last_index = start_index + count - 1;
     if (last_index < replica->mark.index) {
         return error_set(error, ERROR_CORRUPT,
                          "the log in %s ends at %llu but this node acknowledged entries up to "
-                         "%llu: wipe it and let it join again under a new name",
+                         "%llu",
                          directory, (unsigned long long)last_index,
                          (unsigned long long)replica->mark.index);
     }
@@ -325,11 +324,43 @@ static bool is_sole_voter(uint64_t id, const struct raft_snapshot *snapshot,
     return alone;
 }
 
+/* Returns whether the loaded entries are those that the snapshot was to replace when a crash
+ * interrupted its installation. log_files.c can't tell that if they reach beyond the snapshot. */
+static bool is_replaced(const struct replica *replica, const struct raft_snapshot *snapshot,
+                        raft_index start_index, const struct raft_entry *entries, size_t count) {
+    if (snapshot == NULL || count == 0 || replica->mark.index > snapshot->index) {
+        return false;
+    }
+    return start_index > snapshot->index
+               ? entries[0].term < snapshot->term
+               : entries[snapshot->index - start_index].term != snapshot->term;
+}
+
+/* Loads the log, and loads it again after removing segments that the snapshot has made useless. */
+static int load_useful(struct replica *replica, raft_term *term, raft_id *voted_for,
+                       struct raft_snapshot **snapshot, raft_index *start_index,
+                       struct raft_entry **entries, size_t *count) {
+    const char *directory = replica->storage.directory;
+    struct raft_io *io = &replica->io;
+    for (;;) {
+        int code = replica->disk.load(io, term, voted_for, snapshot, start_index, entries, count);
+        if (code != 0 && log_files_remove_needless(directory, io->errmsg)) {
+            LOG_EVENT(DAMAGED_FILE_DROPPED, LOG_TEXT("why", io->errmsg));
+        } else if (code == 0 && is_replaced(replica, *snapshot, *start_index, *entries, *count) &&
+                   log_files_remove_all(directory)) {
+            release_loaded(*snapshot, *entries, *count);
+        } else {
+            return code;
+        }
+        io->errmsg[0] = '\0';
+    }
+}
+
 static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
                    struct raft_snapshot **snapshot, raft_index *start_index,
                    struct raft_entry **entries, size_t *count) {
     struct replica *replica = of_io(io);
-    int code = replica->disk.load(io, term, voted_for, snapshot, start_index, entries, count);
+    int code = load_useful(replica, term, voted_for, snapshot, start_index, entries, count);
     if (code != 0) {
         return code;
     }

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "io_destroy.h"
+#include "log_files.h"
 #include "replica_private.h"
 
 /* The most unacknowledged entries for each peer. libraft's default of 32 halves the throughput. */
@@ -53,14 +54,14 @@ uint64_t replica_known_leader(struct replica *replica) {
 
 enum error_code replica_raft_error(struct error *error, int code, const char *words) {
     const char *text = words[0] != '\0' ? words : raft_strerror(code);
-    switch (code) {
+    /* libraft reports a file that was cut short as an error of the disk. */
+    bool is_short = strstr(text, "short read") != NULL || strstr(text, "file has only") != NULL;
+    switch (is_short ? RAFT_CORRUPT : code) {
     case RAFT_NOMEM:
         return error_set(error, ERROR_NO_MEMORY, "Raft: %s", text);
     case RAFT_CORRUPT:
     case RAFT_MALFORMED:
-        return error_set(
-            error, ERROR_CORRUPT,
-            "the log is damaged (%s): wipe this node and let it join again under a new name", text);
+        return error_set(error, ERROR_CORRUPT, "a file in raft/ is damaged (%s)", text);
     case RAFT_IOERR:
     case RAFT_NOSPACE:
         return error_set(error, ERROR_IO, "Raft's storage: %s", text);
@@ -419,6 +420,9 @@ static void configure_raft(struct replica *replica) {
 static enum error_code make_raft(struct replica *replica, struct error *error) {
     char path[PATH_MAX];
     enum error_code code = storage_path(replica->storage.directory, "raft", path, error);
+    if (code == ERROR_OK) {
+        code = log_files_prepare(replica->storage.directory, replica->mark.index, error);
+    }
     if (code != ERROR_OK) {
         return code;
     }

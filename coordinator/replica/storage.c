@@ -13,12 +13,14 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "base/directory.h"
 #include "base/entropy.h"
 #include "base/text.h"
 #include "replica/first_start.h"
 
 #define META_SIZE_MAX 1024
 #define LOCK_TEXT_MAX 32
+#define FIRST_SEGMENT "0000000000000001-0000000000000001"
 
 static const char *const origin_words[STORAGE_ORIGIN_COUNT] = {"bootstrap", "join"};
 
@@ -39,17 +41,6 @@ static void path_of(const struct storage *storage, const char *name, char path[P
 
 static enum error_code io_error(struct error *error, const char *path, const char *doing) {
     return error_set(error, ERROR_IO, "%s %s: %s", doing, path, strerror(errno));
-}
-
-static enum error_code sync_directory(const char *directory, struct error *error) {
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) {
-        return io_error(error, directory, "can't open");
-    }
-    enum error_code code =
-        fsync(fd) == 0 ? ERROR_OK : io_error(error, directory, "can't write (fsync)");
-    (void)close(fd);
-    return code;
 }
 
 /* The pid in the lock file serves only for the error message. The kernel's flock is the real
@@ -85,26 +76,58 @@ static enum error_code take_lock(struct storage *storage, struct error *error) {
     return ERROR_OK;
 }
 
-/* Returns false for entries that may be in an empty directory: those of the file system, and the
- * lock file of an earlier start that was refused. */
-static bool entry_counts(const char *name) {
-    return !text_equal(name, ".") && !text_equal(name, "..") && !text_equal(name, "lock") &&
-           !text_equal(name, "lost+found");
-}
+enum contents {
+    CONTENTS_NONE, /* the directory is missing or empty, or its making was interrupted */
+    CONTENTS_NODE,
+    CONTENTS_NO_META, /* a node's data that has lost `meta` */
+    CONTENTS_FOREIGN
+};
 
-static enum error_code check_is_empty(const char *directory, bool *ret_is_empty,
-                                      struct error *error) {
-    DIR *stream = opendir(directory);
+/* Sets *ret_has_more if the folder holds a name that isn't among `names`, which end with NULL. */
+static enum error_code find_more(const char *folder, const char *const names[], bool *ret_has_more,
+                                 struct error *error) {
+    DIR *stream = opendir(folder);
     if (stream == NULL) {
-        return io_error(error, directory, "can't read");
+        return errno == ENOENT ? ERROR_OK : io_error(error, folder, "can't read");
     }
-    bool is_empty = true;
     for (const struct dirent *entry = readdir(stream); entry != NULL; entry = readdir(stream)) {
-        is_empty = is_empty && !entry_counts(entry->d_name);
+        bool is_listed = text_equal(entry->d_name, ".") || text_equal(entry->d_name, "..");
+        for (size_t i = 0; names[i] != NULL; i++) {
+            is_listed = is_listed || text_equal(entry->d_name, names[i]);
+        }
+        *ret_has_more = *ret_has_more || !is_listed;
     }
     (void)closedir(stream);
-    *ret_is_empty = is_empty;
     return ERROR_OK;
+}
+
+static bool has_file(const struct storage *storage, const char *name) {
+    char path[PATH_MAX];
+    path_of(storage, name, path);
+    return access(path, F_OK) == 0;
+}
+
+/* An interrupted `bootstrap` or `join` leaves only the files below. No node has run on them, since
+ * a start needs `meta`, and makes more files before the node votes. */
+static enum error_code find_contents(const struct storage *storage, enum contents *ret_contents,
+                                     struct error *error) {
+    static const char *const unfinished[] = {"lost+found", "lock", "meta.new", "raft", NULL};
+    static const char *const unfinished_log[] = {".probe", "metadata1", FIRST_SEGMENT,
+                                                 ("tmp-" FIRST_SEGMENT), NULL};
+    char log[PATH_MAX];
+    bool has_more = false;
+    if (has_file(storage, "meta")) {
+        /* The process that wrote `meta` may have been killed before its sync. */
+        (void)directory_sync(storage->directory, NULL);
+        *ret_contents = CONTENTS_NODE;
+        return ERROR_OK;
+    }
+    path_of(storage, "raft", log);
+    enum error_code code = find_more(storage->directory, unfinished, &has_more, error);
+    code = code != ERROR_OK ? code : find_more(log, unfinished_log, &has_more, error);
+    bool is_ours = has_file(storage, "raft") || has_file(storage, "high-water");
+    *ret_contents = !has_more ? CONTENTS_NONE : is_ours ? CONTENTS_NO_META : CONTENTS_FOREIGN;
+    return code;
 }
 
 /* Returns false, with errno set, if the text can't be written. */
@@ -139,7 +162,7 @@ static enum error_code write_meta(const struct storage *storage, struct error *e
     } else if (rename(temporary, path) != 0) {
         code = io_error(error, path, "can't replace");
     } else {
-        code = sync_directory(storage->directory, error);
+        code = directory_sync(storage->directory, error);
     }
     (void)close(fd);
     return code;
@@ -230,10 +253,7 @@ static enum error_code read_meta(struct storage *storage, struct error *error) {
                          path, format, STORAGE_FORMAT);
     }
     if (!is_intact || !parse_meta(at, &storage->meta)) {
-        return error_set(error, ERROR_CORRUPT,
-                         "%s is damaged: restore the directory, or wipe the node and let it join "
-                         "again under a new name",
-                         path);
+        return error_set(error, ERROR_CORRUPT, "%s is damaged", path);
     }
     return ERROR_OK;
 }
@@ -250,10 +270,24 @@ static enum error_code set_directory(struct storage *storage, const char *direct
     return ERROR_OK;
 }
 
+static enum error_code check_is_unused(const struct storage *storage, struct error *error) {
+    static const char *const reasons[] = {
+        [CONTENTS_NODE] = ": a node's data is made once; to start this node, run noctuad without "
+                          "bootstrap",
+        [CONTENTS_NO_META] = ": it holds a node's damaged data. Move it aside, and keep it",
+        [CONTENTS_FOREIGN] = ", and holds no node's data: empty it, or name another directory in "
+                             "`data`"};
+    enum contents contents = CONTENTS_NONE;
+    enum error_code code = find_contents(storage, &contents, error);
+    return code != ERROR_OK || contents == CONTENTS_NONE
+               ? code
+               : error_set(error, ERROR_EXISTS, "%s is not empty%s", storage->directory,
+                           reasons[contents]);
+}
+
 enum error_code storage_create(struct storage *storage, const char *directory,
                                struct error *error) {
     char path[PATH_MAX];
-    bool is_empty = false;
     enum error_code code = set_directory(storage, directory, error);
     if (code != ERROR_OK) {
         return code;
@@ -261,30 +295,19 @@ enum error_code storage_create(struct storage *storage, const char *directory,
     if (mkdir(directory, 0700) != 0 && errno != EEXIST) {
         return io_error(error, directory, "can't make");
     }
-    code = check_is_empty(directory, &is_empty, error);
+    path_of(storage, "..", path);
+    (void)directory_sync(path, NULL); /* this user may have no right to read the parent */
+    /* The first check keeps the lock file out of a foreign directory. The second one sees what
+     * another process has made before this one had the lock. */
+    code = check_is_unused(storage, error);
+    code = code != ERROR_OK ? code : take_lock(storage, error);
+    code = code != ERROR_OK ? code : check_is_unused(storage, error);
+    if (code == ERROR_OK) {
+        path_of(storage, "raft", path);
+        directory_remove(path);
+        code = mkdir(path, 0700) == 0 ? ERROR_OK : io_error(error, path, "can't make");
+    }
     if (code != ERROR_OK) {
-        return code;
-    }
-    path_of(storage, "meta", path);
-    if (!is_empty && access(path, F_OK) != 0) {
-        return error_set(error, ERROR_EXISTS,
-                         "%s is not empty, and holds no node's data: empty it, or name another "
-                         "directory in `data`",
-                         directory);
-    }
-    if (!is_empty) {
-        return error_set(error, ERROR_EXISTS,
-                         "%s is not empty: a node's data is made once; to start this node, run "
-                         "noctuad without bootstrap",
-                         directory);
-    }
-    code = take_lock(storage, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
-    path_of(storage, "raft", path);
-    if (mkdir(path, 0700) != 0) {
-        code = io_error(error, path, "can't make");
         storage_close(storage);
     }
     return code;
@@ -303,28 +326,15 @@ enum error_code storage_write_first_meta(struct storage *storage, const char *cl
     return write_meta(storage, error);
 }
 
-static enum error_code check_is_missing_or_empty(const char *directory, bool *ret_is_empty,
-                                                 struct error *error) {
-    struct stat status;
-    if (stat(directory, &status) == 0) {
-        return check_is_empty(directory, ret_is_empty, error);
-    }
-    if (errno != ENOENT) {
-        return io_error(error, directory, "can't open");
-    }
-    *ret_is_empty = true;
-    return ERROR_OK;
-}
-
 enum replica_stage replica_stage_of(const char *directory) {
     struct storage storage;
     struct error error;
-    bool is_empty = false;
+    enum contents contents = CONTENTS_NONE;
     if (set_directory(&storage, directory, &error) != ERROR_OK ||
-        check_is_missing_or_empty(directory, &is_empty, &error) != ERROR_OK) {
+        find_contents(&storage, &contents, &error) != ERROR_OK) {
         return REPLICA_STAGE_OTHER;
     }
-    if (is_empty) {
+    if (contents == CONTENTS_NONE) {
         return REPLICA_STAGE_EMPTY;
     }
     bool is_new = read_meta(&storage, &error) == ERROR_OK &&
@@ -342,29 +352,26 @@ bool replica_belongs_to(const char *directory, const char *cluster, const char *
 
 /* Returns the error for a directory without `meta`, which may be unreadable, empty, or filled
  * with other files. */
-static enum error_code explain_missing_meta(const char *directory, struct error *error) {
-    bool is_empty = false;
-    enum error_code code = check_is_missing_or_empty(directory, &is_empty, error);
+static enum error_code explain_missing_meta(const struct storage *storage, struct error *error) {
+    enum contents contents = CONTENTS_NONE;
+    enum error_code code = find_contents(storage, &contents, error);
     if (code != ERROR_OK) {
         return code;
     }
-    if (is_empty) {
-        return error_set(error, ERROR_NOT_FOUND,
-                         "no data in %s: run 'noctuad bootstrap' once on each node when the group "
-                         "is first made, or set `first_start`; a node that lost its disk joins "
-                         "again under a new name",
-                         directory);
+    if (contents == CONTENTS_NO_META) {
+        return error_set(error, ERROR_CORRUPT, "%s/meta is missing", storage->directory);
     }
-    char path[PATH_MAX];
-    const char *why = "name an empty directory, or the node's own, in `data`";
-    if (storage_path(directory, "high-water", path, NULL) == ERROR_OK && access(path, F_OK) == 0) {
-        why = "a node has run there, and lost that file. Wipe the node and let it join again "
-              "under a new name";
-    } else if (storage_path(directory, "raft", path, NULL) == ERROR_OK && access(path, F_OK) == 0) {
-        why = "a bootstrap was cut short. Empty it and run 'noctuad bootstrap' again";
+    if (contents == CONTENTS_FOREIGN) {
+        return error_set(error, ERROR_INVALID,
+                         "%s holds files but is not a data directory: name an empty directory, or "
+                         "the node's own, in `data`",
+                         storage->directory);
     }
-    return error_set(error, ERROR_CORRUPT,
-                     "%s holds files but is not a data directory (no meta): %s", directory, why);
+    return error_set(error, ERROR_NOT_FOUND,
+                     "no data in %s: run 'noctuad bootstrap' once on each node of a new group, or "
+                     "'noctuad join' on an added node, or set `first_start`; a node that lost its "
+                     "disk needs a new name",
+                     storage->directory);
 }
 
 /* Checks that this user may use the files of the log. libraft fails an assertion for some files
@@ -401,7 +408,7 @@ enum error_code storage_open(struct storage *storage, const char *directory, con
     }
     path_of(storage, "meta", path);
     if (access(path, F_OK) != 0) {
-        return errno == ENOENT ? explain_missing_meta(directory, error)
+        return errno == ENOENT ? explain_missing_meta(storage, error)
                                : io_error(error, path, "can't open");
     }
     code = take_lock(storage, error);

@@ -49,8 +49,9 @@ struct storage {
     struct storage_meta meta;
 };
 
-/* Makes the directory (mode 0700) if it isn't there, and locks it. ERROR_EXISTS: it holds something
- * already. ERROR_CONFLICT: another process is at it. */
+/* Makes the directory (mode 0700) if it isn't there, locks it, and removes what an interrupted
+ * making has left. ERROR_EXISTS: it holds something else. ERROR_CONFLICT: another process is at it.
+ */
 enum error_code storage_create(struct storage *storage, const char *directory, struct error *error);
 /* The last step of making a data directory: draws a new UUID and writes `meta`. */
 enum error_code storage_write_first_meta(struct storage *storage, const char *cluster,
@@ -65,7 +66,8 @@ static inline uint64_t storage_next_boot(uint64_t boot, uint64_t wall_ms) {
 
 /* Locks an existing directory, checks that it is of that cluster and node, and raises the boot
  * number. ERROR_NOT_FOUND: not made yet; ERROR_CONFLICT: locked; ERROR_REFUSED: of another cluster
- * or node; ERROR_UNSUPPORTED: newer format; ERROR_CORRUPT; ERROR_IO. */
+ * or node; ERROR_UNSUPPORTED: newer format; ERROR_INVALID: no data directory; ERROR_CORRUPT;
+ * ERROR_IO. */
 enum error_code storage_open(struct storage *storage, const char *directory, const char *cluster,
                              const char *node, uint64_t node_id, uint64_t wall_ms,
                              struct error *error);

@@ -42,7 +42,7 @@ enum error_code replica_check_vote(struct replica *replica, raft_term term, raft
     if (term < known_term || term - known_term > TERM_LEAD_MAX || has_lost_vote) {
         return error_set(error, ERROR_CORRUPT,
                          "%s/raft/metadata1 or metadata2 is damaged, so this node doesn't know how "
-                         "it has voted: wipe it and let it join again under a new name",
+                         "it has voted",
                          directory);
     }
     return replica_copy_vote(replica, term, vote, error);

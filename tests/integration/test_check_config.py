@@ -63,14 +63,14 @@ SLIPS = [
     (shell("rm -r data; touch data"), "Not a directory"),
     (both(BY_ITSELF, edit("/data\n", "/no/data\n")), "can't make"),
     (shell("rm -r data/*; touch data/notes"), "name an empty directory"),
-    (shell("rm data/meta"), "a node has run there, and lost that file"),
+    (shell("rm data/meta"), "{data}/meta is missing"),
     (shell("sed -i 's/^node n1/node n2/; $d' data/meta"), "{data} belongs to node n2"),  # $d: no checksum
     (shell("sed -i 's/^node n1/node n3/' data/meta"), "{data}/meta is damaged"),
     (shell("sed -i 's/^noctua-data 1/noctua-data 9/; $d' data/meta"), "has format 9"),
-    (shell("echo x > data/high-water"), "{data}/high-water is damaged"),
+    (shell("echo x > data/high-water"), None),
     (shell("rm data/raft/0*"), "the log in {data} is gone"),
     (shell("for f in data/raft/0*; do echo damage | dd of=$f bs=1 seek=20 conv=notrunc status=none; done"),
-     "the log is damaged"),
+     "a file in raft/ is damaged"),
 ]
 # Root checks these for a node that runs as another user.
 SLIPS_OF_ROOT = [

@@ -1,6 +1,6 @@
 /* The small files of a data directory, and how much room there is: replica/storage.h,
- * replica/slots.h, replica/background_file.h and replica/io_destroy.h, as the node's disk has them
- * (disk.h). */
+ * replica/log_files.h, replica/slots.h, replica/background_file.h and replica/io_destroy.h, as the
+ * node's disk has them (disk.h). */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "io_destroy.h"
+#include "log_files.h"
 #include "node.h"
 #include "replica/background_file.h"
 #include "slots.h"
@@ -37,6 +38,22 @@ enum error_code storage_open(struct storage *storage, const char *directory, con
     storage->meta = disk->meta;
     sim_crash_point();
     return ERROR_OK;
+}
+
+/* A simulated disk makes each operation durable as a whole, so there is nothing to put in order. */
+enum error_code log_files_prepare(const char *directory, uint64_t high_water, struct error *error) {
+    (void)directory, (void)high_water, (void)error;
+    return ERROR_OK;
+}
+
+bool log_files_remove_needless(const char *directory, const char *words) {
+    (void)directory, (void)words;
+    return false;
+}
+
+bool log_files_remove_all(const char *directory) {
+    (void)directory;
+    return false;
 }
 
 void storage_close(struct storage *storage) {

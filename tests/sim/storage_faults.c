@@ -3,6 +3,7 @@
  * its place. */
 #include <string.h>
 
+#include "base/text.h"
 #include "disk.h"
 #include "programs.h"
 #include "replica_private.h"
@@ -181,7 +182,8 @@ bool storage_fail_files(struct sim *sim) {
 }
 
 void storage_on_end(struct sim_node *node) {
-    bool refused = strstr(node->failure, "under a new name") != NULL;
+    bool refused = strstr(node->failure, "under a new name") != NULL ||
+                   text_starts_with(node->failure, error_text(ERROR_CORRUPT));
     if (refused && !node->has_lost_storage) {
         sim_broken(node->sim, "refused is who has lost storage", "%s has lost nothing: %s",
                    node->name, node->failure);

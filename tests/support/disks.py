@@ -165,12 +165,13 @@ class Stopper:
         self.folder.mkdir()
         self.environment = {"LD_PRELOAD": str(BUILD / "tests" / "libstopper.so"), "STOPPER": str(self.folder)}
 
-    def arm(self, n, ignored=PERIODIC):
-        """Counts from now on, also in processes that run already. With n = 0, it only records the steps."""
+    def arm(self, n, ignored=PERIODIC, only="."):
+        """Counts from now on, also in processes that run already. With n = 0, it only records the steps.
+        `ignored` and `only` are POSIX regular expressions that choose the steps."""
         self.disarm()
         self.last = n
         (self.folder / "steps").unlink(missing_ok=True)
-        (self.folder / "next").write_text(f"{n} {self.watched} {ignored or '^$'}\n")
+        (self.folder / "next").write_text(f"{n}\n{self.watched}\n{only}\n{ignored or '^$'}\n")
         (self.folder / "next").rename(self.folder / "armed")
 
     def disarm(self):

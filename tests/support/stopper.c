@@ -5,8 +5,9 @@
  * kernel's asynchronous I/O (libraft appends with RWF_DSYNC), or a call that makes, renames,
  * shortens or removes a file. STOPPER names a folder with two files:
  *
- *   armed   "N FOLDER IGNORED": stop after step N below FOLDER, and don't count the steps that
- *           match the regular expression IGNORED. Without this file, nothing is counted.
+ *   armed   has the lines N, FOLDER, ONLY and IGNORED: stop after step N below FOLDER. A step
+ *           counts if it matches the regular expression ONLY, and not IGNORED. Without this file,
+ *           nothing is counted.
  *   steps   gets the line "PID CALL PATH" for each step. All processes of a node share it. */
 #include <dlfcn.h>
 #include <errno.h>
@@ -14,6 +15,7 @@
 #include <limits.h>
 #include <regex.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -25,6 +27,7 @@
 #include <unistd.h>
 
 #define WORD_SIZE 1024
+#define LINE "%1023[^\n] "
 
 /* The C library's own function. ISO C has no conversion from dlsym's result. */
 #define REAL(function) (__extension__(__typeof__(&(function))) dlsym(RTLD_NEXT, #function))
@@ -68,13 +71,14 @@ static void count_step(const char *step, long last) {
 
 /* `path` is NULL if the call names no file. */
 static void note_step(const char *call, const char *path) {
-    char last[WORD_SIZE], folder[WORD_SIZE], ignored[WORD_SIZE], step[2 * WORD_SIZE];
+    char last[WORD_SIZE], folder[WORD_SIZE], only[WORD_SIZE], ignored[WORD_SIZE];
+    char step[2 * WORD_SIZE];
     int saved_errno = errno;
     FILE *armed = open_control("armed", "re");
-    if (armed != NULL && fscanf(armed, "%1023s %1023s %1023[^\n]", last, folder, ignored) == 3 &&
+    if (armed != NULL && fscanf(armed, LINE LINE LINE LINE, last, folder, only, ignored) == 4 &&
         (path == NULL || strncmp(path, folder, strlen(folder)) == 0)) {
         (void)snprintf(step, sizeof step, "%s .%s", call, path ? path + strlen(folder) : "");
-        if (!matches(ignored, step)) {
+        if (matches(only, step) && !matches(ignored, step)) {
             count_step(step, strtol(last, NULL, 10));
         }
     }
@@ -137,6 +141,24 @@ int unlink(const char *path) {
 
 int remove(const char *path) {
     return after_path(REAL(remove)(path), "unlink", path);
+}
+
+/* A node gives the runner of a program only some of its variables. This adds ours. */
+int posix_spawn(pid_t *pid, const char *path, const posix_spawn_file_actions_t *files,
+                const posix_spawnattr_t *attributes, char *const arguments[],
+                char *const environment[]) {
+    char *all[WORD_SIZE] = {NULL};
+    size_t count = 0;
+    for (; environment[count] != NULL && count < WORD_SIZE / 2; count++) {
+        all[count] = environment[count];
+    }
+    for (char **variable = environ; *variable != NULL; variable++) {
+        if (strstr(*variable, "LD_PRELOAD=") == *variable ||
+            strstr(*variable, "STOPPER=") == *variable) {
+            all[count++] = *variable;
+        }
+    }
+    return REAL(posix_spawn)(pid, path, files, attributes, arguments, all);
 }
 
 /* The C library has no function for io_getevents, so libraft calls it by number. */

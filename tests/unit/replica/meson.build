@@ -15,6 +15,7 @@ replica_scene = static_library('test_replica_scene', ['damage.c', 'group.c', 'me
 foreach name : [
   'wire',
   'storage',
+  'log_files',
   'proposals',
   'snapshot',
   'checksums',

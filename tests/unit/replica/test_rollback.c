@@ -140,7 +140,7 @@ TEST(test_parts_of_a_copy) {
         group_stop(group);
         copy_tree(node, copy, rows[i].part);
         assert_int_equal(group_start_node(group, (leader + 1) % 3, &error), rows[i].code);
-        assert_true(rows[i].code == ERROR_OK || strstr(error.message, "under a new name") != NULL);
+        assert_true(rows[i].code == ERROR_OK || strstr(error.message, "acknowledged") != NULL);
         for (uint32_t j = 2; j <= 3; j++) {
             group_must_start(group, (leader + j) % 3);
         }

@@ -10,6 +10,7 @@
 #include "test.h"
 #include "../../support/unit_helpers.h"
 #include "../../support/refuse_call.h"
+#include "base/text.h"
 #include "entry.h"
 #include "group.h"
 #include "mark.h"
@@ -43,7 +44,7 @@ TEST(test_not_bootstrapped) {
     char path[PATH_MAX];
     path_of(group, "photo.jpg", path);
     write_text(path, "x");
-    assert_refused(group, ERROR_CORRUPT, "not a data directory");
+    assert_refused(group, ERROR_INVALID, "not a data directory");
     struct error error;
     struct replica_peer peer = {group->nodes[0].id, "n1", "127.0.0.1", 1};
     assert_int_equal(
@@ -66,6 +67,26 @@ TEST(test_bootstrap_is_once) {
     assert_int_equal(
         replica_bootstrap(group->nodes[0].directory, GROUP_CLUSTER, "n2", &peer, 1, &error),
         ERROR_INVALID);
+    group_finish(group);
+}
+
+/* Only what an interrupted `bootstrap` can have written is cleared away. */
+TEST(test_bootstrap_spares_a_log_without_meta) {
+    static const char *const lost[] = {"meta", "high-water", "peer-marks", "vote"};
+    struct error error;
+    char path[PATH_MAX];
+    struct group *group = group_launch(&one_node);
+    group_write(group, 1, 1);
+    group_stop_node(group, 0);
+    for (size_t i = 0; i < ARRAY_LENGTH(lost); i++) {
+        path_of(group, lost[i], path);
+        (void)unlink(path);
+        assert_int_equal(
+            replica_prepare_join(group->nodes[0].directory, GROUP_CLUSTER, "n1", &error),
+            ERROR_EXISTS);
+        assert_says(error.message, "keep it");
+        assert_refused(group, ERROR_CORRUPT, "meta is missing");
+    }
     group_finish(group);
 }
 
@@ -114,7 +135,7 @@ TEST(test_foreign_newer_damaged) {
         {"cluster test-group\n", "cluster staging\n", ERROR_REFUSED,
          "belongs to node n1 of cluster staging"},
         {"node n1\n", "node n2\n", ERROR_REFUSED, "belongs to node n2 of cluster test-group"},
-        {"storage ", "storage x", ERROR_CORRUPT, "under a new name"},
+        {"storage ", "storage x", ERROR_CORRUPT, "damaged"},
         {"boot 0\n", "boot -1\n", ERROR_CORRUPT, "damaged"},
         {"origin bootstrap\n", "origin found\n", ERROR_CORRUPT, "damaged"},
         {"end\n", "", ERROR_CORRUPT, "damaged"},
@@ -172,7 +193,7 @@ TEST(test_log_behind_the_mark) {
     assert_int_equal(mark.index, status.last_log_index);
     assert_true(mark_raise(&mark, status.last_log_index + 1));
     mark_close(&mark);
-    assert_refused(group, ERROR_CORRUPT, "under a new name");
+    assert_refused(group, ERROR_CORRUPT, "but this node acknowledged entries");
     assert_int_equal(mark_open(&mark, group->nodes[0].directory, &error), ERROR_OK);
     assert_true(mark_lower(&mark, status.last_log_index));
     mark_close(&mark);
@@ -222,7 +243,9 @@ TEST(test_mark) {
     assert_int_equal(mark.index, 7);
     mark_close(&mark);
     write_text(path, "rubbish");
-    assert_int_equal(mark_open(&mark, directory, &error), ERROR_CORRUPT);
+    assert_int_equal(mark_open(&mark, directory, &error), ERROR_OK);
+    assert_int_equal(mark.index, 0);
+    mark_close(&mark);
     group_finish(group);
 }
 

@@ -15,7 +15,7 @@ enum error_code directory_path(const char *directory, const char *name, char ret
                                struct error *error);
 
 /* Makes the directory unless it exists. Its parent must exist. A new directory gets exactly this
- * mode, whatever the umask is. */
+ * mode, whatever the umask is. No other thread may be making files. */
 enum error_code directory_make(const char *directory, mode_t mode, gid_t group,
                                struct error *error);
 

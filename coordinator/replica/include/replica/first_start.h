@@ -6,7 +6,7 @@
 #include "replica/replica.h"
 
 enum replica_stage {
-    REPLICA_STAGE_EMPTY,        /* the directory is empty or missing */
+    REPLICA_STAGE_EMPTY,        /* the directory is empty, missing or half made */
     REPLICA_STAGE_BOOTSTRAPPED, /* made for a new group, and no node has run on it */
     REPLICA_STAGE_OTHER         /* anything else, also a directory that can't be read */
 };

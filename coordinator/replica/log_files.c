@@ -1,0 +1,309 @@
+/* Puts libraft's files in order before libraft loads them (see log_files.h).
+ *
+ * libraft 0.22.1 changes several files for one operation, and can't load what a crash in between
+ * leaves behind:
+ *
+ *   - To truncate the log, it writes a shorter copy of a segment. Then it removes the original and
+ *     the later segments, the oldest first.
+ *   - To install the leader's snapshot, it writes the snapshot. Then it removes all segments.
+ *
+ * So the log is the one unbroken run of closed segments that connects to the newest snapshot, and
+ * any other closed segment may be a leftover. Both operations first close all segments that have
+ * entries, and lower the high-water mark to the log's new end. That tells their leftovers from a
+ * log that has lost a segment. */
+#include "log_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/directory.h"
+#include "base/text.h"
+#include "storage.h"
+
+#define BLAME "load closed segment " /* begins libraft's text about a damaged segment */
+#define BATCH_HEAD_BYTES 16          /* the checksums and the number of entries */
+
+/* The files of raft/ in the order of their names. That sorts closed segments by their first index,
+ * and a shorter copy before its original. */
+struct listing {
+    char folder[PATH_MAX];
+    struct dirent **files;
+    int count;
+    uint64_t snapshot;  /* the index of the newest snapshot that has both of its files, or 0 */
+    const char *orphan; /* the newest snapshot that lacks its file `.meta`, or NULL */
+    uint64_t orphan_index;
+    int run_begin, run_end; /* files[run_begin] to files[run_end - 1] are the log's segments */
+    uint64_t last_index;    /* of that run, or of the snapshot if there is no run */
+};
+
+/* Reads `count` numbers with dashes between them. Returns the rest of the text, or NULL. */
+static const char *read_numbers(const char *text, const char *prefix, uint64_t numbers[],
+                                size_t count) {
+    for (size_t i = 0; i < count; i++, prefix = "-") {
+        char *end = NULL;
+        if (!text_starts_with(text, prefix) || strspn(text + strlen(prefix), "0123456789") == 0) {
+            return NULL;
+        }
+        numbers[i] = strtoull(text + strlen(prefix), &end, 10);
+        text = end;
+    }
+    return text;
+}
+
+static bool is_named(const char *name, const char *prefix, uint64_t numbers[], size_t count) {
+    const char *rest = read_numbers(name, prefix, numbers, count);
+    return rest != NULL && rest[0] == '\0';
+}
+
+/* A closed segment is named after its first and its last index. */
+static bool is_closed(const struct listing *listing, int i, uint64_t range[2]) {
+    return is_named(listing->files[i]->d_name, "", range, 2);
+}
+
+static const char *path_of(const struct listing *listing, int i, const char *ending,
+                           char path[PATH_MAX]) {
+    path[0] = '\0';
+    (void)text_append(path, PATH_MAX, "%s/%s%s", listing->folder, listing->files[i]->d_name,
+                      ending);
+    return path;
+}
+
+static enum error_code io_error(struct error *error, const char *doing, const char *path) {
+    return error_set(error, ERROR_IO, "can't %s %s: %s", doing, path, strerror(errno));
+}
+
+static void find_snapshots(struct listing *listing) {
+    for (int i = 0; i < listing->count; i++) {
+        char path[PATH_MAX];
+        struct stat status;
+        uint64_t numbers[3]; /* term, index, time */
+        if (!is_named(listing->files[i]->d_name, "snapshot-", numbers, 3) ||
+            stat(path_of(listing, i, "", path), &status) != 0 || status.st_size == 0) {
+            continue;
+        }
+        bool has_meta = access(path_of(listing, i, ".meta", path), F_OK) == 0;
+        if (has_meta && numbers[1] > listing->snapshot) {
+            listing->snapshot = numbers[1];
+        } else if (!has_meta && numbers[1] > listing->orphan_index) {
+            listing->orphan = listing->files[i]->d_name;
+            listing->orphan_index = numbers[1];
+        }
+    }
+}
+
+/* A run that ends before the snapshot is given up for the next run. */
+static void find_run(struct listing *listing) {
+    uint64_t range[2];
+    uint64_t last = 0;
+    for (int i = 0; i < listing->count; i++) {
+        if (!is_closed(listing, i, range)) {
+            continue;
+        }
+        if (last == 0 || range[0] != last + 1) {
+            if ((last != 0 && last >= listing->snapshot) || range[0] > listing->snapshot + 1) {
+                break;
+            }
+            listing->run_begin = i;
+        }
+        listing->run_end = i + 1;
+        last = range[1];
+    }
+    if (last < listing->snapshot) {
+        listing->run_begin = listing->run_end;
+    }
+    listing->last_index = last < listing->snapshot ? listing->snapshot : last;
+}
+
+static enum error_code listing_init(struct listing *listing, const char *directory,
+                                    struct error *error) {
+    memset(listing, 0, sizeof *listing);
+    enum error_code code = storage_path(directory, "raft", listing->folder, error);
+    if (code != ERROR_OK) {
+        return code;
+    }
+    listing->count = scandir(listing->folder, &listing->files, NULL, alphasort);
+    if (listing->count < 0) {
+        return errno == ENOENT
+                   ? error_set(error, ERROR_CORRUPT, "the log in %s is gone", listing->folder)
+                   : io_error(error, "read", listing->folder);
+    }
+    find_snapshots(listing);
+    find_run(listing);
+    return ERROR_OK;
+}
+
+static void listing_finish(struct listing *listing) {
+    for (int i = 0; i < listing->count; i++) {
+        free(listing->files[i]);
+    }
+    free(listing->files);
+}
+
+/* Removes the closed segments among files[begin] to files[end - 1]. The newest goes first, so that
+ * after another crash the rest is still recognized. */
+static enum error_code remove_closed(const struct listing *listing, int begin, int end,
+                                     struct error *error) {
+    char path[PATH_MAX];
+    uint64_t range[2];
+    for (int i = end - 1; i >= begin; i--) {
+        if (is_closed(listing, i, range) && unlink(path_of(listing, i, "", path)) != 0) {
+            return io_error(error, "remove", path);
+        }
+    }
+    return directory_sync(listing->folder, error);
+}
+
+/* --- open segments --- */
+
+/* A segment begins with its format, the checksums of its first batch, and the number of entries in
+ * that batch. None of the three is zero once they are written, and one flipped bit changes only
+ * one. A file that can't be read counts as written. */
+static bool is_written(const char *path) {
+    uint64_t words[3] = {0};
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    bool is_read = fd >= 0 && read(fd, words, sizeof words) >= 0;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return !is_read || (words[0] != 0) + (words[1] != 0) + (words[2] != 0) >= 2;
+}
+
+static bool is_open(const struct listing *listing, int i) {
+    uint64_t counter;
+    return is_named(listing->files[i]->d_name, "open-", &counter, 1);
+}
+
+static bool has_open_entries(const struct listing *listing) {
+    char path[PATH_MAX];
+    bool has_entries = false;
+    for (int i = 0; i < listing->count; i++) {
+        has_entries |= is_open(listing, i) && is_written(path_of(listing, i, "", path));
+    }
+    return has_entries;
+}
+
+/* libraft finds the end of an open segment by reading the head of one more batch, and fails if a
+ * nearly full segment has no room for that head. */
+static bool make_room_at_end(const char *path) {
+    static const char zeros[BATCH_HEAD_BYTES];
+    char end[BATCH_HEAD_BYTES];
+    int fd = open(path, O_RDWR | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    off_t size = lseek(fd, 0, SEEK_END);
+    bool has_room = (pread(fd, end, sizeof end, size - BATCH_HEAD_BYTES) == BATCH_HEAD_BYTES &&
+                     memcmp(end, zeros, sizeof end) == 0) ||
+                    ftruncate(fd, size + BATCH_HEAD_BYTES) == 0;
+    (void)close(fd);
+    return has_room;
+}
+
+/* libraft refuses a segment without a beginning unless all of it is zeros. But a loss of power can
+ * tear the first write, and keep only its later sectors. That write was never acknowledged. */
+static enum error_code prepare_open(const struct listing *listing, struct error *error) {
+    char path[PATH_MAX];
+    for (int i = 0; i < listing->count; i++) {
+        if (is_open(listing, i) &&
+            !(is_written(path_of(listing, i, "", path)) ? make_room_at_end(path)
+                                                        : unlink(path) == 0)) {
+            return io_error(error, "write", path);
+        }
+    }
+    return ERROR_OK;
+}
+
+/* --- closed segments --- */
+
+/* Returns the first index of the oldest segment that begins after a gap, or 0. */
+static uint64_t find_gap(const struct listing *listing) {
+    uint64_t range[2];
+    uint64_t last = listing->last_index;
+    for (int i = listing->run_end; i < listing->count; i++) {
+        if (!is_closed(listing, i, range)) {
+            continue;
+        }
+        if (range[0] > last + 1) {
+            return range[0];
+        }
+        last = range[1] > last ? range[1] : last;
+    }
+    return 0;
+}
+
+static enum error_code remove_leftovers(const struct listing *listing, uint64_t high_water,
+                                        struct error *error) {
+    /* libraft would delete the orphan, which may be the only copy of the group's state. */
+    if (listing->orphan_index > listing->last_index) {
+        return error_set(error, ERROR_CORRUPT, "%s/%s.meta is missing", listing->folder,
+                         listing->orphan);
+    }
+    uint64_t after_gap = find_gap(listing);
+    /* A mark of 0 was lost, and so can't vouch that the entries after a gap were given up. */
+    bool was_interrupted = high_water <= listing->last_index && !has_open_entries(listing) &&
+                           (high_water != 0 || after_gap == 0);
+    if (was_interrupted) {
+        enum error_code code = remove_closed(listing, listing->run_end, listing->count, error);
+        return code != ERROR_OK ? code : remove_closed(listing, 0, listing->run_begin, error);
+    }
+    return after_gap == 0 ? ERROR_OK
+                          : error_set(error, ERROR_CORRUPT,
+                                      "a segment or snapshot is missing in %s: the entries before "
+                                      "%" PRIu64 " are incomplete",
+                                      listing->folder, after_gap);
+}
+
+/* A process that was killed may have written a vote, or lowered the mark, only into the page cache.
+ * This process acts on what it reads, so a loss of power must not take that back. */
+static enum error_code sync_small_files(const char *directory, struct error *error) {
+    static const char *const names[] = {"high-water", "raft/metadata1", "raft/metadata2", "raft"};
+    enum error_code code = ERROR_OK;
+    for (size_t i = 0; i < ARRAY_LENGTH(names) && code == ERROR_OK; i++) {
+        char path[PATH_MAX];
+        code = directory_path(directory, names[i], path, error);
+        if (code == ERROR_OK && access(path, F_OK) == 0) {
+            code = directory_sync(path, error);
+        }
+    }
+    return code;
+}
+
+enum error_code log_files_prepare(const char *directory, uint64_t high_water, struct error *error) {
+    struct listing listing;
+    enum error_code code = listing_init(&listing, directory, error);
+    code = code != ERROR_OK ? code : sync_small_files(directory, error);
+    code = code != ERROR_OK ? code : remove_leftovers(&listing, high_water, error);
+    code = code != ERROR_OK ? code : prepare_open(&listing, error);
+    listing_finish(&listing);
+    return code;
+}
+
+bool log_files_remove_needless(const char *directory, const char *words) {
+    struct listing listing;
+    uint64_t blamed[2], range[2];
+    bool is_removed = false;
+    if (listing_init(&listing, directory, NULL) == ERROR_OK &&
+        read_numbers(words, BLAME, blamed, 2) != NULL && blamed[1] <= listing.snapshot) {
+        for (int i = listing.run_begin; i < listing.run_end && !is_removed; i++) {
+            is_removed = is_closed(&listing, i, range) && range[0] == blamed[0] &&
+                         remove_closed(&listing, 0, i + 1, NULL) == ERROR_OK;
+        }
+    }
+    listing_finish(&listing);
+    return is_removed;
+}
+
+bool log_files_remove_all(const char *directory) {
+    struct listing listing;
+    bool is_removed = listing_init(&listing, directory, NULL) == ERROR_OK &&
+                      listing.run_begin < listing.run_end &&
+                      remove_closed(&listing, 0, listing.count, NULL) == ERROR_OK;
+    listing_finish(&listing);
+    return is_removed;
+}

@@ -1,0 +1,22 @@
+/* Puts libraft's files in <directory>/raft in order before libraft loads them, after a crash or
+ * damage. The caller holds the directory's lock, and libraft isn't writing. */
+#ifndef REPLICA_LOG_FILES_H
+#define REPLICA_LOG_FILES_H
+
+#include <stdint.h>
+
+#include "base/error.h"
+
+/* Finishes what a crash has interrupted, and syncs what the node is about to rely on. Call this
+ * before raft_init. `high_water` is the mark of mark.h. Returns ERROR_CORRUPT, and changes nothing,
+ * if the names of the files show that a part of the log is missing. */
+enum error_code log_files_prepare(const char *directory, uint64_t high_water, struct error *error);
+
+/* `words` is libraft's text about a failed load. If the text blames a segment whose entries are all
+ * in the snapshot, removes the segments up to that one, and returns true. */
+bool log_files_remove_needless(const char *directory, const char *words);
+
+/* Removes all closed segments, because a snapshot has replaced them. Returns whether it did. */
+bool log_files_remove_all(const char *directory);
+
+#endif
