@@ -249,8 +249,20 @@ static void answer_report(struct operator_request *request, const struct facts *
     }
 }
 
+/* Each failover that waits for approval gets the key `may_not`: why this user may not approve it.
+ */
 static void answer_status(struct operator_request *request, const struct facts *facts) {
-    answer_people(request, facts, document_status(facts));
+    json_t *status = document_status(facts);
+    size_t i, k;
+    json_t *region, *row;
+    json_array_foreach(json_object_get(status, "approvals"), i, region) {
+        json_array_foreach(json_object_get(region, "services"), k, row) {
+            document_set(row, "may_not",
+                         request_why_not_allowed(request, facts, COMMAND_APPROVE,
+                                                 json_member_text(row, "name")));
+        }
+    }
+    answer_people(request, facts, status);
 }
 
 static void answer_nodes(struct operator_request *request, const struct facts *facts) {

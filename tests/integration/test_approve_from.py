@@ -48,7 +48,8 @@ def test_gates_and_rights_stay(bare_group, world):
     assert group.events("approved") == []
 
     some = approve(code=9, input=f"{HOME}\n", user="wanda")
-    assert "s02: NOT approved" in some.stdout and "not approved: s02, s03." in some.stderr
+    assert "to approve 1 failover:" in some.stdout and "not approved: s02, s03." in some.stderr
+    assert "you may not approve them: s02, s03. For example, s02 belongs to nobody" in some.stdout
     wait_until_moved(group, ["s04"])
 
     noctua.wait_until(lambda: waiting(group) == ["s02", "s03"], 30, "two services wait")
