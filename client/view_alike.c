@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/advice.h"
+#include "base/alarm.h"
 #include "base/text.h"
 #include "views.h"
 
@@ -14,7 +15,7 @@
 struct merging {
     const char *list, *name; /* the keys of the array, and of a row's service */
     bool (*are_alike)(const json_t *a, const json_t *b);
-    /* Changes `merged`, a copy of the first row, so that it is true of `row` too. */
+    /* Changes `merged`, a copy of the row that stands for all, so that it is true of `row` too. */
     void (*take)(json_t *merged, const json_t *row);
 };
 
@@ -29,12 +30,17 @@ static bool concerns_are_alike(const json_t *a, const json_t *b) {
 /* Prefers the command for all services. Otherwise the text says that the command is for one. */
 static void take_concern(json_t *merged, const json_t *row) {
     const char *service = field_text(row, "service");
+    const char *text = field_text(row, "text");
+    if (!agree(merged, row, "service")) {
+        return;
+    }
     if (field_text(row, "command_for_all")[0] != '\0') {
         (void)json_object_set(merged, "command", json_object_get(row, "command_for_all"));
-    } else if (agree(merged, row, "service") &&
-               strstr(field_text(row, "command"), service) != NULL) {
-        (void)json_object_set_new(
-            merged, "text", json_sprintf("%s; only for %s", field_text(row, "text"), service));
+        if (text_equal(field_text(row, "alarm"), alarm_word(ALARM_SUSPECT))) {
+            (void)json_object_set_new(merged, "text", json_sprintf("%s. To stop every move", text));
+        }
+    } else if (strstr(field_text(row, "command"), service) != NULL) {
+        (void)json_object_set_new(merged, "text", json_sprintf("%s. For %s", text, service));
     }
 }
 
@@ -78,9 +84,11 @@ static bool merge(json_t *document, const struct merging *how) {
                 how->take(merged, other);
             }
         }
+        /* The group says which concern stands for the others, such as the soonest countdown. */
+        bool is_example = field_is_null(row, "alike") ? is_first : field_u64(row, "alike") == i;
         if (count < ALIKE_MIN) {
             (void)json_array_append(merged_rows, row);
-        } else if (is_first) {
+        } else if (is_example) {
             (void)json_object_set_new(
                 merged, how->name,
                 json_sprintf("%s and %zu more", field_text(row, how->name), count - 1));
@@ -112,15 +120,16 @@ void view_status_merged(const json_t *document, bool merges_table, FILE *out) {
                                             take_concern};
     static const struct merging services = {"services", "name", services_are_alike, take_service};
     json_t *copy = json_deep_copy(document);
-    bool is_shorter = merge(copy, &concerns);
-    if (merges_table && json_array_size(json_object_get(copy, "services")) > TABLE_ROWS_MAX) {
-        is_shorter = merge(copy, &services) || is_shorter;
+    const char *merged = merge(copy, &concerns) ? "Concerns" : NULL;
+    if (merges_table && json_array_size(json_object_get(copy, "services")) > TABLE_ROWS_MAX &&
+        merge(copy, &services)) {
+        merged = "Services";
     }
     view_status(copy, out);
     json_decref(copy);
     offer_approvals(document, out);
-    if (is_shorter) {
-        (void)fprintf(out, "Services that are alike share a line. To see each: %s\n",
+    if (merged != NULL) {
+        (void)fprintf(out, "%s that are alike share a line. To see each: %s\n", merged,
                       ADVICE(status_all));
     }
 }

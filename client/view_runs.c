@@ -145,8 +145,10 @@ void view_runbooks(const json_t *document, FILE *out) {
         return;
     }
     table_show(table_of(runbook_columns, document, "runbooks"), out);
-    (void)fprintf(out, "To see a runbook's steps and start it: %s\n",
-                  ADVICE(run, field_text(json_array_get(rows, 0), "service")));
+    if (view_may_advise(document)) {
+        (void)fprintf(out, "To see a runbook's steps and start it: %s\n",
+                      ADVICE(run, field_text(json_array_get(rows, 0), "service")));
+    }
 }
 
 static const struct column runbook_result_columns[] = {

@@ -61,7 +61,8 @@ static const char *as_member_trouble(struct cell *cell) {
     }
     (void)text_append(text, MEMBER_TROUBLE_SIZE, "%sno vote since a forced reconfiguration",
                       text[0] != '\0' ? "; " : "");
-    if (trouble[0] == '\0') { /* other trouble must be repaired before a readmission */
+    /* Other trouble must be repaired before a readmission. */
+    if (trouble[0] == '\0' && view_may_advise(cell->parent)) {
         (void)text_append(
             text, MEMBER_TROUBLE_SIZE, ": %s",
             ADVICE(mongo_readmit, field_text(cell->parent, "name"), field_text(cell->row, "host")));
@@ -134,10 +135,12 @@ static void print_set(const json_t *document, FILE *out) {
     table_show(table, out);
     const json_t *left_out = json_object_get(set, "left_out");
     for (size_t i = 0; i < json_array_size(left_out); i++) {
-        (void)fprintf(out,
-                      "%s is out of the set since a forced reconfiguration: when it runs, %s\n",
-                      line_of(json_array_get(left_out, i)),
-                      ADVICE(mongo_readmit, service, line_of(json_array_get(left_out, i))));
+        const char *host = line_of(json_array_get(left_out, i));
+        (void)fprintf(out, "%s is out of the set since a forced reconfiguration", host);
+        if (view_may_advise(document)) {
+            (void)fprintf(out, ": when it runs, %s", ADVICE(mongo_readmit, service, host));
+        }
+        (void)fputc('\n', out);
     }
     const json_t *imposing = json_object_get(set, "imposing");
     for (size_t i = 0; i < json_array_size(imposing); i++) {

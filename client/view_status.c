@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/advice.h"
 #include "base/text.h"
 #include "views.h"
 
@@ -134,6 +133,6 @@ void view_status(const json_t *document, FILE *out) {
         view_line(document, "outlook", out);
     }
     if (json_array_size(json_object_get(document, "services")) == 0) {
-        (void)fprintf(out, "No service yet. Next: %s\n", ADVICE(spec_apply));
+        view_lack_of(document, "service", out);
     }
 }

@@ -24,6 +24,18 @@ static const char *time_of_day(const char *at) {
     return strlen(at) > 11 ? at + 11 : at;
 }
 
+bool view_may_advise(const json_t *document) {
+    return !field_true(document, "stale");
+}
+
+void view_lack_of(const json_t *document, const char *noun, FILE *out) {
+    if (view_may_advise(document)) {
+        (void)fprintf(out, "No %s yet. Next: %s\n", noun, ADVICE(spec_apply));
+    } else {
+        (void)fprintf(out, "This node knows of no %s.\n", noun);
+    }
+}
+
 void view_line(const json_t *document, const char *key, FILE *out) {
     if (field_text(document, key)[0] != '\0') {
         (void)fprintf(out, "%s\n", field_text(document, key));
@@ -455,6 +467,6 @@ static const struct column revision_columns[] = {
 void view_revisions(const json_t *document, FILE *out) {
     table_show(table_of(revision_columns, document, "revisions"), out);
     if (json_array_size(json_object_get(document, "revisions")) == 0) {
-        (void)fprintf(out, "No spec yet. Next: %s\n", ADVICE(spec_apply));
+        view_lack_of(document, "spec", out);
     }
 }

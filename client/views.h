@@ -76,4 +76,10 @@ void view_execution(const json_t *execution, bool has_concerns, FILE *out);
 /* Why a step of a move or of a run isn't done, or else how it ended. */
 const char *view_step_detail(const json_t *step);
 
+/* Whether a view may advise a command that changes something. A stale document comes from a node
+ * that has found no leader, and only a leader takes such commands. */
+bool view_may_advise(const json_t *document);
+/* Says that the group has no "spec" or no "service", and what to do next. */
+void view_lack_of(const json_t *document, const char *noun, FILE *out);
+
 #endif

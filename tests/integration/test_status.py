@@ -102,3 +102,14 @@ def test_from_the_adoption_to_a_lost_quorum(group):
     second.terminate()
     wait_for_summary(group, "has no quorum", "noctuactl plan nocturnal --shell")
     group.revive()
+
+
+def test_no_spec_and_no_quorum(group):
+    """No screen advises `spec apply`, which the group would refuse."""
+    for name in ("n1", "n2"):
+        group.nodes[name].kill()
+    wait_for_summary(group, "n3 has no quorum")
+    for command in (["status"], ["spec", "history"]):
+        ran = group.ctl(*command, check=False)
+        said = ran.stdout + ran.stderr
+        assert "knows of no" in said and "spec apply" not in said, said

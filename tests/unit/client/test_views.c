@@ -50,8 +50,44 @@ TEST(test_alike_services_share_a_line) {
     free(text);
     text = printed(status, view_status_short);
     assert_non_null(strstr(text, "\ns5  ")); /* a pipe gets each row of the table */
+    assert_null(strstr(text, "Services that"));
+    assert_non_null(strstr(text, "\nConcerns that are alike share a line."));
     free(text);
     json_decref(status);
+}
+
+#define SUSPECT(name, when)                                                                        \
+    "{\"word\": \"SUSPECT\", \"alarm\": \"suspect\", \"service\": \"" name "\", \"alike\": 1, "    \
+    "\"text\": \"moves in " when "\", \"command_for_all\": \"veto\"}"
+
+TEST(test_a_shared_line_has_the_soonest_countdown) {
+    json_t *status = json_of(
+        "{\"concerns\": [" SUSPECT("a", "9m") ", " SUSPECT("b", "5s") ", " SUSPECT("c", "9m") "]}");
+    char *text = printed(status, view_status_short);
+    assert_non_null(
+        strstr(text, "\nSUSPECT  b and 2 more: moves in 5s. To stop every move: veto\nSERVICE"));
+    free(text);
+    json_decref(status);
+}
+
+static void expect_advice_only_from_the_leader(view_function view, const char *json) {
+    json_t *document = json_of(json);
+    for (int stale = 0; stale < 2; stale++) {
+        json_object_set_new(document, "stale", json_boolean(stale));
+        char *text = printed(document, view);
+        assert_int_equal(strstr(text, "noctuactl") == NULL, stale);
+        free(text);
+    }
+    json_decref(document);
+}
+
+TEST(test_a_stale_answer_advises_no_change) {
+    expect_advice_only_from_the_leader(view_status, "{}");
+    expect_advice_only_from_the_leader(view_revisions, "{}");
+    expect_advice_only_from_the_leader(view_runbooks, "{\"runbooks\": [{}]}");
+    expect_advice_only_from_the_leader(view_service, "{\"mongo\": {\"left_out\": [\"x\"]}}");
+    expect_advice_only_from_the_leader(view_service,
+                                       "{\"mongo\": {\"members\": [{\"kept_out\": true}]}}");
 }
 
 TEST(test_status) {
@@ -74,7 +110,7 @@ TEST(test_status) {
           " \"automation\": \"off\", \"spare_observers\": -1, \"stale\": true, \"age_ms\": 51000}",
           "prod  leader none  nodes 1/3  automation off  STALE: as of 51s ago\n"
           "SERVICE  ACTIVE  EPOCH  MODE  STATE  TARGET  LAG  IF ACTIVE DIED NOW\n"
-          "No service yet. Next: noctuactl spec apply FILE\n");
+          "This node knows of no service.\n");
 }
 
 static bool needs_person(const char *json) {
