@@ -2,7 +2,10 @@
  *
  * A document of the web page is made only while a browser asks for it, and at most twice a second,
  * however many browsers ask. A follower shows the leader's document, and its own if the leader
- * gives none. */
+ * gives none.
+ *
+ * A document may be some seconds old when it is served, above all if the leader is slow or has just
+ * died. So a node that learns of an outage replaces a calm document at once by its own. */
 #include "endpoints/publisher.h"
 
 #include <stdlib.h>
@@ -22,6 +25,7 @@ static void keep_document(struct web_document *document, const char *text, uint6
     if (kept != NULL) {
         view_text_release(document->page.text);
         document->page = (struct view_page){kept, made_ms};
+        document->calm_index = document_page_calm_index(text);
     }
 }
 
@@ -36,11 +40,19 @@ static void forget_documents(struct publisher *publisher) {
     }
 }
 
-static void renew_document(struct publisher *publisher, const struct facts *facts,
-                           struct web_document *document, const char *service) {
+void publisher_renew_document(struct publisher *publisher, const struct facts *facts,
+                              uint32_t position) {
+    struct web_document *document = &publisher->documents[position];
+    const char *service =
+        position == VIEW_PAGE_OF_GROUP ? "" : facts->state->services[position - 1].name;
+    bool is_wrong =
+        document->page.text != NULL && document_page_misses_outage(facts, document->calm_index);
+    if (!is_wrong && facts->now_ms - document->renewed_ms < RENEW_EVERY_MS) {
+        return;
+    }
     bool follows = !facts->leads && facts->was_caught_up && !document_lacks_quorum(facts);
     document->renewed_ms = facts->now_ms;
-    if (!follows || document->unanswered_count == UNANSWERED_MAX) {
+    if (!follows || is_wrong || document->unanswered_count == UNANSWERED_MAX) {
         char *text = document_render(document_page(facts, service, facts->node), JSON_COMPACT);
         keep_document(document, text, facts->now_ms);
         free(text);
@@ -63,10 +75,8 @@ static void fill_documents(struct publisher *publisher, const struct facts *fact
         struct web_document *document = &publisher->documents[position];
         if (!http_endpoints_page_is_open(publisher->endpoints, position, facts->now_ms)) {
             forget_document(document);
-        } else if (facts->now_ms - document->renewed_ms >= RENEW_EVERY_MS) {
-            renew_document(publisher, facts, document,
-                           position == VIEW_PAGE_OF_GROUP ? ""
-                                                          : state->services[position - 1].name);
+        } else {
+            publisher_renew_document(publisher, facts, position);
         }
         view->pages[position] =
             (struct view_page){view_text_acquire(document->page.text), document->page.made_ms};

@@ -93,6 +93,20 @@ bool outage_looks_down(const struct facts *facts, uint32_t service, uint32_t reg
     return looks_down(&outage) && !early_raise_is_starting(facts->state, service, region);
 }
 
+void outage_count_votes(const struct facts *facts, uint32_t service, uint32_t region,
+                        struct votes *ret) {
+    votes_count_without(facts->state, service, region, node_is_alone(facts) ? UINT32_MAX : 0, ret);
+}
+
+enum opinion_value outage_opinion_of(const struct facts *facts, uint32_t service, uint32_t region,
+                                     uint32_t node) {
+    if (!node_is_alone(facts)) {
+        return facts->state->services[service].opinions[region][node].value;
+    }
+    const struct report_opinion *own = own_opinion(facts, node, service, region);
+    return own != NULL ? own->value : OPINION_UNKNOWN;
+}
+
 bool outage_is_everywhere(const struct facts *facts, const struct outage *outage) {
     const struct spec *spec = &facts->state->spec;
     uint32_t others = 0;

@@ -211,6 +211,9 @@ def test_without_a_quorum_and_without_the_node(browser, tmp_path):
             tab.wait_for("h1", f"All is well: files serves from {HOME}.")
             noctua.wait_until(lambda: tab.texts(".old") == [], 30, "the page is new again")
             check_manners(tab, f"http://{n3.http}/")
+            n3.kill()
+            tab.wait_for(".old", "n3 has sent nothing new since")
+            assert tab.text("h1") == "No news from n3." and "All is well" not in tab.text()
 
 
 @pytest.fixture(scope="module")

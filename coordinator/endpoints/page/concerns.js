@@ -39,24 +39,14 @@ function countdown(service) {
 function concernRow(concern, group, others = 0) {
     const service = group.services.find(({ name }) => name === concern.service);
     const { purpose, command } = concernCommand(concern);
-    const label = purpose && !concern.text?.endsWith(purpose) ? purpose : ""; // some texts end with the purpose
+    const label = purpose && !concern.text?.includes(purpose) ? purpose : ""; // some texts have the purpose
     const isForOne = others > 0 && command?.split(" ").includes(concern.service ?? "");
-    const hasOneForAll = others > 0 && (concern.command_for_all || concern.alarm === "suspect"); // the card shows it
+    const hasOneForAll = others > 0 && concern.command_for_all; // the card shows it
     const who = concern.service !== null && [serviceLink(concern.service), others > 0 && ` and ${others} more`, ": "];
     return element("li", { "data-key": concern.service ?? "" },
         tag("p", who, unbroken(concern.text ?? "")),
         concern.alarm === "suspect" && service && countdown(service),
         command && !hasOneForAll && commandLine(isForOne ? `Only for ${concern.service}` : label, command));
-}
-
-/** Returns the concern whose service moves first, because a veto must come before that.
- * @param {Concern[]} concerns that are alike @param {Concern} first @param {Group} group */
-function soonest(concerns, first, group) {
-    const leftMs = (/** @type {Concern} */ concern) => {
-        const service = group.services.find(({ name }) => name === concern.service);
-        return concern.alarm === "suspect" ? service?.next?.in_ms ?? 0 : 0;
-    };
-    return concerns.reduce((best, concern) => (leftMs(concern) < leftMs(best) ? concern : best), first);
 }
 
 /** One row for each set of alike concerns. The smallest sets come first, because they are the exceptions.
@@ -65,19 +55,21 @@ function exampleRows(concerns, group) {
     return grouped(concerns, (concern) => concern.alike ?? concern)
         .sort((a, b) => a.length - b.length)
         .slice(0, EXAMPLES_MAX)
-        .map((alike) => concernRow(soonest(alike, alike[0], group), group, alike.length - 1));
+        .map((alike) => concernRow(group.concerns[alike[0].alike ?? -1] ?? alike[0], group, alike.length - 1));
 }
 
-/** Returns the command that answers a whole card, or null. @param {Concern[]} concerns @param {Group} group */
-function commandForAll(concerns, group) {
-    const approved = concerns.filter((concern) => concern.command_for_all);
-    const command = approved[0]?.command_for_all;
-    if (command && approved.length > 1) {
-        const all = approved.length === concerns.length ? "all " : "";
-        return { purpose: `To approve ${all}${approved.length}`, command };
+/** Returns the command that answers a whole card, or null. @param {Concern[]} concerns */
+function commandForAll(concerns) {
+    const answered = concerns.filter((concern) => concern.command_for_all);
+    const [first, second] = answered;
+    if (!first?.command_for_all || !second) {
+        return null;
     }
-    return concerns.filter(({ alarm }) => alarm === "suspect").length > 1
-        ? { purpose: "To stop every move", command: group.veto_all } : null;
+    const all = answered.length === concerns.length ? "all " : "";
+    return {
+        purpose: first.alarm === "suspect" ? "To stop every move" : `To approve ${all}${answered.length}`,
+        command: first.command_for_all,
+    };
 }
 
 /** @param {[Concern, ...Concern[]]} concerns of one word, level and region @param {Group} group */
@@ -87,7 +79,7 @@ function concernCard(concerns, group) {
     const isLarge = concerns.length > WHOLE_MAX;
     const names = concerns.map((concern) => concern.service ?? "the group");
     const tone = LEVEL_TONES[first.level];
-    const forAll = commandForAll(concerns, group);
+    const forAll = commandForAll(concerns);
     return element(`section.card.${tone}`, { "data-key": cardKey(first) },
         tag("div.title", tag("h2", marked(tone, concernTitle(first))),
             isLarge && first.region && tag("small", unbroken(`${count(names.length, "service")} of ${first.region}`))),

@@ -23,7 +23,7 @@ interface Group {
     caches?: string | null;
     concerns: Concern[];
     /** The command that holds every service. */
-    veto_all: string;
+    applied_index: number;
     services: Service[];
     regions: string[];
     nodes: GroupNode[];
@@ -45,7 +45,7 @@ interface Concern {
     service: string | null;
     /** The region whose outage this is about. */
     region?: string | null;
-    /** Equal for concerns that say the same of different services. */
+    /** The position of the concern that stands for all that say the same of different services. */
     alike?: number | null;
     /** A command that answers this concern for several services. */
     command_for_all?: string | null;

@@ -46,18 +46,21 @@ function oldBanner(group) {
             "Open another node's page, or run noctuactl status."], " "));
 }
 
-/** An older leader sends no parts. Its whole summary is shown as the statement. @param {Group} group */
+/** An older leader sends no parts. Its whole summary is shown as the statement. An old page repeats only urgent
+ * news, because a calm summary may no longer be true. @param {Group} group */
 function summaryParts(group) {
+    if (groupSource.ageMs > OLD_MS && group.level !== "now") {
+        return { statement: `No news from ${group.shown_by}.`, purpose: null, command: null };
+    }
     return group.summary_parts ?? { statement: group.summary, purpose: null, command: null };
 }
 
 /** Whether a concern shows this command too. A command for many services counts only if it is in the first card,
  * because a later card may be off the screen. @param {Group} group @param {string | null} command */
-function isOfferedBelow({ concerns, veto_all: vetoAll }, command) {
-    const [first] = concerns;
+function isOfferedBelow({ concerns }, command) {
+    const [first, second] = concerns;
     return concerns.some((concern) => concernCommand(concern).command === command) ||
-        first?.command_for_all === command ||
-        (command === vetoAll && concerns.slice(0, 2).every(({ alarm }) => alarm === "suspect"));
+        [first, second].every((concern) => concern?.command_for_all === command);
 }
 
 /** Draws the group's summary. Its command is left out if a concern below shows the same. @param {Group} group */
@@ -131,7 +134,8 @@ function announce(text) {
 /** @param {Group} group */
 function toneOf(group) {
     const isMoving = group.level === "know" && group.concerns.some(({ alarm }) => alarm === "moving");
-    return isMoving ? "move" : group.level === null ? "well" : LEVEL_TONES[group.level];
+    const isWell = group.level === null && group.node === group.leader;
+    return isMoving ? "move" : isWell ? "well" : LEVEL_TONES[group.level ?? "know"];
 }
 
 function draw() {

@@ -30,7 +30,7 @@ static void say_silent_nodes(const struct facts *facts, const char *before, char
 /* Ends both texts with the command that prints the emergency script. With several services, the
  * reader must choose one. */
 static void offer_script(const struct facts *facts, struct concern *concern) {
-    static const char purpose[] = "If users can't wait, print a script that moves a service";
+    static const char purpose[] = "If users can't wait";
     const struct state *state = facts->state;
     if (state->node_count == 0) {
         /* The group has never formed, and only `nodes` can tell what keeps its nodes apart. */
@@ -45,7 +45,7 @@ static void offer_script(const struct facts *facts, struct concern *concern) {
     }
     concern_advise(
         concern, ADVICE(plan_shell, state->spec.service_count == 1 ? state->services[0].name : ""));
-    concern_say(concern->text, ". %s", purpose);
+    concern_say(concern->text, ". %s, print a script that moves a service", purpose);
     concern_offer(concern, purpose, concern->command);
 }
 

@@ -112,6 +112,9 @@ static void write_likeness(const json_t *concern, const json_t *row, char *key, 
         append_without_numbers(key, size, json_member_text(concern, "text"));
         return;
     }
+    if (text_equal(json_member_text(next, "obstacle"), "no_quorum")) {
+        return; /* no other difference matters */
+    }
     (void)text_append(key, size, "%s|%s|%s|%s|%s|%s|%s", json_member_text(row, "mode"),
                       json_member_text(row, "state"), json_member_text(row, "target"),
                       json_member_text(next, "action"), json_member_text(next, "obstacle"),
@@ -119,37 +122,73 @@ static void write_likeness(const json_t *concern, const json_t *row, char *key, 
                       json_member_text(json_object_get(row, "move"), "step"));
 }
 
+static const json_t *row_of(const json_t *status, uint32_t service) {
+    return json_array_get(json_object_get(status, "services"), service);
+}
+
+static json_int_t countdown_ms(const json_t *status, uint32_t service) {
+    const json_t *next = json_object_get(row_of(status, service), "next");
+    return json_integer_value(json_object_get(next, "in_ms"));
+}
+
+static bool moves_by_itself(const json_t *status, uint32_t service) {
+    const json_t *next = json_object_get(row_of(status, service), "next");
+    return text_equal(json_member_text(next, "action"), "move");
+}
+
+/* Returns the position of the concern that stands for those with this likeness. `examples` has one
+ * JSON number for each likeness, which all its concerns share, so a later concern can change it. */
+static json_t *find_example(const struct facts *facts, const json_t *status, size_t position,
+                            json_t *examples) {
+    const json_t *concerns = json_object_get(status, "concerns");
+    const json_t *concern = json_array_get(concerns, position);
+    uint32_t service = service_of(facts, concern);
+    char key[2 * CONCERN_TEXT_SIZE];
+    if (service == NONE_INDEX) {
+        return NULL;
+    }
+    write_likeness(concern, row_of(status, service), key, sizeof key);
+    if (json_object_get(examples, key) == NULL) {
+        document_set(examples, key, document_number(position));
+    }
+    json_t *example = json_object_get(examples, key);
+    uint32_t shown = service_of(facts, json_array_get(concerns, json_integer_value(example)));
+    bool of_outage = json_member_text(concern, "region")[0] != '\0';
+    if (of_outage && countdown_ms(status, service) < countdown_ms(status, shown)) {
+        (void)json_integer_set(example, (json_int_t)position);
+    }
+    return json_incref(example);
+}
+
+static json_t *command_for_all(const struct facts *facts, const struct approvals *approvals,
+                               const json_t *status, const json_t *concern) {
+    uint32_t region = approved_with(facts, approvals, concern);
+    if (region != NONE_INDEX && json_array_size(approvals->rows[region]) > 1) {
+        return document_text(ADVICE(approve_from, document_region_name(facts->state, region)));
+    }
+    bool can_be_stopped =
+        text_equal(json_member_text(concern, "alarm"), alarm_word(ALARM_SUSPECT)) &&
+        moves_by_itself(status, service_of(facts, concern));
+    return can_be_stopped ? document_text(ADVICE(veto_all)) : NULL;
+}
+
 static void mark_concerns(const struct facts *facts, const struct approvals *approvals,
                           json_t *status) {
-    json_t *firsts = json_object(); /* for each likeness, the position of its first concern */
+    json_t *examples = json_object();
     size_t i;
     json_t *concern;
     json_array_foreach(json_object_get(status, "concerns"), i, concern) {
-        uint32_t service = service_of(facts, concern);
-        uint32_t region = approved_with(facts, approvals, concern);
-        json_t *first = NULL;
-        if (service != NONE_INDEX) {
-            char key[2 * CONCERN_TEXT_SIZE];
-            write_likeness(concern, json_array_get(json_object_get(status, "services"), service),
-                           key, sizeof key);
-            if (json_object_get(firsts, key) == NULL) {
-                document_set(firsts, key, document_number(i));
-            }
-            first = json_copy(json_object_get(firsts, key));
-        }
-        bool has_others = region != NONE_INDEX && json_array_size(approvals->rows[region]) > 1;
-        const char *name = document_region_name(facts->state, region);
-        document_set(concern, "alike", first);
+        document_set(concern, "alike", find_example(facts, status, i, examples));
         document_set(concern, "command_for_all",
-                     has_others ? document_text(ADVICE(approve_from, name)) : NULL);
+                     command_for_all(facts, approvals, status, concern));
     }
-    json_decref(firsts);
+    json_decref(examples);
 }
 
 /* --- the summary of an outage of many services --- */
 
 /* What becomes of a service in its region's outage, in the order in which the summary tells it. */
-enum fate { BLOCKED, STUCK, STAYS, WAITS, WILL_ASK, WILL_MOVE, MOVING, FATE_COUNT };
+enum fate { BLOCKED, STUCK, STAYS, WAITS, WILL_ASK, WILL_MOVE, MOVING, MOVED, FATE_COUNT };
 
 static const char *const fate_words[FATE_COUNT][2] = {
     [BLOCKED] = {"is blocked", "are blocked"},
@@ -159,6 +198,7 @@ static const char *const fate_words[FATE_COUNT][2] = {
     [WILL_ASK] = {"will ask for approval", "will ask for approval"},
     [WILL_MOVE] = {"will move", "will move"},
     [MOVING] = {"is moving", "are moving"},
+    [MOVED] = {"has failed over", "have failed over"},
 };
 
 /* Returns FATE_COUNT if the concern isn't about an outage of the region that the service is in, or
@@ -201,34 +241,48 @@ struct tally {
     struct some all[REGION_MAX], by_fate[REGION_MAX][FATE_COUNT];
     struct some others; /* with an urgent concern, and in none of the named regions' outages */
     uint32_t regions[REGIONS_NAMED_MAX], region_count;
+    bool is_counted[SERVICE_MAX];
+    uint32_t soonest[REGION_MAX]; /* of the services that will move, the one that moves first */
 };
+
+/* Returns false if the region is NONE_INDEX, or the summary has no room to name it. */
+static bool count_service(struct tally *tally, uint32_t service, uint32_t region, enum fate fate) {
+    if (region == NONE_INDEX ||
+        (tally->all[region].count == 0 && tally->region_count == REGIONS_NAMED_MAX)) {
+        return false;
+    }
+    if (tally->all[region].count == 0) {
+        tally->regions[tally->region_count++] = region;
+    }
+    tally->is_counted[service] = true;
+    add_service(&tally->all[region], service);
+    add_service(&tally->by_fate[region][fate], service);
+    return true;
+}
 
 /* Counts each service once, by the first of its concerns that tells its fate. */
 static void count_services(const struct facts *facts, const struct approvals *approvals,
                            const json_t *status, struct tally *ret) {
-    bool is_counted[SERVICE_MAX] = {false};
     bool is_urgent[SERVICE_MAX] = {false};
     size_t i;
     const json_t *concern;
     *ret = (struct tally){0};
     json_array_foreach(json_object_get(status, "concerns"), i, concern) {
         uint32_t s = service_of(facts, concern);
-        if (s == NONE_INDEX || is_counted[s]) {
+        if (s == NONE_INDEX || ret->is_counted[s]) {
             continue;
         }
         uint32_t r = spec_find_region(&facts->state->spec, json_member_text(concern, "region"));
-        enum fate fate = fate_of(concern, json_array_get(json_object_get(status, "services"), s),
+        enum fate fate = fate_of(concern, row_of(status, s),
                                  approved_with(facts, approvals, concern) != NONE_INDEX);
-        if (r != NONE_INDEX && fate != FATE_COUNT &&
-            (ret->all[r].count > 0 || ret->region_count < REGIONS_NAMED_MAX)) {
-            if (ret->all[r].count == 0) {
-                ret->regions[ret->region_count++] = r;
-            }
+        if (fate != FATE_COUNT && count_service(ret, s, r, fate)) {
             /* A move doesn't explain an urgent concern, so such a service is also named. */
             is_urgent[s] = is_urgent[s] && fate == MOVING;
-            is_counted[s] = true;
-            add_service(&ret->all[r], s);
-            add_service(&ret->by_fate[r][fate], s);
+            if (fate == WILL_MOVE &&
+                (ret->by_fate[r][fate].count == 1 ||
+                 countdown_ms(status, s) < countdown_ms(status, ret->soonest[r]))) {
+                ret->soonest[r] = s;
+            }
         } else if (text_equal(json_member_text(concern, "level"), "now")) {
             is_urgent[s] = true;
         }
@@ -236,6 +290,14 @@ static void count_services(const struct facts *facts, const struct approvals *ap
     for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
         if (is_urgent[s]) {
             add_service(&ret->others, s);
+        }
+    }
+}
+
+static void count_finished_failovers(const struct facts *facts, struct tally *tally) {
+    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
+        if (!tally->is_counted[s]) {
+            (void)count_service(tally, s, document_dead_region_left(facts, s), MOVED);
         }
     }
 }
@@ -261,6 +323,18 @@ static void say_some(const struct state *state, struct some some, const char *co
     }
 }
 
+/* Appends ", the first in 18s": the time that is left for a veto. */
+static void say_first_move(const struct facts *facts, const struct tally *tally, uint32_t region,
+                           char text[SUMMARY_SIZE]) {
+    struct countdown countdown;
+    char when[CONCERN_TEXT_SIZE] = "";
+    if (countdown_of_service(facts, tally->soonest[region], &countdown)) {
+        countdown_say_when(&countdown, when);
+        (void)text_append(text, SUMMARY_SIZE, "%s %s",
+                          tally->by_fate[region][WILL_MOVE].count > 1 ? ", the first" : "", when);
+    }
+}
+
 /* Appends "us-east-1 is down: shop is blocked, and 28 services wait for approval." */
 static void say_region(const struct facts *facts, const struct tally *tally, uint32_t region,
                        char text[SUMMARY_SIZE]) {
@@ -281,6 +355,9 @@ static void say_region(const struct facts *facts, const struct tally *tally, uin
             bool is_last = said + some.count == tally->all[region].count;
             (void)text_append(text, SUMMARY_SIZE, "%s", said == 0 ? "" : is_last ? ", and " : ", ");
             say_some(facts->state, some, fate_words[fate], text);
+            if (fate == WILL_MOVE) {
+                say_first_move(facts, tally, region, text);
+            }
             said += some.count;
         }
     }
@@ -340,6 +417,7 @@ void document_group_by_region(const struct facts *facts, json_t *status) {
     count_services(facts, &approvals, status, &tally);
     /* Without a quorum, all services stay for the same reason, which the usual summary names. */
     if (!document_lacks_quorum(facts) && needs_counting(&tally, status)) {
+        count_finished_failovers(facts, &tally);
         summarize(facts, &tally, status);
     }
     document_set(status, "approvals", regions);

@@ -1,6 +1,6 @@
-/* The summary of `status` while there is no concern. It says "All is well" only if none of the
- * remarks in this file applies. A remark is about something that needs no alarm, but that a person
- * wouldn't call well, such as a silent node. See sections.h. */
+/* The summary of `status` while there is no concern. Only the leader says "All is well", and only
+ * if none of the remarks in this file applies. A remark is about something that needs no alarm, but
+ * that a person wouldn't call well, such as a silent node. See sections.h. */
 #include "sections.h"
 
 #include <inttypes.h>
@@ -141,6 +141,11 @@ bool document_say_calm(const struct facts *facts, const json_t *rows, struct con
                     "Noctua manages %" PRIu32 " of %" PRIu32
                     " services, and would not move the others.",
                     managed, total);
+    } else if (!facts->leads) {
+        /* A follower may lag behind the log without knowing it, and reads no target. */
+        concern_say(calm->sentence,
+                    "%s knows of no problem, but it isn't the leader, which knows more.",
+                    facts->node);
     } else if (total == 1) {
         concern_say(calm->sentence, "All is well: %s serves from %s.", state->services[0].name,
                     document_region_name(state, state->services[0].active));

@@ -1,4 +1,4 @@
-/* The sentence about failovers that have ended, with which `status` begins. A failover is often
+/* The sentences about failovers that have ended, with which `status` begins. A failover is often
  * over before the paged person has a terminal, and that person must first learn what has happened.
  * See sections.h. */
 #include "sections.h"
@@ -61,20 +61,11 @@ static bool matters_more(const struct failover *a, const struct failover *b) {
     return a->is_down != b->is_down ? a->is_down : a->ended_wall_ms > b->ended_wall_ms;
 }
 
-void document_say_failovers(const struct facts *facts, uint32_t only,
-                            char text[CONCERN_TEXT_SIZE]) {
+/* Appends the sentence about the failovers from the region that `first` left, and removes those
+ * from `all`. */
+static void say_from_region(const struct facts *facts, struct failover first,
+                            struct failover all[SERVICE_MAX], char text[OPENING_SIZE]) {
     const struct state *state = facts->state;
-    struct failover all[SERVICE_MAX] = {{0}};
-    struct failover first = {0};
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        if (only == NONE_INDEX || s == only) {
-            all[s] = find_failover(facts, s);
-            first = matters_more(&all[s], &first) ? all[s] : first;
-        }
-    }
-    if (first.move == NULL) {
-        return;
-    }
     uint32_t count = 0;
     const char *to = first.move->to;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -83,18 +74,46 @@ void document_say_failovers(const struct facts *facts, uint32_t only,
         }
         to = text_equal(all[s].move->to, to) ? to : "other regions";
         if (count++ < NAMED_MAX) {
-            concern_say(text, "%s%s", count == 1 ? "" : ", ", state->services[s].name);
+            (void)text_append(text, OPENING_SIZE, "%s%s", count == 1 ? "" : ", ",
+                              state->services[s].name);
         }
+        all[s].move = NULL;
     }
     if (count > NAMED_MAX) {
-        concern_say(text, " and %" PRIu32 " more", count - NAMED_MAX);
+        (void)text_append(text, OPENING_SIZE, " and %" PRIu32 " more", count - NAMED_MAX);
     }
     char age[DURATION_TEXT_SIZE];
     (void)document_whole_duration(elapsed_ms(first.ended_wall_ms, facts->wall_ms), age);
     if (first.is_down) {
-        concern_say(text, " failed over to %s %s ago, and %s is still down. ", to, age,
-                    first.move->from);
+        (void)text_append(text, OPENING_SIZE, " failed over to %s %s ago, and %s is still down. ",
+                          to, age, first.move->from);
     } else {
-        concern_say(text, " failed over from %s to %s %s ago. ", first.move->from, to, age);
+        (void)text_append(text, OPENING_SIZE, " failed over from %s to %s %s ago. ",
+                          first.move->from, to, age);
     }
+}
+
+void document_say_failovers(const struct facts *facts, uint32_t only, char text[OPENING_SIZE]) {
+    uint32_t count = facts->state->spec.service_count;
+    struct failover all[SERVICE_MAX] = {{0}};
+    for (uint32_t s = 0; s < count; s++) {
+        if (only == NONE_INDEX || s == only) {
+            all[s] = find_failover(facts, s);
+        }
+    }
+    for (;;) {
+        struct failover first = {0};
+        for (uint32_t s = 0; s < count; s++) {
+            first = matters_more(&all[s], &first) ? all[s] : first;
+        }
+        if (first.move == NULL) {
+            return;
+        }
+        say_from_region(facts, first, all, text);
+    }
+}
+
+uint32_t document_dead_region_left(const struct facts *facts, uint32_t service) {
+    struct failover found = find_failover(facts, service);
+    return found.move != NULL && found.is_down ? found.from : NONE_INDEX;
 }

@@ -143,17 +143,26 @@ bool document_would_fail_over(const struct facts *facts, uint32_t service, uint3
  * of `status`. Returns true if the sentence tells of something that isn't well. */
 bool document_say_calm(const struct facts *facts, const json_t *rows, struct concern *calm);
 
-/* Appends a sentence and a blank if services have failed over lately: "shop failed over to
- * us-west-2 3m ago, and us-east-1 is still down. " `only` is a service, or NONE_INDEX for all. */
-void document_say_failovers(const struct facts *facts, uint32_t only, char text[CONCERN_TEXT_SIZE]);
+/* The sentences with which a summary opens: at most one for each region, and one more. */
+#define OPENING_SIZE ((REGION_MAX + 1) * CONCERN_TEXT_SIZE)
+
+/* Appends a sentence and a blank for each region from which services have failed over lately: "shop
+ * failed over to us-west-2 3m ago, and us-east-1 is still down. " `only` is a service, or
+ * NONE_INDEX for all. */
+void document_say_failovers(const struct facts *facts, uint32_t only, char text[OPENING_SIZE]);
+
+/* Returns the region from which the service has failed over if it still looks down, or else
+ * NONE_INDEX. */
+uint32_t document_dead_region_left(const struct facts *facts, uint32_t service);
 
 /* --- by_region.c: many services in one outage --- */
 
 /* Completes a `status` that has its services, concerns and summary. Adds these keys:
  * - `approvals` [{region, command, services [{name, to, epoch, lag_ms}]}]: the failovers that wait
  *   for approval, by the region that they leave. `epoch` is the one that the move would get.
- * - in each concern, `alike`: the position of the first concern that says the same of a service.
- * - in each concern, `command_for_all`: a command that answers it for several services, or null.
+ * - in each concern, `alike`: the position of the concern that stands for all that say the same
+ *   of a service. It is the first of them, or the one with the shortest countdown.
+ * - in each concern, `command_for_all`: the approval or the veto for several services, or null.
  * If an outage has many services, replaces the summary by one that counts them. */
 void document_group_by_region(const struct facts *facts, json_t *status);
 

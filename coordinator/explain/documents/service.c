@@ -26,9 +26,10 @@ static json_t *opinions_row(const struct facts *facts, uint32_t service, uint32_
     const struct state *state = facts->state;
     json_t *row = json_array();
     for (uint32_t n = 0; n < state->node_count; n++) {
-        const struct opinion *opinion = &state->services[service].opinions[region][n];
-        bool silent = state->nodes[n].expired || state->nodes[n].boot == 0;
-        document_append(row, document_text(silent ? "silent" : opinion_text(opinion->value)));
+        enum opinion_value opinion = outage_opinion_of(facts, service, region, n);
+        bool silent = state->nodes[n].expired || state->nodes[n].boot == 0 ||
+                      !document_node_is_present(facts, n);
+        document_append(row, document_text(silent ? "silent" : opinion_text(opinion)));
     }
     return row;
 }
@@ -55,7 +56,7 @@ static json_t *region_row(const struct facts *facts, uint32_t service, uint32_t 
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     struct votes votes;
-    votes_count(state, service, region, &votes);
+    outage_count_votes(facts, service, region, &votes);
     const struct override *maintenance =
         state_override(state, OVERRIDE_MAINTENANCE, s->name, document_region_name(state, region));
     json_t *row = json_object();

@@ -280,13 +280,14 @@ static json_t *move_of_service(const struct facts *facts, uint32_t service) {
 }
 
 /* Returns the group's verdict on the region in which the service is active. */
-static json_t *verdict_of_active(const struct state *state, uint32_t service) {
+static json_t *verdict_of_active(const struct facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     struct votes votes;
     if (!s->adopted || s->active >= state->spec.region_count) {
         return NULL;
     }
-    votes_count(state, service, s->active, &votes);
+    outage_count_votes(facts, service, s->active, &votes);
     return document_text(opinion_text(votes_verdict(&votes)));
 }
 
@@ -363,7 +364,7 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
                  s->suspect.open ? document_region(state, s->suspect.region) : NULL);
     document_set(row, "confirming_ms", document_known(document_confirming_ms(facts, service)));
     document_set(row, "confirm_ms", document_number(steady_confirm_ms(facts->state, service)));
-    document_set(row, "verdict", verdict_of_active(state, service));
+    document_set(row, "verdict", verdict_of_active(facts, service));
     document_set(row, "errors", document_errors(facts, service));
     document_set(row, "rto_ms", document_nonzero(spec->rto_ms));
     document_set(row, "course", course_document(facts, service));

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/advice.h"
+#include "base/text.h"
 #include "concerns/rows.h"
 #include "explain/outage.h"
 
@@ -24,11 +25,15 @@ struct summary {
 };
 
 /* Ranks a concern by its importance. The sentence of the concern with the highest rank becomes the
- * summary at the top of `status`. An outage ranks above all other urgent concerns, even though one
+ * summary at the top of `status`. A lost quorum ranks highest, because nothing else can be mended
+ * without one. An outage ranks above all other urgent concerns, even though one
  * of those may have caused it. A move in progress ranks below the urgent concerns, but above those
  * that can wait. If ranks are equal, the concern that comes first in the table in concerns.c
  * wins. */
-static int concern_rank(const struct concern *concern) {
+static int concern_rank(const struct facts *facts, const struct concern *concern) {
+    if (concern->alarm == ALARM_NO_QUORUM && document_is_cut_off(facts)) {
+        return 5;
+    }
     if (concern->level == CONCERN_NOW) {
         return concern->region != NONE_INDEX && concern->alarm != ALARM_MOVE_TURNED ? 4 : 3;
     }
@@ -36,7 +41,9 @@ static int concern_rank(const struct concern *concern) {
 }
 
 static void note_concern(struct summary *summary, const struct concern *concern) {
-    if (!summary->has_first || concern_rank(concern) > concern_rank(&summary->first)) {
+    const struct facts *facts = summary->facts;
+    if (!summary->has_first ||
+        concern_rank(facts, concern) > concern_rank(facts, &summary->first)) {
         summary->first = *concern;
         summary->has_first = true;
     }
@@ -106,7 +113,7 @@ static void add_concern_line(void *context, const struct concern *concern) {
  * attention. ". Appends nothing if the summary sentence is already about the only such service. The
  * caller puts this text before the summary sentence, because that sentence may end with a command
  * for people to copy. */
-static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT_SIZE]) {
+static void say_all_urgent(const struct summary *summary, char text[OPENING_SIZE]) {
     const struct state *state = summary->facts->state;
     char names[CONCERN_TEXT_SIZE] = "";
     uint32_t count = 0;
@@ -121,7 +128,23 @@ static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT
         concern_say(names, " and %" PRIu32 " more", count - NAMED_MAX);
     }
     if (has_others) {
-        concern_say(text, "%s %s attention. ", names, count == 1 ? "needs" : "need");
+        (void)text_append(text, OPENING_SIZE, "%s %s attention. ", names,
+                          count == 1 ? "needs" : "need");
+    }
+}
+
+/* Appends "us-east-1 looks down. " for each region in which a service has an outage. */
+static void say_outages(const struct facts *facts, uint32_t only, char text[OPENING_SIZE]) {
+    bool is_said[REGION_MAX] = {false};
+    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
+        struct outage outage;
+        char words[CONCERN_TEXT_SIZE] = "";
+        if ((only == NONE_INDEX || s == only) && outage_judge(facts, s, &outage) &&
+            !is_said[outage.region]) {
+            is_said[outage.region] = true;
+            outage_say_down(facts, &outage, words);
+            (void)text_append(text, OPENING_SIZE, "%s. ", words);
+        }
     }
 }
 
@@ -135,8 +158,11 @@ static bool comes_before_failovers(const struct concern *concern) {
 
 /* Writes the sentences that stand before that of the most important concern. `only` is a service,
  * or NONE_INDEX for all. */
-static void say_opening(const struct summary *summary, uint32_t only,
-                        char text[CONCERN_TEXT_SIZE]) {
+static void say_opening(const struct summary *summary, uint32_t only, char text[OPENING_SIZE]) {
+    if (summary->has_first && summary->first.alarm == ALARM_NO_QUORUM) {
+        say_outages(summary->facts, only, text);
+        return;
+    }
     if (!summary->has_first || !comes_before_failovers(&summary->first)) {
         document_say_failovers(summary->facts, only, text);
     }
@@ -165,7 +191,7 @@ json_t *document_outlook(const struct facts *facts) {
 
 void document_summarize(const struct facts *facts, json_t *status) {
     struct summary summary = {.facts = facts, .rows = json_array()};
-    char before[CONCERN_TEXT_SIZE] = "";
+    char before[OPENING_SIZE] = "";
     concerns_each(facts, add_concern_row, &summary);
     say_opening(&summary, NONE_INDEX, before);
     if (!summary.has_first) {
@@ -181,9 +207,15 @@ void document_summarize(const struct facts *facts, json_t *status) {
 
 json_t *document_summarize_service(const struct facts *facts, uint32_t service, json_t *object) {
     struct summary summary = {.facts = facts, .rows = json_array()};
-    char before[CONCERN_TEXT_SIZE] = "";
+    char before[OPENING_SIZE] = "";
     concerns_of_service(facts, service, add_concern_line, &summary);
     say_opening(&summary, service, before);
+    if (summary.first.purpose != NULL && text_equal(summary.first.command, ADVICE(plan_shell))) {
+        /* The group's concern leaves the choice of a service to the reader. */
+        summary.first.sentence[summary.first.statement_length] = '\0';
+        concern_offer(&summary.first, summary.first.purpose,
+                      ADVICE(plan_shell, facts->state->services[service].name));
+    }
     if (!summary.has_first && before[0] != '\0') {
         before[strlen(before) - 1] = '\0'; /* no sentence follows the blank */
     }

@@ -5,6 +5,7 @@
  * (explain/open_facts.h). */
 #include "explain/page.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/advice.h"
@@ -160,7 +161,7 @@ static json_t *service_region_rows(const struct facts *facts, uint32_t service) 
             continue;
         }
         struct votes votes;
-        votes_count(state, service, r, &votes);
+        outage_count_votes(facts, service, r, &votes);
         const char *name = document_region_name(state, r);
         bool in_maintenance = state_override(state, OVERRIDE_MAINTENANCE, s->name, name) != NULL;
         bool takes_writes =
@@ -251,8 +252,8 @@ static json_t *web_page_of_group(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *status = document_status(facts);
     json_t *page =
-        document_pick(status, "cluster leader node wall_at age_ms automation outlook caches "
-                              "summary summary_parts level concerns");
+        document_pick(status, "cluster leader node applied_index wall_at age_ms automation outlook "
+                              "caches summary summary_parts level concerns");
     json_t *services = pick_rows(status, "services",
                                  "name owner active mode state target if_active_died next served "
                                  "confirming_ms confirm_ms errors rto_ms move");
@@ -269,7 +270,6 @@ static json_t *web_page_of_group(const struct facts *facts) {
         document_append(regions, document_region(state, r));
     }
     document_set(page, "has_quorum", document_bool(!document_lacks_quorum(facts)));
-    document_set(page, "veto_all", document_text(ADVICE(veto_all)));
     document_set(page, "services", services);
     document_set(page, "regions", regions);
     document_set(page, "nodes",
@@ -334,4 +334,22 @@ json_t *document_page(const struct facts *facts, const char *service, const char
 bool document_page_is_reduced(const char *text) {
     /* Inside a JSON string, these quotes would be escaped. */
     return strstr(text, "\"" REDUCED_KEY "\":true") != NULL;
+}
+
+uint64_t document_page_calm_index(const char *text) {
+    static const char key[] = "\"applied_index\":";
+    const char *index = strstr(text, key);
+    bool is_calm = index != NULL && strstr(text, "\"level\":\"now\"") == NULL;
+    return is_calm ? strtoull(index + strlen(key), NULL, 10) : UINT64_MAX;
+}
+
+bool document_page_misses_outage(const struct facts *facts, uint64_t calm_index) {
+    const struct state *state = facts->state;
+    struct outage outage;
+    for (uint32_t s = 0; calm_index < state->applied_index && s < state->spec.service_count; s++) {
+        if (outage_judge(facts, s, &outage)) {
+            return true;
+        }
+    }
+    return false;
 }

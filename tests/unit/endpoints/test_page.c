@@ -6,6 +6,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "endpoints/endpoints.h"
+#include "endpoints/publisher.h"
 #include "explain/page.h"
 #include "paths.h"
 #include "shown.h"
@@ -53,6 +54,62 @@ TEST(test_only_a_fresh_document_is_served, SHOWN) {
     scene.now_ms += HTTP_PAGE_FRESH_MS + 1;
     assert_int_equal(ask(&scene, "/page/services/nocturnal").status, 202);
     view_release(view);
+}
+
+static struct publisher publisher;
+static unsigned asked_count;
+
+static void count_ask(void *context, uint64_t leader_id, const char *service) {
+    (void)context, (void)leader_id, (void)service;
+    asked_count++;
+}
+
+static char *leaders_page(void) {
+    struct facts facts;
+    scene_facts(&group, LEADER_PLACE, &facts);
+    keep(document_page(&facts, "", "n3"));
+    return json_dumps(document, JSON_COMPACT);
+}
+
+/* The node gets the leader's `text` and publishes. The document is then the one that it serves. */
+static void publish_on(uint32_t node, const char *text) {
+    struct facts facts;
+    size_t size;
+    scene_facts(&group, node, &facts);
+    assert_true(publisher_store_leader_document(&publisher, "", facts.now_ms, facts.now_ms, text));
+    publisher.documents[VIEW_PAGE_OF_GROUP].renewed_ms = facts.now_ms;
+    publisher_renew_document(&publisher, &facts, VIEW_PAGE_OF_GROUP);
+    const char *bytes = view_text_bytes(publisher.documents[VIEW_PAGE_OF_GROUP].page.text, &size);
+    keep(json_loadb(bytes, size, 0, NULL));
+}
+
+TEST(test_a_calm_document_ends_with_an_outage, SHOWN) {
+    publisher = (struct publisher){.state = group.state, .ask_for_page = count_ask};
+    char *calm = leaders_page();
+    (void)group_run(&group, EVERYBODY, all_up, 2, 1000, NULL);
+    assert_int_equal(group_tick(&group), CORE_OK);
+    publish_on(EU, calm);
+    expect_text("summary", "All is well: nocturnal serves from us-east-1.");
+    let_east_die(2000);
+    for (uint32_t node = LEADER_PLACE; node <= EU; node++) {
+        publish_on(node, calm);
+        expect_text("concerns.0.word", "SUSPECT");
+    }
+    assert_int_equal(asked_count, 1);
+
+    char *urgent = leaders_page();
+    assert_int_equal(group_tick(&group), CORE_OK);
+    publish_on(EU, urgent);
+    expect_text("node", "n2");
+    /* A follower that lags behind believes the leader that the outage is over. */
+    uint64_t index = group.state->applied_index;
+    group.state->applied_index = 1;
+    publish_on(EU, calm);
+    expect_text("node", "n2");
+    group.state->applied_index = index;
+    free(calm);
+    free(urgent);
+    publisher_finish(&publisher);
 }
 
 /* A run whose program has failed, and the event that says so. Returns the run. */

@@ -1,10 +1,13 @@
 /* What `status` says of many services in one outage: its summary, the concerns that are alike, and
  * the failovers that one command approves. */
+#include <string.h>
+
 #include "test.h"
 #include "base/text.h"
 #include "shown.h"
 
 #define APPROVE_ALL "noctuactl approve --from us-east-1"
+#define VETO_ALL "noctuactl veto --all --for 30m --reason \"...\""
 
 /* Adds shop, mail and files to nocturnal. */
 static void add_services(enum service_mode mode) {
@@ -22,6 +25,7 @@ TEST(test_all_wait_for_approval, SHOWN) {
     let_east_die(12000);
     show(document_status, LEADER_PLACE);
     expect_text("summary", "us-east-1 is down: 4 services will ask for approval.");
+    expect_null("concerns.0.command_for_all");
     assert_int_equal(json_array_size(at("approvals")), 0);
     let_east_die(40000);
     for (uint32_t node = LEADER_PLACE; node <= EU; node++) {
@@ -58,9 +62,94 @@ TEST(test_automatic_moves, SHOWN) {
     add_services(MODE_AUTO);
     let_east_die(12000);
     show(document_status, LEADER_PLACE);
-    expect_text("summary", "us-east-1 is down: 4 services will move. To stop every move: "
-                           "noctuactl veto --all --for 30m --reason \"...\"");
+    expect_text(
+        "summary",
+        "us-east-1 is down: 4 services will move, the first in 18s. To stop every move: " VETO_ALL);
     assert_true(group_run(&group, WITHOUT_EAST, east_down, 40, 1000, is_moving));
     show(document_status, LEADER_PLACE);
     expect_text("summary", "us-east-1 is down: 4 services are moving.");
+}
+
+/* A veto must come before the first move, so no screen may show only a later one. */
+TEST(test_the_soonest_countdown_stands_for_all, SHOWN) {
+    add_services(MODE_AUTO);
+    for (uint32_t s = 0; s < 4; s++) {
+        group.state->spec.services[s].policy.confirm_ms = s == 2 ? 30000 : 600000;
+    }
+    let_east_die(12000);
+    show(document_status, LEADER_PLACE);
+    expect_text("summary_parts.statement",
+                "us-east-1 is down: 4 services will move, the first in 18s.");
+    expect_number("concerns.0.alike", 2);
+    expect_number("concerns.3.alike", 2);
+    expect_text("concerns.0.command_for_all", VETO_ALL);
+}
+
+TEST(test_moves_that_are_held_up, SHOWN) {
+    struct facts facts;
+    add_services(MODE_AUTO);
+    assert_true(group_run(&group, WITHOUT_EAST, east_down, 60, 1000, is_moving));
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.waiting[1].for_ms = 60000;
+    keep(document_status(&facts));
+    expect_text("summary",
+                "us-east-1 is down: shop has a move that is held up, and 3 services are moving.");
+    facts.waiting[3].for_ms = 60000;
+    keep(document_status(&facts));
+    expect_text("summary", "us-east-1 is down: 2 services have moves that are held up, and 2 "
+                           "services are moving.");
+}
+
+/* All services but `waiting_count` fail over. The history then says that the last service has left
+ * eu-west-1, which is down, too. */
+static void let_two_regions_die(uint32_t waiting_count) {
+    struct state *state = group.state;
+    add_services(MODE_AUTO);
+    for (uint32_t s = 0; s < waiting_count; s++) {
+        state->spec.services[s].mode = MODE_ADVISE;
+    }
+    (void)group_run(&group, EVERYBODY, east_down, 40, 1000, NULL);
+    for (uint32_t s = waiting_count; s < 4; s++) {
+        group_carry_out_service(&group, s);
+    }
+    (void)TEXT_COPY(state->moves[(state->move_count - 1) % MOVE_MAX].from, "eu-west-1");
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        state->services[3].opinions[EU][n].value = OPINION_DOWN;
+    }
+}
+
+TEST(test_the_failovers_of_each_dead_region_are_told, SHOWN) {
+    let_two_regions_die(0);
+    show(document_status, LEADER_PLACE);
+    const char *summary = json_string_value(at("summary"));
+    assert_non_null(strstr(summary, "nocturnal, shop, mail failed over to us-west-2 0s ago, and "
+                                    "us-east-1 is still down. "));
+    assert_non_null(
+        strstr(summary, "files failed over to us-west-2 0s ago, and eu-west-1 is still down. "));
+}
+
+TEST(test_finished_failovers_are_counted, SHOWN) {
+    let_two_regions_die(3);
+    show(document_status, LEADER_PLACE);
+    expect_text("summary_parts.statement", "us-east-1 is down: 3 services wait for approval. "
+                                           "eu-west-1 is down: files has failed over.");
+}
+
+TEST(test_without_a_quorum, SHOWN) {
+    struct facts facts;
+    add_services(MODE_AUTO);
+    assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    let_east_die(12000);
+    scene_facts(&group, EU, &facts);
+    facts.links[EAST].up = facts.links[WEST].up = false;
+    keep(document_status(&facts));
+    expect_null("concerns.4.command_for_all");
+    facts.quorum_contact_ms = facts.now_ms - 20000;
+    keep(document_status(&facts));
+    expect_text("summary", "us-east-1 looks down. n3 has no quorum, so nothing can move. Start the "
+                           "silent nodes: n1, n2. If users can't wait: noctuactl plan SERVICE "
+                           "--shell");
+    expect_number("concerns.4.alike", 1); /* the pause makes no difference now */
+    keep(document_service(&facts, 1));
+    assert_non_null(strstr(json_string_value(at("summary")), "wait: noctuactl plan shop --shell"));
 }

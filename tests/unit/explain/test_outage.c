@@ -179,8 +179,7 @@ TEST(test_without_a_quorum, SHOWN) {
     assert_int_equal(heard_of(&facts).alarms, ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_NO_QUORUM));
     keep(document_status(&facts));
     expect_text("services.0.state", "looks-down");
-    expect_within("summary", "us-east-1 looks down. nocturnal does not move by itself: n3 has no "
-                             "quorum");
+    expect_within("summary", "us-east-1 looks down. n3 has no quorum, so nothing can move.");
     keep(document_service(&facts, 0));
     expect_text("level", "now");
 }

@@ -4,6 +4,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "explain/page.h"
 #include "shown.h"
 
 /* --- status --- */
@@ -227,6 +228,60 @@ TEST(test_service, SHOWN) {
     expect_text("sentence", "The service stays in us-east-1: alice vetoed moves 0s ago.");
     expect_text("overrides.0.kind", "veto");
     expect_text("overrides.0.until_at", "2023-11-14T22:14:36.000Z");
+}
+
+/* A vote stays in the state for some seconds after its node has ended, and for ever without a
+ * quorum. */
+TEST(test_old_votes_are_not_shown_as_current, SHOWN) {
+    struct facts facts;
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.links[EAST].up = false;
+    keep(document_service(&facts, 0));
+    expect_text("regions.0.opinions.0", "silent");
+    expect_text("regions.0.opinions.2", "up");
+    expect_text("regions.0.verdict", "up");
+
+    scene_facts(&group, EU, &facts);
+    facts.links[EAST].up = false;
+    facts.quorum_contact_ms = facts.now_ms - 20000;
+    group.reports[EU]->opinions[0][EAST].value = OPINION_DOWN;
+    keep(document_service(&facts, 0));
+    expect_text("regions.0.opinions.0", "silent");
+    expect_text("regions.0.opinions.1", "unknown");
+    expect_text("regions.0.opinions.2", "down");
+    expect_text("regions.0.verdict", "unknown");
+    expect_number("regions.0.votes.up", 0);
+    keep(document_status(&facts));
+    expect_text("services.0.verdict", "unknown");
+    keep(document_page(&facts, "", "n3"));
+    expect_text("services.0.places.0.verdict", "unknown");
+}
+
+/* A follower may lag behind the log, and reads no target. */
+TEST(test_only_the_leader_says_that_all_is_well, SHOWN) {
+    show(document_status, EU);
+    expect_text("summary", "n3 knows of no problem, but it isn't the leader, which knows more.");
+    expect_null("level");
+}
+
+static void expect_blocked(const char *to, uint32_t gates, const char *text) {
+    struct event event = {.kind = EVENT_BLOCKED, .value = gates};
+    (void)TEXT_COPY(event.to, to);
+    keep(document_event(&event, 1));
+    expect_text("text", text);
+}
+
+TEST(test_a_blocked_move_in_the_history, SHOWN) {
+    expect_blocked("us-west-2", GATE_BIT(GATE_MODE) | GATE_BIT(GATE_PAUSED),
+                   "to us-west-2: moves are paused (gate paused)");
+    expect_blocked("", GATE_BIT(GATE_COOLDOWN) | GATE_BIT(GATE_TARGET_HEALTHY),
+                   "to any region: the service has moved too recently (gate cooldown); the "
+                   "destination isn't healthy (gate target_healthy)");
+    for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
+        keep(document_event(&(struct event){.kind = EVENT_BLOCKED, .value = GATE_BIT(gate)}, 1));
+        assert_non_null(strstr(json_string_value(at("text")), gate_word(gate)));
+        assert_null(strstr(json_string_value(at("text")), "(null)"));
+    }
 }
 
 TEST(test_modes, SHOWN) {

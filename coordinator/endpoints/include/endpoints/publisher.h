@@ -16,6 +16,7 @@
 struct web_document {
     struct view_page page;
     uint64_t renewed_ms;       /* when it was made, or when the leader was asked for it */
+    uint64_t calm_index;       /* see document_page_calm_index */
     uint32_t unanswered_count; /* consecutive requests that the leader hasn't answered */
 };
 
@@ -41,6 +42,10 @@ struct publisher {
 /* Builds a view and hands it to the endpoint thread. Returns false if a change of the routing
  * answers was left out because it isn't on this node's disk yet. */
 bool publisher_publish(struct publisher *publisher, const struct facts *facts);
+/* A step of publisher_publish: if the web page's document at this position of `documents` is due,
+ * makes it or asks the leader for it. */
+void publisher_renew_document(struct publisher *publisher, const struct facts *facts,
+                              uint32_t position);
 /* Stores the document that the leader has sent in answer to a request made at asked_ms. Returns
  * false if the answer is outdated, or is about an unknown service. */
 bool publisher_store_leader_document(struct publisher *publisher, const char *service,

@@ -43,6 +43,15 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
  * that is only starting doesn't look down. */
 bool outage_looks_down(const struct facts *facts, uint32_t service, uint32_t region);
 
+/* Counts the votes on a region as people are shown them. A node that has lost its quorum knows only
+ * old votes, so all of them are unknown there. */
+void outage_count_votes(const struct facts *facts, uint32_t service, uint32_t region,
+                        struct votes *ret);
+/* Returns a node's opinion of a region as people are shown it. A node that has lost its quorum
+ * knows only its own. */
+enum opinion_value outage_opinion_of(const struct facts *facts, uint32_t service, uint32_t region,
+                                     uint32_t node);
+
 /* Returns true if the service may run in other regions, and all of them look down too. */
 bool outage_is_everywhere(const struct facts *facts, const struct outage *outage);
 

@@ -27,4 +27,10 @@ json_t *document_event_for_http(const struct state *state, uint64_t number);
  * text from other systems. A leader with version 0.4.0 sends documents that weren't. */
 bool document_page_is_reduced(const char *text);
 
+/* If `text` is a document of the group that has no urgent concern, returns the index of the last
+ * log entry that it knows. Otherwise returns UINT64_MAX. */
+uint64_t document_page_calm_index(const char *text);
+/* Whether this node has applied later entries than such a document, and now knows of an outage. */
+bool document_page_misses_outage(const struct facts *facts, uint64_t calm_index);
+
 #endif
