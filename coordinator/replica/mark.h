@@ -2,9 +2,9 @@
  * libraft silently drops everything after a damaged batch in an open segment. With the mark, a
  * starting node notices that its log is shorter than what it had acknowledged.
  *
- * Raising the mark doesn't wait for the disk (slots.h). So after a power failure, a loss within
+ * Raising the mark doesn't sync the file (slots.h). So after a power failure, a loss within
  * the log's last second may go unnoticed. The mark is lowered when the leader truncates
- * uncommitted entries. Lowering does wait for the disk, because a mark that is too high would
+ * uncommitted entries. Lowering does sync the file, because a mark that is too high would
  * make the node refuse a good log. */
 #ifndef REPLICA_MARK_H
 #define REPLICA_MARK_H

@@ -5,9 +5,11 @@
  * write for ever. So libraft is never told of a failure. Instead replica_fail makes the replica
  * mute: it sends, acknowledges and applies nothing any more. The failed request is withheld
  * until libraft closes, and then completes as cancelled. A mute node may pretend to libraft that
- * a term or vote was stored, because no other node will ever hear of it. */
+ * a term or vote was stored, because no other node will ever hear of it.
+ *
+ * No function here waits for the disk once the log is loaded. small_writes.c says in which order
+ * writes, messages and acknowledgements follow each other. */
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,36 +22,23 @@ static struct replica *of_io(struct raft_io *io) {
     return CONTAINER_OF(io, struct replica, io);
 }
 
-static void fail_disk(struct replica *replica, const char *doing, int code) {
+void replica_fail_disk(struct replica *replica, const char *doing, int code) {
     const char *words = replica->io.errmsg[0] != '\0' ? replica->io.errmsg : raft_strerror(code);
     replica_fail(replica, ERROR_IO, "data directory %s: %s: %s", replica->storage.directory, doing,
                  replica_disk_words(words));
 }
 
-static void copy_vote(struct replica *replica, raft_term term, raft_id vote) {
-    struct error error;
-    if (!replica_is_mute(replica) && replica_copy_vote(replica, term, vote, &error) != ERROR_OK) {
-        replica_fail(replica, error.code, "%s", error.message);
-    }
-}
-
 static int io_set_term(struct raft_io *io, raft_term term) {
-    struct replica *replica = of_io(io);
-    int code = replica_is_mute(replica) ? 0 : replica->disk.set_term(io, term);
-    if (code != 0) {
-        fail_disk(replica, "can't store the term", code);
+    if (!replica_is_mute(of_io(io))) {
+        replica_store_term(of_io(io), term);
     }
-    copy_vote(replica, term, 0);
     return 0;
 }
 
 static int io_set_vote(struct raft_io *io, raft_id id) {
-    struct replica *replica = of_io(io);
-    int code = replica_is_mute(replica) ? 0 : replica->disk.set_vote(io, id);
-    if (code != 0) {
-        fail_disk(replica, "can't store the vote", code);
+    if (!replica_is_mute(of_io(io))) {
+        replica_store_vote(of_io(io), id);
     }
-    copy_vote(replica, raft_current_term(&replica->raft), id);
     return 0;
 }
 
@@ -68,28 +57,47 @@ static void finish_append(struct append *append, int status) {
     callback(outer, status);
 }
 
+static void end_append(struct replica *replica, struct waiter *waiter) {
+    struct append *append = CONTAINER_OF(waiter, struct append, waiter);
+    if (replica->stop == STOP_CLOSING) {
+        finish_append(append, RAFT_CANCELED);
+    } else if (replica->failed) {
+        append->withheld = true;
+    } else {
+        finish_append(append, 0);
+    }
+}
+
 static void on_appended(struct raft_io_append *request, int status) {
     struct append *append = CONTAINER_OF(request, struct append, request);
     struct replica *replica = append->replica;
     if (append->finished) {
         return;
     }
-    if (replica->stop == STOP_CLOSING) {
-        finish_append(append, RAFT_CANCELED);
+    if (status != 0 && replica->stop != STOP_CLOSING) {
+        replica_fail_disk(replica, "can't write the log", status);
+    }
+    if (replica_is_mute(replica)) {
+        end_append(replica, &append->waiter);
         return;
     }
-    if (status != 0) {
-        fail_disk(replica, "can't write the log", status);
-    } else if (append->generation == replica->truncations &&
-               !mark_raise(&replica->mark, append->last_index)) {
-        replica_fail(replica, ERROR_IO, "data directory %s: can't write high-water: %s",
-                     replica->storage.directory, strerror(errno));
-    }
-    if (replica->failed) {
+    bool is_truncated = append->generation != replica->truncations;
+    replica_raise_mark(replica, is_truncated ? 0 : append->last_index, &append->waiter, end_append);
+}
+
+static void begin_append(struct replica *replica, struct waiter *waiter) {
+    struct append *append = CONTAINER_OF(waiter, struct append, waiter);
+    int code = replica_is_mute(replica)
+                   ? RAFT_CANCELED
+                   : replica->disk.append(&replica->io, &append->request, append->entries,
+                                          append->count, on_appended);
+    if (code != 0) {
         append->withheld = true;
-        return;
+        if (!replica_is_mute(replica)) {
+            append->refused = true;
+            replica_fail_disk(replica, "can't write the log", code);
+        }
     }
-    finish_append(append, 0);
 }
 
 static int io_append(struct raft_io *io, struct raft_io_append *request,
@@ -100,22 +108,30 @@ static int io_append(struct raft_io *io, struct raft_io_append *request,
     append->outer = request;
     append->callback = callback;
     append->replica = replica;
+    append->entries = entries;
+    append->count = count;
     append->generation = replica->truncations;
     append->begun_ms = clock_boottime_ms(replica->clock);
     replica->next_index += count;
     append->last_index = replica->next_index - 1;
     TAILQ_INSERT_TAIL(&replica->appends, append, link);
-    int code = replica_is_mute(replica)
-                   ? RAFT_CANCELED
-                   : replica->disk.append(io, &append->request, entries, count, on_appended);
-    if (code != 0) {
-        append->withheld = true;
-        if (!replica_is_mute(replica)) {
-            append->refused = true;
-            fail_disk(replica, "can't write the log", code);
-        }
-    }
+    replica_after_safeguards(replica, &append->waiter, begin_append);
     return 0;
+}
+
+struct truncation {
+    struct waiter waiter;
+    raft_index index;
+};
+
+static void begin_truncation(struct replica *replica, struct waiter *waiter) {
+    struct truncation *truncation = CONTAINER_OF(waiter, struct truncation, waiter);
+    int code =
+        replica_is_mute(replica) ? 0 : replica->disk.truncate(&replica->io, truncation->index);
+    if (code != 0) {
+        replica_fail_disk(replica, "can't truncate the log", code);
+    }
+    free(truncation);
 }
 
 /* Removes the entries from `index` on, because they conflict with the leader's log. The
@@ -126,17 +142,12 @@ static int io_truncate(struct raft_io *io, raft_index index) {
     if (index >= replica->next_index || replica_is_mute(replica)) {
         return 0;
     }
+    struct truncation *truncation = allocate_zeroed(sizeof *truncation);
+    truncation->index = index;
     replica->truncations++;
     replica->next_index = index;
-    if (!mark_lower(&replica->mark, index - 1)) {
-        replica_fail(replica, ERROR_IO, "data directory %s: can't write high-water: %s",
-                     replica->storage.directory, strerror(errno));
-        return 0;
-    }
-    int code = replica->disk.truncate(io, index);
-    if (code != 0) {
-        fail_disk(replica, "can't truncate the log", code);
-    }
+    replica_lower_mark(replica, index - 1);
+    replica_after_safeguards(replica, &truncation->waiter, begin_truncation);
     return 0;
 }
 
@@ -146,16 +157,11 @@ static void finish_put(struct replica *replica, int status) {
     put.callback(put.outer, status);
 }
 
-static void on_snapshot_put(struct raft_io_snapshot_put *request, int status) {
-    struct replica *replica = CONTAINER_OF(request, struct replica, put.request);
+static void end_put(struct replica *replica, struct waiter *waiter) {
+    (void)waiter;
     if (replica->stop == STOP_CLOSING) {
         finish_put(replica, RAFT_CANCELED);
         return;
-    }
-    if (status != 0) {
-        fail_disk(replica, "can't write a snapshot", status);
-    } else if (replica->put.installs && !mark_raise(&replica->mark, replica->put.index)) {
-        fail_disk(replica, "can't write high-water", RAFT_IOERR);
     }
     if (replica->failed) {
         replica->put.withheld = true;
@@ -168,6 +174,35 @@ static void on_snapshot_put(struct raft_io_snapshot_put *request, int status) {
     finish_put(replica, 0);
 }
 
+static void on_snapshot_put(struct raft_io_snapshot_put *request, int status) {
+    struct replica *replica = CONTAINER_OF(request, struct replica, put.request);
+    if (status != 0 && replica->stop != STOP_CLOSING) {
+        replica_fail_disk(replica, "can't write a snapshot", status);
+    }
+    if (replica_is_mute(replica)) {
+        end_put(replica, &replica->put.waiter);
+        return;
+    }
+    /* This node's own snapshot raises no mark, but must not overtake the appends that wait for the
+     * mark. libraft would drop their entries from its log, and fail an assertion when they end. */
+    replica_raise_mark(replica, replica->put.installs ? replica->put.index : 0,
+                       &replica->put.waiter, end_put);
+}
+
+static void begin_put(struct replica *replica, struct waiter *waiter) {
+    struct snapshot_put *put = CONTAINER_OF(waiter, struct snapshot_put, waiter);
+    if (replica_is_mute(replica)) {
+        put->withheld = true;
+        return;
+    }
+    int code = replica->disk.snapshot_put(&replica->io, put->trailing, &put->request, put->snapshot,
+                                          on_snapshot_put);
+    if (code != 0) {
+        replica_fail_disk(replica, "can't write a snapshot", code);
+        put->withheld = true;
+    }
+}
+
 static int io_snapshot_put(struct raft_io *io, unsigned trailing,
                            struct raft_io_snapshot_put *request,
                            const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb callback) {
@@ -175,6 +210,8 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
     assert(!replica->put.active);
     replica->put.outer = request;
     replica->put.callback = callback;
+    replica->put.snapshot = snapshot;
+    replica->put.trailing = trailing;
     replica->put.index = snapshot->index;
     replica->put.begun_ms = clock_boottime_ms(replica->clock);
     replica->put.installs = trailing == 0;
@@ -189,19 +226,10 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
     if (replica->put.installs) {
         replica->truncations++;
         replica->next_index = snapshot->index + 1;
-        if (!mark_lower(&replica->mark, snapshot->index)) {
-            fail_disk(replica, "can't write high-water", RAFT_IOERR);
-            replica->put.withheld = true;
-            return 0;
-        }
+        replica_lower_mark(replica, snapshot->index);
     }
     replica_remember_snapshot(replica, snapshot);
-    int code =
-        replica->disk.snapshot_put(io, trailing, &replica->put.request, snapshot, on_snapshot_put);
-    if (code != 0) {
-        fail_disk(replica, "can't write a snapshot", code);
-        replica->put.withheld = true;
-    }
+    replica_after_safeguards(replica, &replica->put.waiter, begin_put);
     return 0;
 }
 
@@ -219,7 +247,7 @@ static void on_snapshot_got(struct raft_io_snapshot_get *request, struct raft_sn
     struct replica *replica = get->replica;
     if (status != 0) {
         if (replica->stop != STOP_CLOSING) {
-            fail_disk(replica, "can't read this node's snapshot", status);
+            replica_fail_disk(replica, "can't read this node's snapshot", status);
         }
     } else {
         replica->read_snapshot_index = snapshot->index;
@@ -397,6 +425,8 @@ static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
         return code;
     }
     replica->next_index = *start_index + *count;
+    replica->writes.stored_term = *term;
+    replica->writes.high_water = replica->mark.index;
     return 0;
 }
 
@@ -494,6 +524,26 @@ static void tell_term(const struct replica *replica, struct raft_message *messag
     }
 }
 
+/* A message that has waited while the term changed is dropped, as the network might drop it. So no
+ * message follows a note of a later term (rollback.c). */
+static void begin_sending(struct replica *replica, struct waiter *waiter) {
+    struct outgoing *outgoing = CONTAINER_OF(waiter, struct outgoing, waiter);
+    const struct raft_message *message = &outgoing->message;
+    if (replica_is_mute(replica) || outgoing->term != raft_current_term(&replica->raft)) {
+        outgoing->status = RAFT_CANCELED;
+    } else if (outgoing->status == 0 && !send_parts(replica, message, outgoing)) {
+        LOG_EVENT(RAFT_MESSAGE_TOO_BIG, LOG_U64("type", (uint64_t)message->type),
+                  LOG_U64("to", message->server_id));
+        outgoing->status = RAFT_TOOBIG;
+    }
+    if (outgoing->parts_left == 0) {
+        TAILQ_INSERT_TAIL(&replica->unsent, outgoing, link);
+        replica_wake(replica);
+    } else {
+        replica->outgoing_count++;
+    }
+}
+
 /* Returns an error only for a snapshot while the replica is closing. For other messages, an
  * error would make libraft free the entries twice, so their failures go to the callback. */
 static int io_send(struct raft_io *io, struct raft_io_send *request,
@@ -518,22 +568,13 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
         outgoing->snapshot_to = message->server_id;
         peer->snapshot_sent_ms = clock_boottime_ms(replica->clock);
     }
-    if (replica->failed) {
-        outgoing->status = RAFT_CANCELED;
-    } else if (outgoing->snapshot_to != 0 && replica->withholds_snapshot) {
+    if (outgoing->snapshot_to != 0 && replica->withholds_snapshot) {
         outgoing->status = RAFT_NOCONNECTION;
         peer->snapshot_lost = true;
-    } else if (!send_parts(replica, &corrected, outgoing)) {
-        LOG_EVENT(RAFT_MESSAGE_TOO_BIG, LOG_U64("type", (uint64_t)message->type),
-                  LOG_U64("to", message->server_id));
-        outgoing->status = RAFT_TOOBIG;
     }
-    if (outgoing->parts_left == 0) {
-        TAILQ_INSERT_TAIL(&replica->unsent, outgoing, link);
-        replica_wake(replica);
-    } else {
-        replica->outgoing_count++;
-    }
+    outgoing->message = corrected;
+    outgoing->term = raft_current_term(&replica->raft);
+    replica_after_safeguards(replica, &outgoing->waiter, begin_sending);
     return 0;
 }
 
@@ -554,8 +595,7 @@ void replica_io_free_refused(struct replica *replica) {
 }
 
 /* Completes the withheld requests as cancelled, and then closes raft_uv. */
-static void on_transport_closed(void *context) {
-    struct replica *replica = context;
+static void close_disk(struct replica *replica) {
     struct append *append;
     struct append *next;
     assert(replica->outgoing_count == 0);
@@ -570,6 +610,10 @@ static void on_transport_closed(void *context) {
         finish_put(replica, RAFT_CANCELED);
     }
     replica->disk.close(&replica->io, replica->io_closed);
+}
+
+static void on_transport_closed(void *context) {
+    replica_drain_writes(context, close_disk);
 }
 
 static void io_close(struct raft_io *io, raft_io_close_cb callback) {

@@ -12,7 +12,7 @@
 #include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "io_destroy.h"
+#include "kernel_aio.h"
 #include "log_files.h"
 #include "replica_private.h"
 
@@ -153,6 +153,7 @@ static void take_turn(struct replica *replica) {
             replica->callbacks.on_failed(replica->callbacks.context, &replica->failure);
         }
     }
+    replica_begin_writes(replica);
     if (replica->stop == STOP_WANTED) {
         begin_closing(replica);
     }
@@ -334,6 +335,7 @@ static struct replica *allocate_replica(void) {
     replica->mark.slots.fd = -1;
     replica->peer_marks.fd = -1;
     replica->vote.fd = -1;
+    replica_writes_init(replica);
     TAILQ_INIT(&replica->appends);
     TAILQ_INIT(&replica->refused);
     TAILQ_INIT(&replica->unsent);
@@ -372,7 +374,7 @@ enum error_code replica_create(const struct replica_options *options, struct rep
     if (replica == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the state");
     }
-    io_destroy_offload(true);
+    kernel_aio_offload(true);
     replica_heap_set();
     state_init(replica->state);
     copy_options(replica, options);

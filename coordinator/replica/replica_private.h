@@ -2,6 +2,7 @@
  *
  *   replica.c      creating, starting, stopping and failing; the work in each turn of the loop
  *   raft_io.c      libraft's access to the disk and the network
+ *   small_writes.c the term, the vote and the marks, which another thread stores
  *   receive.c      checks of incoming messages; reports and leases
  *   guards.c       corrections of messages that libraft would handle wrongly
  *   heap.c         libraft's allocator
@@ -83,6 +84,44 @@ struct barrier {
 };
 TAILQ_HEAD(barrier_list, barrier);
 
+/* Something that waits for a batch of small writes. `resume` is called exactly once, also if the
+ * replica has become mute meanwhile. */
+struct waiter;
+typedef void (*waiter_cb)(struct replica *replica, struct waiter *waiter);
+struct waiter {
+    TAILQ_ENTRY(waiter) link;
+    uint64_t batch; /* its number, from 1 */
+    waiter_cb resume;
+};
+TAILQ_HEAD(waiter_list, waiter);
+
+struct small_batch {
+    bool stores_term, stores_vote, lowers_mark, stores_peer_marks, measures_room;
+    raft_term term;
+    raft_id vote;
+    uint64_t lowest_mark, high_water; /* the mark is lowered to the first, and then raised */
+    uint64_t peer_marks[SLOTS_WORD_MAX];
+    /* The results. A failure sets either the first two, or `error`. */
+    const char *failure;
+    int raft_code;
+    struct error error;
+    uint64_t free_bytes;
+};
+
+struct small_writes {
+    struct small_batch wanted, under_way;
+    bool is_wanted;
+    uv_work_t work;
+    uint64_t begun_count, ended_count, begun_ms;
+    uint64_t safeguard_batch;    /* the number of the last batch with a safeguard */
+    struct waiter_list held;     /* messages and changes of the log, behind a safeguard */
+    struct waiter_list unmarked; /* finished writes of the log, which the mark must cover */
+    void (*on_drained)(struct replica *replica);
+    raft_term stored_term;
+    uint64_t high_water; /* the log is durable up to here; the file follows */
+    uint64_t free_bytes; /* UINT64_MAX: unknown */
+};
+
 /* A request of libraft to append to the log. It exists while raft_uv works on it. If it fails,
  * it stays until the replica closes. */
 struct append {
@@ -91,6 +130,9 @@ struct append {
     struct raft_io_append *outer;  /* the library's */
     raft_io_append_cb callback;
     struct replica *replica;
+    struct waiter waiter;
+    const struct raft_entry *entries;
+    unsigned count;
     uint64_t last_index, generation, begun_ms;
     bool withheld, refused, finished;
 };
@@ -99,6 +141,9 @@ TAILQ_HEAD(append_list, append);
 struct snapshot_put {
     struct raft_io_snapshot_put request, *outer;
     raft_io_snapshot_put_cb callback;
+    struct waiter waiter;
+    const struct raft_snapshot *snapshot;
+    unsigned trailing;
     uint64_t index, begun_ms;
     size_t size_bytes;
     bool installs, active, withheld;
@@ -122,6 +167,9 @@ struct outgoing {
     struct raft_io_send *request;
     raft_io_send_cb callback;
     struct replica *replica;
+    struct waiter waiter;
+    struct raft_message message; /* what it points to is libraft's, until the callback */
+    raft_term term;              /* this node's, when libraft gave the message */
     uint32_t parts_left;
     int status;
     uint64_t snapshot_to; /* 0: no snapshot */
@@ -193,6 +241,7 @@ struct replica {
     struct replica_transport *own_transport; /* made here: freed here */
 
     struct storage storage;
+    /* Once the log is loaded, only the thread of small_writes.c writes these two. */
     struct mark mark;
     struct slots peer_marks, vote;
     struct state *state;
@@ -211,6 +260,7 @@ struct replica {
     raft_io_close_cb io_closed;
 
     /* disk requests (raft_io.c, watch.c) */
+    struct small_writes writes;
     struct append_list appends, refused;
     struct snapshot_put put;
     uint64_t next_index; /* of the next entry to append */
@@ -218,7 +268,7 @@ struct replica {
     uint64_t read_snapshot_index, read_snapshot_term;
     bool withholds_snapshot; /* that snapshot must not leave this node */
     uint64_t truncations; /* counts truncations; an append from before one doesn't raise the mark */
-    uint64_t pool_empty_since_ms;
+    uint64_t pool_empty_since_ms, measure_at_ms;
     bool lacked_room;            /* the disk has been full since raft_uv began to need a segment */
     struct wire_part part;       /* scratch */
     struct outgoing_list unsent; /* messages that weren't sent; the next turn completes them */
@@ -336,6 +386,28 @@ void replica_io_complete_unsent(struct replica *replica);
 void replica_io_free_refused(struct replica *replica); /* raft_uv is closed */
 bool replica_votes_alone(const struct raft_configuration *configuration, uint64_t id);
 void replica_no_transport_init(struct raft_uv_transport *transport);
+/* Fails the replica because raft_uv has returned `code`. */
+void replica_fail_disk(struct replica *replica, const char *doing, int code);
+
+/* small_writes.c */
+void replica_writes_init(struct replica *replica);
+void replica_store_term(struct replica *replica, raft_term term);
+void replica_store_vote(struct replica *replica, raft_id vote);
+/* Call this before the entries after `index` are removed. */
+void replica_lower_mark(struct replica *replica, uint64_t index);
+/* Calls `resume` when the file high-water has `index` or more. Waiters keep their order. */
+void replica_raise_mark(struct replica *replica, uint64_t index, struct waiter *waiter,
+                        waiter_cb resume);
+void replica_store_peer_marks(struct replica *replica, const uint64_t words[]);
+void replica_measure_room(struct replica *replica);
+/* Calls `resume` when every term, vote and lower mark so far is durable, which may be at once.
+ * Waiters keep their order. */
+void replica_after_safeguards(struct replica *replica, struct waiter *waiter, waiter_cb resume);
+/* Begins the next batch, if something is wanted and no batch is under way. */
+void replica_begin_writes(struct replica *replica);
+bool replica_is_writing(const struct replica *replica);
+/* For a closing replica: calls back when everything is written, and no waiter is left. */
+void replica_drain_writes(struct replica *replica, void (*on_drained)(struct replica *replica));
 
 /* receive.c */
 /* Sends a message that is not one of Raft's. The message is lost if the link is down or breaks. */

@@ -6,7 +6,7 @@
  * numbers. None of them ever falls in an intact data directory:
  *
  *   boot  is raised durably before the process sends anything (storage.c).
- *   term  is durable before a message carries it, because libraft stores it first.
+ *   term  is durable before a message carries it, because the message waits (small_writes.c).
  *   held  is how much of the log is committed and on the peer's disk (struct wire_note). Committed
  *         entries are never truncated, and an installed snapshot reaches beyond them.
  *
@@ -21,10 +21,9 @@
  *     link, which had ended before the HELLO was written. A late HELLO on an abandoned connection
  *     may be older, but nobody receives its refusal.
  *   - For a directory with another UUID, the stored values start again at zero.
- *   - The stored values may be too low: a power failure loses the last second (slots.h), this
+ *   - The stored values may be too low: a crash loses those that still wait for the disk, this
  *     node's own directory may have been restored, or an older version may have run meanwhile.
  *     That is harmless, because a peer may always show higher values. */
-#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -72,10 +71,7 @@ static void write_marks(struct replica *replica) {
             at += MARK_WORDS;
         }
     }
-    if (!slots_write(&replica->peer_marks, words)) {
-        replica_fail(replica, ERROR_IO, "data directory %s: can't write peer-marks: %s",
-                     replica->storage.directory, strerror(errno));
-    }
+    replica_store_peer_marks(replica, words);
 }
 
 /* Returns whether the voters that have lost no data are a majority without the peer `one`. If a
@@ -141,7 +137,7 @@ static void send_note(struct replica *replica, struct peer *peer) {
     uint8_t bytes[WIRE_NOTE_BYTES];
     raft_index committed = raft_commit_index(&replica->raft);
     raft_index stored = replica->raft.last_stored;
-    const struct wire_note note = {raft_current_term(&replica->raft),
+    const struct wire_note note = {replica->writes.stored_term,
                                    stored < committed ? stored : committed};
     if (!peer->up || !peer->takes_notes ||
         (note.term <= peer->told.term && note.held <= peer->told.held)) {

@@ -1,4 +1,6 @@
-/* A small file of numbers that is written often and must cost nothing: no write waits for the disk.
+/* A small file of numbers that is written often, and so is not synced with each write. Even a write
+ * into the page cache may wait for a stalled disk, so the main loop must not write
+ * (small_writes.c).
  *
  * slots_write() writes into the page cache only, which survives a crash of the process, not of the
  * machine; a helper thread syncs it each second, and slots_close() does. So after a loss of power

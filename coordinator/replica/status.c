@@ -77,7 +77,7 @@ static bool follower_is_caught_up(const struct replica *replica,
  * loaded. */
 static uint64_t durable_log_index(const struct replica *replica) {
     uint64_t loaded = replica->truncations == 0 ? replica->loaded_log_index : 0;
-    return replica->mark.index > loaded ? replica->mark.index : loaded;
+    return replica->writes.high_water > loaded ? replica->writes.high_water : loaded;
 }
 
 void replica_read_status(struct replica *replica, struct replica_status *ret_status) {

@@ -3,8 +3,8 @@
  *
  * Those files can't take a checksum, because older versions must still read them. So the file
  * `vote` holds a copy that has one (slots.h). The copy is written after libraft's file, and nothing
- * waits for it. It may therefore be older than libraft's file, also because an older version has
- * run meanwhile, but never newer.
+ * waits for its sync. It may therefore be older than libraft's file, also because an older version
+ * has run meanwhile, but never newer.
  *
  * A term that damage has raised a little goes unnoticed. That is safe, because any node may begin a
  * higher term at any time. A term that is far too high would spread, and use up the group's

@@ -7,23 +7,20 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include <sys/statvfs.h>
 
 #include "replica_private.h"
 
 #define WRITE_STALL_MS 30000
+#define ROOM_EVERY_MS 1000
 #define ERROR_PATIENCE_MS 500
 #define SNAPSHOT_STALL_MS 60000
 #define NO_ROOM_PATIENCE_MS 1000 /* a short lack may be a snapshot's temporary file */
 /* The most space that a file system needs for one segment. */
 #define SEGMENT_ROOM_KIB (SEGMENT_KIB + 1024)
 
+/* The space was measured up to ROOM_EVERY_MS ago, or longer if the disk hangs. */
 static uint64_t free_bytes(const struct replica *replica) {
-    struct statvfs status;
-    if (statvfs(replica->storage.directory, &status) != 0) {
-        return UINT64_MAX;
-    }
-    return (uint64_t)status.f_bavail * status.f_frsize;
+    return replica->writes.free_bytes;
 }
 
 bool replica_disk_is_full(const struct replica *replica) {
@@ -37,13 +34,30 @@ static void fail_full(struct replica *replica) {
                  replica_disk_is_full(replica) ? "make room, then start" : "start");
 }
 
+static void fail_stalled(struct replica *replica) {
+    replica_fail(replica, ERROR_IO,
+                 "data directory %s: a write has not ended for %d s: check the disk",
+                 replica->storage.directory, WRITE_STALL_MS / 1000);
+}
+
+static bool is_segment_due(const struct replica *replica) {
+    return replica->io.capacity < 2 * SEGMENT_KIB;
+}
+
+/* Measures the free space at each call while raft_uv needs some, and otherwise now and then. */
+static void measure_room(struct replica *replica, uint64_t now_ms) {
+    if (is_segment_due(replica) || replica->put.active || now_ms >= replica->measure_at_ms) {
+        replica->measure_at_ms = now_ms + ROOM_EVERY_MS;
+        replica_measure_room(replica);
+    }
+}
+
 /* raft_uv keeps two empty segments ready, and makes another whenever it uses one. After one
  * failure it makes no more, but the node runs on until it has used the segments that were ready.
  * The disk may have room again by then, so remember that it was full while a segment was due. */
 static void check_segments(struct replica *replica, uint64_t now_ms) {
-    bool is_segment_due = replica->io.capacity < 2 * SEGMENT_KIB;
     replica->lacked_room =
-        is_segment_due && (replica->lacked_room || replica_disk_is_full(replica));
+        is_segment_due(replica) && (replica->lacked_room || replica_disk_is_full(replica));
     if (replica->io.capacity >= SEGMENT_KIB) {
         replica->pool_empty_since_ms = 0;
         return;
@@ -73,9 +87,7 @@ static void check_appends(struct replica *replica, uint64_t now_ms) {
         replica_fail(replica, ERROR_IO, "data directory %s: can't write the log: %s",
                      replica->storage.directory, replica_disk_words(replica->io.errmsg));
     } else if (now_ms - oldest->begun_ms >= WRITE_STALL_MS) {
-        replica_fail(replica, ERROR_IO,
-                     "data directory %s: a write has not ended for %d s: check the disk",
-                     replica->storage.directory, WRITE_STALL_MS / 1000);
+        fail_stalled(replica);
     }
 }
 
@@ -112,6 +124,10 @@ void replica_on_watch(uv_timer_t *timer) {
     }
     replica_send_notes(replica);
     replica_resend_snapshots(replica);
+    if (replica_is_writing(replica) && now_ms - replica->writes.begun_ms >= WRITE_STALL_MS) {
+        fail_stalled(replica);
+    }
+    measure_room(replica, now_ms);
     check_appends(replica, now_ms);
     check_segments(replica, now_ms);
     check_snapshot(replica, now_ms);

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "disk_private.h"
 #include "node.h"
+#include "replica_private.h"
 #include "world.h"
 
 struct sim_disk *disk_own(void) {
@@ -83,6 +84,25 @@ bool disk_has(const struct sim_disk *disk, uint64_t index, uint64_t term) {
            disk->entries[index - disk->first].term == term;
 }
 
+/* The replica holds appends back while a safeguard is written (replica/small_writes.c). An append
+ * ends the log, because libraft has truncated whatever followed. */
+static const struct disk_entry *with_pending_appends(const struct replica *replica, uint64_t index,
+                                                     const struct disk_entry *entry) {
+    static struct disk_entry pending;
+    const struct append *append;
+    TAILQ_FOREACH(append, &replica->appends, link) {
+        uint64_t first = append->last_index + 1 - append->count;
+        if (index > append->last_index) {
+            entry = NULL;
+        } else if (index >= first) {
+            const struct raft_entry *from = &append->entries[index - first];
+            pending = (struct disk_entry){from->term, from->type, from->buf.base, from->buf.len};
+            entry = &pending;
+        }
+    }
+    return entry;
+}
+
 const struct disk_entry *disk_entry(const struct sim_disk *disk, uint64_t index) {
     const struct disk_entry *entry = index >= disk->first && index < disk_next_index(disk)
                                          ? &disk->entries[index - disk->first]
@@ -95,7 +115,8 @@ const struct disk_entry *disk_entry(const struct sim_disk *disk, uint64_t index)
             entry = &r->entries[index - r->first];
         }
     }
-    return entry;
+    const struct replica *replica = node_replica(disk->node);
+    return replica == NULL ? entry : with_pending_appends(replica, index, entry);
 }
 
 void disk_make_durable(struct sim_disk *disk, struct disk_request *request, size_t entries) {

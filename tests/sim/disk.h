@@ -72,7 +72,8 @@ void disk_copy_members(const struct raft_configuration *from, struct raft_config
 void disk_settle(struct sim_disk *disk);
 /* The entry is durable there, by itself or in a snapshot. */
 bool disk_has(const struct sim_disk *disk, uint64_t index, uint64_t term);
-/* The entry, once all that was asked for is durable; NULL: there is none, or only in a snapshot. */
+/* The entry, once all that was asked for is durable; NULL: there is none, or only in a snapshot.
+ * It is valid until the next call for another index. */
 const struct disk_entry *disk_entry(const struct sim_disk *disk, uint64_t index);
 /* The log of a new group: one configuration, as replica_bootstrap writes it. */
 void disk_bootstrap(struct sim_disk *disk, const char *cluster, const char *node, uint64_t id,

@@ -1,5 +1,5 @@
 /* The small files of a data directory, and how much room there is: replica/storage.h,
- * replica/log_files.h, replica/slots.h, replica/background_file.h and replica/io_destroy.h, as the
+ * replica/log_files.h, replica/slots.h, replica/background_file.h and replica/kernel_aio.h, as the
  * node's disk has them (disk.h). */
 #include <assert.h>
 #include <errno.h>
@@ -9,7 +9,7 @@
 #include <sys/statvfs.h>
 
 #include "base/text.h"
-#include "io_destroy.h"
+#include "kernel_aio.h"
 #include "log_files.h"
 #include "node.h"
 #include "replica/background_file.h"
@@ -67,7 +67,7 @@ enum error_code storage_path(const char *directory, const char *name, char path[
     return ERROR_OK;
 }
 
-/* --- replica/slots.h, replica/io_destroy.h --- */
+/* --- replica/slots.h, replica/kernel_aio.h --- */
 
 /* `fd` says which file it is. What was written outlives the process. */
 enum error_code slots_open(struct slots *slots, const char *directory, const char *name,
@@ -110,7 +110,7 @@ void slots_close(struct slots *slots) {
     slots->fd = -1;
 }
 
-void io_destroy_offload(bool on) {
+void kernel_aio_offload(bool on) {
     (void)on;
 }
 
@@ -162,7 +162,7 @@ void background_file_destroy(struct background_file *file) {
     free(file);
 }
 
-/* What replica/watch.c asks for. */
+/* What replica/small_writes.c asks for. */
 int statvfs(const char *file, struct statvfs *buf) {
     (void)file;
     memset(buf, 0, sizeof *buf);

@@ -42,8 +42,9 @@ void judge_heard(struct sim_node *node, const struct sim_node *from, const uint8
     struct replica *replica = node_replica(node);
     struct raft_message message;
     if (replica != NULL && read_message(bytes, size_bytes, RAFT_REQUEST_VOTE, &message)) {
+        /* While messages are held back, the next answer may be one to an earlier request. */
         node->sim->judged->must_grant[node->place][from->place] =
-            must_grant(node, replica, &message.request_vote);
+            TAILQ_EMPTY(&replica->writes.held) && must_grant(node, replica, &message.request_vote);
     }
 }
 
@@ -74,6 +75,11 @@ void judge_said(struct sim_node *node, const struct sim_node *to, const uint8_t 
     const struct raft_request_vote_result *answer = &message.request_vote_result;
     raft_term term = raft_current_term(&replica->raft);
     bool *must_grant = &node->sim->judged->must_grant[node->place][to->place];
+    if (answer->vote_granted && !answer->pre_vote &&
+        (node->disk.term != answer->term || node->disk.vote != to->id)) {
+        sim_broken(node->sim, "a vote is on the disk", "%s votes for %s in term %llu", node->name,
+                   to->name, (unsigned long long)answer->term);
+    }
     if (!answer->vote_granted && answer->term < term) {
         sim_broken(node->sim, "who is refused hears of the newer term",
                    "%s refuses %s in %llu of %llu", node->name, to->name,

@@ -6,6 +6,7 @@
 
 #include "month.h"
 #include "node.h"
+#include "world.h"
 
 /* In handle->flags, which are libuv's own there. */
 #define FLAG_ACTIVE 1u
@@ -213,6 +214,26 @@ static void on_async(void *context) {
 
 int uv_async_send(uv_async_t *async) {
     loop_add_task(loop_of(async->loop), on_async, async);
+    return 0;
+}
+
+static void on_work_due(void *context) {
+    uv_work_t *work = context;
+    work->work_cb(work);
+    loop_of(work->loop)->open_count--;
+    work->after_work_cb(work, 0);
+}
+
+/* A node gives its threads only work for the disk. The work happens at the end of its time, so
+ * whatever doesn't wait for it comes first, and a crash meanwhile loses it. */
+int uv_queue_work(uv_loop_t *uv, uv_work_t *work, uv_work_cb callback, uv_after_work_cb after) {
+    struct sim_loop *loop = loop_of(uv);
+    work->loop = uv;
+    work->work_cb = callback;
+    work->after_work_cb = after;
+    loop->open_count++;
+    sim_at_node(loop->node, sim_now(sim_of(loop->node)) + world_file_us(loop->node), on_work_due,
+                work, false);
     return 0;
 }
 

@@ -1,7 +1,7 @@
 /* libuv's loop on virtual time: the functions of uv.h that a node calls (timers, idle, prepare,
- * check, async, close), defined here instead. One loop a node; what comes from outside (a message,
- * a finished write) is a task, run where libuv polls. Order of one turn: timers, idle, prepare,
- * tasks, check, closing (libuv's documentation, "The I/O loop"). */
+ * check, async, work, close), defined here instead. One loop a node; what comes from outside (a
+ * message, a finished write) is a task, run where libuv polls. Order of one turn: timers, idle,
+ * prepare, tasks, check, closing (libuv's documentation, "The I/O loop"). */
 #ifndef SIM_LOOP_H
 #define SIM_LOOP_H
 
@@ -25,7 +25,7 @@ struct sim_loop {
     uv_loop_t uv; /* first: a node knows only this */
     struct sim_node *node;
     struct loop_handles timers, idles, prepares, checks, closing; /* the active ones */
-    uint32_t open_count; /* handles that are initialised and not closed */
+    uint32_t open_count; /* handles that are initialised and not closed, and work under way */
     uint64_t start_id;   /* of timers: the order among those that are due together */
     struct loop_task *tasks;
     uint32_t task_first, task_count, task_room; /* ring; room: a power of two */

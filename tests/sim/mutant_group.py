@@ -138,6 +138,12 @@ GROUP_MUTANTS = {
         world=(4, 100),
         options=("--wild",),
     ),
+    "vote-before-write": Mutant(
+        "a vote leaves before it is stored",
+        ["a vote is on the disk"],
+        [("coordinator/replica/raft_io.c", "    replica_after_safeguards(replica, &outgoing->waiter, begin_sending);\n",
+          "    begin_sending(replica, &outgoing->waiter);\n")],
+    ),
     "snapshots-cross": Mutant(
         "a snapshot comes while one's own is written (libraft 0.22.1)",
         ["ended by a signal"],

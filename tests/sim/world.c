@@ -169,6 +169,11 @@ uint64_t world_disk_us(const struct sim_node *node) {
                 : chance_between(&sim->chance, 150, sim->disk_most_us);
 }
 
+uint64_t world_file_us(const struct sim_node *node) {
+    bool slow = node->sim->now_us < node->sim->slow_disk_until_us[node->place];
+    return slow ? world_disk_us(node) : 100;
+}
+
 bool world_is_slow(const struct sim_node *from, const struct sim_node *to) {
     return from->sim->now_us < from->sim->slow_link_until_us[from->place][to->place];
 }

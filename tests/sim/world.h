@@ -250,6 +250,8 @@ bool world_has(const struct sim *sim, enum sim_fault fault);
 
 /* chances of one request, message, probe */
 uint64_t world_disk_us(const struct sim_node *node);
+/* How long work on small files takes. It ends in the page cache, unless the disk is slow. */
+uint64_t world_file_us(const struct sim_node *node);
 uint64_t world_delay_us(struct sim *sim, const struct sim_node *from, const struct sim_node *to);
 bool world_is_slow(const struct sim_node *from, const struct sim_node *to);
 bool world_is_cut(const struct sim *sim, const struct sim_node *from, const struct sim_node *to);

@@ -1,8 +1,6 @@
 #include "made_replica.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "test.h"
 
@@ -15,10 +13,9 @@ struct replica *made_replica_create(void) {
     assert_non_null(replica->state);
     state_init(replica->state);
     replica->clock = &clock_system;
-    replica->peer_marks.fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
-    assert_true(replica->peer_marks.fd >= 0);
     replica->feature_level = UINT32_MAX;
     replica->snapshot_threshold = REPLICA_SNAPSHOT_THRESHOLD;
+    replica_writes_init(replica);
     TAILQ_INIT(&replica->appends);
     TAILQ_INIT(&replica->refused);
     TAILQ_INIT(&replica->unsent);
@@ -41,7 +38,6 @@ void made_replica_reset(struct replica *replica) {
 }
 
 void made_replica_destroy(struct replica *replica) {
-    (void)close(replica->peer_marks.fd);
     uv_close((uv_handle_t *)&replica->idle, NULL);
     (void)uv_run(&loop, UV_RUN_NOWAIT);
     assert_int_equal(uv_loop_close(&loop), 0);

@@ -1,5 +1,5 @@
 /* Writes a second and their latencies, of three replicas in one process over TLS on one disk: what
- * io_destroy(2) on the loop costs, and what it costs elsewhere.
+ * raft_uv's AIO calls cost on the loop, and what they cost elsewhere.
  *
  *     replica-bench [outstanding [seconds]]      (64, 5)
  */
@@ -11,7 +11,7 @@
 #include "test.h"
 #include "base/log.h"
 #include "group.h"
-#include "io_destroy.h"
+#include "kernel_aio.h"
 #include "replica_private.h"
 
 #define SAMPLE_MAX 4000000
@@ -76,7 +76,7 @@ static void run(const char *name, bool offload, uint32_t outstanding, uint32_t s
     const struct group_options options = {
         .count = 3, .tls = true, .heartbeat_ms = 100, .election_ms = 1000};
     struct group *group = group_launch(&options);
-    io_destroy_offload(offload); /* replica_create has turned it on */
+    kernel_aio_offload(offload); /* replica_create has turned it on */
     group_write(group, 1000, outstanding);
     struct bench bench = {group,
                           group->nodes[group_wait_leader(group)].replica,
@@ -104,8 +104,8 @@ int main(int argc, char **argv) {
     uint32_t seconds = argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 5;
     log_configure(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, NULL);
     for (int round = 0; round < 2; round++) {
-        run("io_destroy on the loop", false, outstanding, seconds);
-        run("io_destroy off the loop", true, outstanding, seconds);
+        run("AIO on the loop", false, outstanding, seconds);
+        run("AIO off the loop", true, outstanding, seconds);
     }
     return 0;
 }

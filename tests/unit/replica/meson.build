@@ -23,6 +23,7 @@ foreach name : [
   'votes',
   'rollback',
   'disk',
+  'stall',
   'kill',
   'group',
 ]
