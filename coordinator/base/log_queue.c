@@ -1,7 +1,13 @@
 /* Writes log lines to standard error. Standard error may be a pipe, a socket or a terminal whose
  * reader has stopped, and a daemon must not wait for that reader. So after log_never_block,
  * lines go into a queue, which a separate thread writes out. A line that doesn't fit into the
- * queue is dropped and counted. The functions are declared in base/log.h. */
+ * queue is dropped and counted.
+ *
+ * A regular file has no reader, but its disk may hang. The caller waits for the thread there, so
+ * that the file has each line even if the process is killed right afterwards. If the wait lasts
+ * too long, nobody waits any more until the thread has caught up.
+ *
+ * The functions are declared in base/log.h. */
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
@@ -14,7 +20,7 @@
 
 #include "base/log.h"
 
-enum { EXIT_WAIT_S = 1 };
+enum { EXIT_WAIT_MS = 1000, FILE_WAIT_MS = 250 };
 
 struct batch {
     size_t size_bytes;
@@ -29,6 +35,7 @@ static struct {
     pthread_cond_t changed;
     struct batch *collecting; /* NULL if the queue isn't in use */
     bool is_writing;
+    bool is_file, is_behind; /* is_behind: the file has missed FILE_WAIT_MS */
     uint64_t dropped_count, told_count;
 } queue = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
@@ -66,6 +73,7 @@ static void *write_for_ever(void *unused) {
         (void)pthread_mutex_lock(&queue.mutex);
         queue.is_writing = false;
         while (queue.collecting->size_bytes == 0) {
+            queue.is_behind = false;
             (void)pthread_cond_broadcast(&queue.changed);
             (void)pthread_cond_wait(&queue.changed, &queue.mutex);
         }
@@ -74,6 +82,7 @@ static void *write_for_ever(void *unused) {
         queue.collecting = batch == &batches[0] ? &batches[1] : &batches[0];
         queue.told_count = queue.dropped_count;
         queue.is_writing = true;
+        queue.is_behind = queue.is_behind || gap > 0; /* this thread can't wait for itself */
         (void)pthread_mutex_unlock(&queue.mutex);
         if (gap > 0) {
             LOG_EVENT(LOG_LINES_DROPPED, LOG_U64("count", gap));
@@ -83,27 +92,34 @@ static void *write_for_ever(void *unused) {
     return NULL;
 }
 
-/* Waits until the queue is written, because the last lines say why the process ends. If the
- * reader is stuck, the wait ends after EXIT_WAIT_S. */
-void log_flush(void) {
+/* Returns whether the queue was written in time. The caller holds the mutex. */
+static bool wait_until_written(long most_ms) {
     struct timespec until;
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += EXIT_WAIT_S;
+    long until_ns = until.tv_nsec + most_ms * 1000000;
+    until = (struct timespec){until.tv_sec + until_ns / 1000000000, until_ns % 1000000000};
     int failure = 0;
-    (void)pthread_mutex_lock(&queue.mutex);
-    while (failure == 0 && queue.collecting != NULL &&
-           (queue.is_writing || queue.collecting->size_bytes > 0)) {
+    while (queue.collecting != NULL && (queue.is_writing || queue.collecting->size_bytes > 0)) {
+        if (failure != 0) {
+            return false;
+        }
         failure = pthread_cond_clockwait(&queue.changed, &queue.mutex, CLOCK_MONOTONIC, &until);
     }
+    return true;
+}
+
+/* Waits until the queue is written, because the last lines say why the process ends. If the
+ * reader is stuck, the wait ends after EXIT_WAIT_MS. */
+void log_flush(void) {
+    (void)pthread_mutex_lock(&queue.mutex);
+    (void)wait_until_written(EXIT_WAIT_MS);
     (void)pthread_mutex_unlock(&queue.mutex);
 }
 
 /* If no thread can be started, the queue stays unused, and each caller writes its own lines. */
 void log_never_block(void) {
     struct stat status;
-    /* A regular file needs no queue, because it has no reader to wait for. Without the queue, the
-     * file also gets each line even if the process is killed right afterwards. */
-    if (fstat(STDERR_FILENO, &status) != 0 || S_ISREG(status.st_mode)) {
+    if (fstat(STDERR_FILENO, &status) != 0) {
         return;
     }
     pthread_t thread;
@@ -115,6 +131,7 @@ void log_never_block(void) {
     (void)pthread_mutex_lock(&queue.mutex);
     if (pthread_create(&thread, NULL, write_for_ever, NULL) == 0) {
         queue.collecting = &batches[0];
+        queue.is_file = S_ISREG(status.st_mode);
         (void)pthread_detach(thread);
         (void)atexit(log_flush);
     }
@@ -131,6 +148,9 @@ void log_write_plain(const char *lines, size_t size_bytes) {
         memcpy(batch->bytes + batch->size_bytes, lines, size_bytes);
         batch->size_bytes += size_bytes;
         (void)pthread_cond_broadcast(&queue.changed);
+        if (queue.is_file && !queue.is_behind) {
+            queue.is_behind = !wait_until_written(FILE_WAIT_MS);
+        }
     }
     (void)pthread_mutex_unlock(&queue.mutex);
     if (batch == NULL) {

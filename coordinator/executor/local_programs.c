@@ -2,24 +2,25 @@
  * start it, and that node's boot number (which rises with each start of noctuad). So a node that
  * restarts and applies its log again starts no program twice. The node reports what became of each
  * program. If a program never began, the leader commits a new entry to start it. See Invariant 26
- * (docs/internals/protocol.md). */
+ * (docs/internals/protocol.md).
+ *
+ * This file decides what is to be done, and program_errands.c does it on another thread. */
 #include "executor/local_programs.h"
 
-#include <assert.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "core/before_switch.h"
 #include "executor/runs.h"
 #include "program/program.h"
+#include "program_errands.h"
 #include "secret_variables.h"
 
-/* A node starts a program only within this time after the leader started the program's step. If the
- * node's noctuad has stalled for longer, the leader may already have given up the step, and the
- * node may not know that yet. */
-#define START_WITHIN_MS 10000
+/* A report waits so long for the first news of a program (local_programs_hold_report). */
+#define HOLD_REPORT_MS 1000
 /* A node keeps trying to stop a run's abandoned programs until this long after the run has ended. A
  * program that still runs after that is ended by its own timeout. */
 #define STOP_WITHIN_MS 600000
@@ -38,33 +39,44 @@ static bool runs_here(const struct run *run, uint64_t node_id) {
            step->phase == RUN_STEP_STARTED;
 }
 
-static struct report_program program_of(const struct run *run) {
-    return (struct report_program){.run = run->number,
-                                   .step = run->step,
-                                   .retry = run->steps[run->step].retries,
-                                   .phase = RUN_STEP_STARTED};
+/* Returns the news of a program about which nothing is known yet. It counts as running. */
+static struct program_news no_news(uint64_t start_index, uint64_t run, uint32_t step,
+                                   uint32_t retry) {
+    return (struct program_news){
+        .start_index = start_index,
+        .said = {.run = run, .step = step, .retry = retry, .phase = RUN_STEP_STARTED}};
 }
 
-static bool is_attempt_of(const struct program_attempt *attempt, const struct run *run) {
+static struct program_news no_news_of_step(const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
-    return attempt->said.run == run->number && attempt->said.step == run->step &&
-           attempt->said.retry == step->retries && attempt->start_index == step->start_index;
+    return no_news(step->start_index, run->number, run->step, step->retries);
 }
 
-/* Fills in the report about a program for which this node's disk has no record. Either the program
- * never began, or its record was lost. The report says that the program hasn't begun only if a lost
- * record can be ruled out. Otherwise it says that the outcome is unknown.
- *
- * The caller sets `is_untried` if this noctuad process hasn't started the program, and never
- * will. */
-static void report_unrecorded_program(const struct local_programs *programs,
-                                      const struct run_step *step, bool is_untried,
-                                      struct report_program *ret) {
-    bool never_began = is_untried && step->start_index != 0 && !step->has_begun &&
-                       programs->records_since <= step->boot;
-    ret->phase = never_began ? RUN_STEP_WAITING : RUN_STEP_UNKNOWN;
-    (void)TEXT_COPY(ret->detail,
-                    never_began ? "it hasn't begun yet" : "its node knows of no start");
+static bool is_same_program(const struct program_news *a, const struct program_news *b) {
+    return a->said.run == b->said.run && a->said.step == b->said.step &&
+           a->said.retry == b->said.retry && a->start_index == b->start_index;
+}
+
+/* Returns the news of the current step of state->runs[place], or NULL if there is none yet. */
+static const struct program_news *news_of_step(const struct local_programs *programs,
+                                               uint32_t place) {
+    struct program_news wanted = no_news_of_step(&programs->state->runs[place]);
+    return is_same_program(&programs->steps[place], &wanted) ? &programs->steps[place] : NULL;
+}
+
+/* Returns the service's program of the runbook `before_switch`, if its step was given up and it may
+ * still run on this node. Returns NULL otherwise. */
+static const struct started_program *stopped_program(const struct local_programs *programs,
+                                                     uint32_t service) {
+    const struct started_program *program = before_switch_stopped_program(programs->state, service);
+    return program != NULL && program->node_id == programs->node_id ? program : NULL;
+}
+
+static struct errand *add_errand(struct errands *errands, enum errand_kind kind) {
+    struct errand *errand = allocate_zeroed(sizeof *errand);
+    errand->kind = kind;
+    STAILQ_INSERT_TAIL(&errands->list, errand, link);
+    return errand;
 }
 
 /* --- starting and stopping --- */
@@ -97,68 +109,43 @@ static const char *move_kind_of(const struct state *state, const struct run *run
     return run->scheduled && text_equal(run->actor, "after") ? last_move_kind(state, run) : "";
 }
 
-static enum error_code launch_program(const struct local_programs *programs, const struct run *run,
-                                      const char *id, struct error *error) {
-    const struct run_step *step = &run->steps[run->step];
+/* Starts the program of the current step of state->runs[place], if that is up to this process, and
+ * reads what has become of the program. */
+static void follow_program(struct local_programs *programs, uint32_t place,
+                           struct errands *errands) {
     const struct state *state = programs->state;
-    char command[RUN_TEXT_SIZE];
-    /* This can't fail: state_apply has checked that the command fits. */
-    (void)run_step_text(run, run->step, command);
-    struct buffer secrets = {0};
-    secret_variables_list(state, programs->config, &secrets);
-    struct program_request request = {
-        .id = id,
-        .command = command,
-        .programs = programs->config->programs,
-        .data = programs->config->data,
-        .service = run->service,
-        .from = run->to[0] == '\0' ? step->region : run->from,
-        .to = run->to[0] == '\0' ? "" : step->region,
-        .move_kind = move_kind_of(state, run),
-        .epoch = state->services[state_find_service(state, run->service)].epoch,
-        .timeout_ms = (uint32_t)step->what.timeout_ms,
-        .uses_proxy = programs->config->programs_use_proxy,
-        .secret_variables = secrets.data,
-    };
-    enum error_code code = secrets.failed ? error_set(error, ERROR_NO_MEMORY, "out of memory")
-                                          : program_start(&request, error);
-    buffer_finish(&secrets);
-    return code;
-}
-
-/* Starts the program of the run's current step, unless it is too late for that, and writes the
- * result to *ret.
- *
- * If this call doesn't start the program, it reads the program's record on the disk, to learn
- * whether the program began earlier. If that read fails too, *ret is left unchanged, so the next
- * call of local_programs_run tries again. */
-static void start_program(const struct local_programs *programs, const struct run *run,
-                          struct program_attempt *ret) {
-    assert(runs_here(run, programs->node_id));
+    const struct run *run = &state->runs[place];
     const struct run_step *step = &run->steps[run->step];
-    struct program_attempt attempt = {step->start_index, program_of(run)};
-    struct error error = {ERROR_OK, "its node learned of the step too late"};
-    struct program_report seen = {.state = PROGRAM_RUNNING};
-    char id[EID_SIZE];
-    run_step_eid(run, programs->state->incarnation, id);
-    bool is_late = clock_wall_ms(programs->clock) > step->started_wall_ms + START_WITHIN_MS;
-    if ((is_late || launch_program(programs, run, id, &error) != ERROR_OK) &&
-        program_look(programs->config->data, id, &seen, NULL) != ERROR_OK) {
+    const struct program_news *news = news_of_step(programs, place);
+    if (news != NULL && news->is_final) {
         return;
     }
-    if (seen.state == PROGRAM_NONE && is_late && step->start_index != 0) {
-        report_unrecorded_program(programs, step, true, &attempt.said);
-    } else if (seen.state == PROGRAM_NONE) {
-        attempt.said.phase = RUN_STEP_FAILED;
-        (void)TEXT_COPY(attempt.said.detail, error.message);
+    bool is_tried = news != NULL && news->is_tried;
+    bool starts = !is_tried && step->boot == programs->boot && !step->has_begun;
+    struct errand *errand = add_errand(errands, starts ? ERRAND_START : ERRAND_LOOK);
+    errand->news = no_news_of_step(run);
+    errand->news.is_tried = is_tried;
+    errand->news_place = &programs->steps[place];
+    errand->step = *step;
+    run_step_eid(run, state->incarnation, errand->id);
+    /* This can't fail: state_apply has checked that the command fits. */
+    (void)run_step_text(run, run->step, errand->command);
+    if (starts) {
+        (void)TEXT_COPY(errand->service, run->service);
+        (void)TEXT_COPY(errand->from, run->to[0] == '\0' ? step->region : run->from);
+        (void)TEXT_COPY(errand->to, run->to[0] == '\0' ? "" : step->region);
+        errand->move_kind = move_kind_of(state, run);
+        errand->epoch = state->services[state_find_service(state, run->service)].epoch;
+        buffer_finish(&errands->secret_variables);
+        secret_variables_list(state, programs->config, &errands->secret_variables);
     }
-    *ret = attempt;
 }
 
 /* Stops any program of this run that may still be running on this node although its step was given
  * up. A step may have been given up while this node was cut off, for example. A run that ended long
  * ago is skipped, because its programs have timed out. */
-static void stop_abandoned_programs(const struct local_programs *programs, const struct run *run) {
+static void stop_abandoned_programs(const struct local_programs *programs, const struct run *run,
+                                    struct errands *errands) {
     const struct state *state = programs->state;
     uint64_t now_ms = clock_wall_ms(programs->clock);
     for (uint32_t i = 0; i <= run->step; i++) {
@@ -170,9 +157,22 @@ static void stop_abandoned_programs(const struct local_programs *programs, const
         bool is_settled = step->phase == RUN_STEP_WAITING || step->phase == RUN_STEP_STARTED ||
                           step->phase == RUN_STEP_DONE;
         for (uint32_t retry = 0; retry < step->retries + !is_settled; retry++) {
-            char id[EID_SIZE];
-            run_program_eid(run, i, retry, state->incarnation, id);
-            (void)program_stop(programs->config->data, id, NULL);
+            run_program_eid(run, i, retry, state->incarnation,
+                            add_errand(errands, ERRAND_STOP)->id);
+        }
+    }
+}
+
+static void await_stopped_programs(struct local_programs *programs, struct errands *errands) {
+    const struct state *state = programs->state;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct started_program *program = stopped_program(programs, s);
+        if (program != NULL) {
+            struct errand *errand = add_errand(errands, ERRAND_AWAIT);
+            errand->news =
+                no_news(program->start_index, program->run, program->step, program->retry);
+            errand->news_place = &programs->stopped[s];
+            program_eid(state->services[s].name, program, state->incarnation, errand->id);
         }
     }
 }
@@ -250,95 +250,99 @@ static void check_programs(struct local_programs *programs, const struct state *
     }
 }
 
+/* --- the round --- */
+
+static void carry_out_errands(uv_work_t *work) {
+    const struct local_programs *programs = work->data;
+    errands_carry_out(programs->errands);
+}
+
+/* The node may be shutting down, and its state may be gone. */
+static void on_errands_done(uv_work_t *work, int status) {
+    struct local_programs *programs = work->data;
+    struct errands *errands = programs->errands;
+    bool is_due = programs->is_report_held;
+    (void)status;
+    programs->errands = NULL;
+    programs->is_report_held = false;
+    programs->records_since = errands->records_since;
+    while (!STAILQ_EMPTY(&errands->list)) {
+        struct errand *errand = STAILQ_FIRST(&errands->list);
+        struct program_news *place = errand->news_place;
+        STAILQ_REMOVE_HEAD(&errands->list, link);
+        if (place != NULL) {
+            is_due = is_due || !is_same_program(place, &errand->news) ||
+                     place->said.phase != errand->news.said.phase;
+            *place = errand->news;
+        }
+        free(errand);
+    }
+    buffer_finish(&errands->secret_variables);
+    free(errands);
+    if (is_due) {
+        programs->on_news(programs->context);
+    }
+}
+
 void local_programs_run(struct local_programs *programs) {
     const struct state *state = programs->state;
-    if (programs->records_since == 0) {
-        programs->records_since = program_records_since(programs->config->data, programs->boot);
-    }
     check_programs(programs, state);
+    if (programs->errands != NULL) {
+        return;
+    }
+    struct errands *errands = allocate_zeroed(sizeof *errands);
+    *errands = (struct errands){.config = programs->config,
+                                .clock = programs->clock,
+                                .boot = programs->boot,
+                                .records_since = programs->records_since};
+    STAILQ_INIT(&errands->list);
     for (uint32_t i = 0; i < state->run_count; i++) {
-        const struct run *run = &state->runs[i];
-        const struct run_step *step = &run->steps[run->step];
-        stop_abandoned_programs(programs, run);
-        if (runs_here(run, programs->node_id) && step->boot == programs->boot && !step->has_begun &&
-            !is_attempt_of(&programs->attempts[i], run)) {
-            start_program(programs, run, &programs->attempts[i]);
+        stop_abandoned_programs(programs, &state->runs[i], errands);
+        if (runs_here(&state->runs[i], programs->node_id)) {
+            follow_program(programs, i, errands);
         }
     }
+    await_stopped_programs(programs, errands);
+    if (STAILQ_EMPTY(&errands->list) && programs->records_since != 0) {
+        free(errands);
+        return;
+    }
+    programs->errands = errands;
+    programs->work.data = programs;
+    (void)uv_queue_work(programs->loop, &programs->work, carry_out_errands, on_errands_done);
 }
 
 /* --- reports --- */
 
-/* Describes a program's result. If the program has failed, and its file has a fault, the detail
- * names the cause that `noctuactl ready` names. Such a program may also end with a status, as when
- * env doesn't find the interpreter. */
-static void write_detail(const struct local_programs *programs, const struct run *run,
-                         const struct program_report *report, char detail[REASON_SIZE]) {
-    char words[PROGRAM_WORDS_SIZE];
-    char line[REASON_SIZE / 2];
-    char command[RUN_TEXT_SIZE];
-    struct error fault;
-    bool has_failed = report->state == PROGRAM_ENDED && !program_succeeded(report) &&
-                      (report->end == PROGRAM_NO_START || report->end == PROGRAM_EXITED);
-    (void)program_describe(report, words);
-    (void)program_last_line(report, line, sizeof line);
-    (void)run_step_text(run, run->step, command);
-    if (!has_failed ||
-        program_check(programs->config->programs, command, &fault) != ERROR_UNSUPPORTED) {
-        run_detail_write(detail, words, line);
-        return;
+bool local_programs_hold_report(struct local_programs *programs) {
+    const struct state *state = programs->state;
+    uint64_t now_ms = clock_boottime_ms(programs->clock);
+    bool lacks_news = false;
+    for (uint32_t i = 0; i < state->run_count && !lacks_news; i++) {
+        lacks_news = runs_here(&state->runs[i], programs->node_id) && !news_of_step(programs, i);
     }
-    (void)TEXT_APPEND(fault.message, "%s%s", line[0] == '\0' ? "" : "; it printed: ", line);
-    run_detail_write(detail, report->end == PROGRAM_NO_START ? "could not be started" : words,
-                     text_make_line(text_clean(fault.message)));
-}
-
-/* Fills in what the program's record on the disk says. Returns false if there is no record. */
-static bool read_record(const struct local_programs *programs, const struct run *run,
-                        struct report_program *ret) {
-    struct program_report report;
-    struct error error;
-    char id[EID_SIZE];
-    run_step_eid(run, programs->state->incarnation, id);
-    if (program_look(programs->config->data, id, &report, &error) != ERROR_OK) {
-        /* The record can't be read, so report the error and leave the reported phase unchanged. */
-        (void)TEXT_COPY(ret->detail, error.message);
-        return true;
+    if (!lacks_news) {
+        programs->hold_until_ms = 0;
+    } else if (programs->hold_until_ms == 0) {
+        programs->hold_until_ms = now_ms + HOLD_REPORT_MS;
     }
-    write_detail(programs, run, &report, ret->detail);
-    if (report.state == PROGRAM_ENDED && report.end != PROGRAM_INTERRUPTED) {
-        ret->phase = program_succeeded(&report) ? RUN_STEP_DONE : RUN_STEP_FAILED;
-    } else if (report.state != PROGRAM_RUNNING) {
-        ret->phase = RUN_STEP_UNKNOWN;
-    }
-    return report.state != PROGRAM_NONE;
+    programs->is_report_held = now_ms < programs->hold_until_ms;
+    return programs->is_report_held;
 }
 
 /* A program of the runbook `before_switch` may still run on this node although its step was given
- * up. This function tells each such program again to stop, and lists it in the node's report. As
- * long as the program is listed, the leader delays the runbook's next run.
- *
- * If the program's record on the disk can't be read, the program isn't listed. Otherwise a failing
- * disk could delay the next run. */
+ * up. As long as the report lists the program, the leader delays the runbook's next run. */
 static void report_stopped_programs(const struct local_programs *programs, struct report *report) {
-    const struct state *state = programs->state;
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        const struct started_program *program = before_switch_stopped_program(state, s);
-        struct program_report seen;
-        char id[EID_SIZE];
-        if (program == NULL || program->node_id != report->node_id ||
-            report->program_count == REPORT_PROGRAM_MAX) {
+    for (uint32_t s = 0; s < programs->state->spec.service_count; s++) {
+        const struct started_program *program = stopped_program(programs, s);
+        if (program == NULL || report->program_count == REPORT_PROGRAM_MAX) {
             continue;
         }
-        program_eid(state->services[s].name, program, state->incarnation, id);
-        if (program_look(programs->config->data, id, &seen, NULL) == ERROR_OK &&
-            seen.state == PROGRAM_RUNNING) {
-            (void)program_stop(programs->config->data, id, NULL);
-            report->programs[report->program_count++] =
-                (struct report_program){.run = program->run,
-                                        .step = program->step,
-                                        .retry = program->retry,
-                                        .phase = RUN_STEP_STARTED};
+        struct program_news running =
+            no_news(program->start_index, program->run, program->step, program->retry);
+        const struct program_news *news = &programs->stopped[s];
+        if (!is_same_program(news, &running) || news->said.phase == RUN_STEP_STARTED) {
+            report->programs[report->program_count++] = running.said;
         }
     }
 }
@@ -351,18 +355,50 @@ void local_programs_report(const struct local_programs *programs, struct report 
     memcpy(report->program_faults, programs->faults, sizeof report->program_faults);
     report->program_fault_count = programs->fault_count;
     for (uint32_t i = 0; i < state->run_count; i++) {
-        const struct run *run = &state->runs[i];
-        const struct run_step *step = &run->steps[run->step];
-        const struct program_attempt *attempt = &programs->attempts[i];
-        if (!runs_here(run, report->node_id)) {
-            continue;
+        if (runs_here(&state->runs[i], programs->node_id)) {
+            const struct program_news *news = news_of_step(programs, i);
+            report->programs[report->program_count++] =
+                news != NULL ? news->said : no_news_of_step(&state->runs[i]).said;
         }
-        struct report_program *program = &report->programs[report->program_count++];
-        *program = is_attempt_of(attempt, run) ? attempt->said : program_of(run);
-        if (program->phase == RUN_STEP_STARTED && !read_record(programs, run, program)) {
-            report_unrecorded_program(programs, step, step->boot < report->boot, program);
-        }
-        (void)text_clean(program->detail); /* the text may have been cut within a UTF-8 character */
     }
     report_stopped_programs(programs, report);
+}
+
+/* --- output --- */
+
+struct output_reading {
+    uv_work_t work;
+    const char *data;
+    char id[EID_SIZE];
+    struct buffer text;
+    bool is_tail;
+    struct error error;
+    local_output_cb callback;
+    void *context;
+};
+
+static void read_output(uv_work_t *work) {
+    struct output_reading *reading = work->data;
+    reading->error.code = program_read_output(reading->data, reading->id, &reading->text,
+                                              &reading->is_tail, &reading->error);
+}
+
+static void on_output_read(uv_work_t *work, int status) {
+    struct output_reading *reading = work->data;
+    (void)status;
+    reading->callback(reading->context, reading->error.code == ERROR_OK ? NULL : &reading->error,
+                      reading->text.data == NULL ? "" : reading->text.data, reading->is_tail);
+    buffer_finish(&reading->text);
+    free(reading);
+}
+
+void local_programs_read_output(const struct local_programs *programs, const char *id,
+                                local_output_cb callback, void *context) {
+    struct output_reading *reading = allocate_zeroed(sizeof *reading);
+    reading->work.data = reading;
+    reading->data = programs->config->data;
+    (void)TEXT_COPY(reading->id, id);
+    reading->callback = callback;
+    reading->context = context;
+    (void)uv_queue_work(programs->loop, &reading->work, read_output, on_output_read);
 }

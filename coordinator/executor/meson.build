@@ -14,6 +14,7 @@ executor_sources = files(
   'local_programs.c',
   'name_watch.c',
   'path_list.c',
+  'program_errands.c',
   'reach_watch.c',
   'run_programs.c',
   'run_work.c',

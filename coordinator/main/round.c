@@ -135,6 +135,9 @@ static void act_and_report(struct noctuad *node) {
      * were given up. This must precede every report to the leader, because a report gives the state
      * of each such program. */
     local_programs_run(&node->programs);
+    if (local_programs_hold_report(&node->programs)) {
+        return;
+    }
     /* 2. Report to the leader: this node's opinions, the state of its runbook programs, and the
      * results of its pollers. */
     node_send_report(node);

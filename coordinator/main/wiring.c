@@ -11,7 +11,6 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "explain/preview.h"
-#include "program/program.h"
 
 /* --- callbacks of the leader's workers --- */
 
@@ -111,13 +110,17 @@ static bool operator_try_messages(void *context, const char *service, operator_t
     return messages_send_test(&node->messages, service, callback, callback_context);
 }
 
-static enum error_code operator_read_output(void *context, const struct run *run, uint32_t step,
-                                            uint32_t retries, struct buffer *out, bool *ret_is_tail,
-                                            struct error *error) {
+static void operator_read_output(void *context, const struct run *run, uint32_t step,
+                                 uint32_t retries, operator_output_cb callback,
+                                 void *callback_context) {
     const struct noctuad *node = context;
     char id[EID_SIZE];
     run_program_eid(run, step, retries, node->state->incarnation, id);
-    return program_read_output(node->config.data, id, out, ret_is_tail, error);
+    local_programs_read_output(&node->programs, id, callback, callback_context);
+}
+
+static void on_program_news(void *context) {
+    node_report_soon(context);
 }
 
 static void request_web_document(void *context, uint64_t leader_id, const char *service) {
@@ -297,8 +300,8 @@ static enum error_code start_publisher(struct noctuad *node, struct error *error
 
 static enum error_code start_notifying(struct noctuad *node, struct error *error) {
     const struct node_config *config = &node->config;
-    node->alarms =
-        (struct alarms){.config = config, .clock = node->clock, .replica = node->replica};
+    node->alarms = (struct alarms){
+        .loop = node->loop, .config = config, .clock = node->clock, .replica = node->replica};
     node->messages =
         (struct messages){.config = config, .clock = node->clock, .replica = node->replica};
     enum error_code code = pager_create(node->loop, node->clock, config->cluster, config->node,
@@ -397,11 +400,14 @@ static enum error_code start_workers(struct noctuad *node, struct error *error) 
      * target. */
     reach_watch_drivers(node->reach_watch, executor.drivers);
     reach_watch_drivers(node->reach_watch, runs.drivers);
-    node->programs = (struct local_programs){.config = &node->config,
+    node->programs = (struct local_programs){.loop = node->loop,
+                                             .config = &node->config,
                                              .clock = node->clock,
                                              .state = node->state,
                                              .node_id = node->id,
-                                             .boot = node->boot};
+                                             .boot = node->boot,
+                                             .on_news = on_program_news,
+                                             .context = node};
     node->leader = leader_create(&leader);
     node->executor = executor_create(&executor);
     if (node->leader == NULL || node->executor == NULL) {

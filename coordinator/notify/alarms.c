@@ -164,15 +164,36 @@ static void end_stopped(struct alarms *alarms) {
     pager_end(alarms->pager, &stopped.key);
 }
 
+/* Runs on another thread, since the disk may hang. Reads the mark, or clears the mark that the last
+ * call has found. */
+static void handle_mark(uv_work_t *work) {
+    struct alarms *alarms = work->data;
+    if (alarms->was_paged) {
+        last_word_clear_mark(alarms->config);
+    }
+    alarms->was_paged = !alarms->was_paged && last_word_has_mark(alarms->config);
+}
+
+static void on_mark_handled(uv_work_t *work, int status) {
+    struct alarms *alarms = work->data;
+    (void)status;
+    alarms->is_checking = false;
+}
+
 /* Ends the alarm `stopped` if that alarm was paged (last_word.c). The check is repeated, because a
  * second process that was started by mistake pages too. */
 static void check_last_word(struct alarms *alarms, uint64_t now_ms) {
-    if (now_ms - alarms->last_word_ms >= RUNS_AGAIN_MS) {
-        alarms->last_word_ms = now_ms;
-        if (last_word_clear_mark(alarms->config)) {
-            end_stopped(alarms);
-        }
+    if (alarms->is_checking ||
+        (!alarms->was_paged && now_ms - alarms->last_word_ms < RUNS_AGAIN_MS)) {
+        return;
     }
+    if (alarms->was_paged) {
+        end_stopped(alarms);
+    }
+    alarms->last_word_ms = now_ms;
+    alarms->is_checking = true;
+    alarms->last_word_work.data = alarms;
+    (void)uv_queue_work(alarms->loop, &alarms->last_word_work, handle_mark, on_mark_handled);
 }
 
 /* --- the round --- */

@@ -115,13 +115,16 @@ static void save_on_disk(struct alarms *alarms) {
     }
     codec_end_incidents(&text);
     if (!text.failed && !is_same_text(&text, &memory->saved)) {
-        bool fails = incident_file_write(alarms->config, &text, &error) != ERROR_OK;
+        enum error_code code = incident_file_save(alarms->config, &text, &error);
+        bool fails = code != ERROR_OK && code != ERROR_UNAVAILABLE;
         if (fails && !memory->last_write_failed) {
             LOG_EVENT(INCIDENTS_NOT_KEPT, LOG_TEXT("why", error.message));
         }
         memory->last_write_failed = fails;
-        if (!fails) {
+        if (code == ERROR_OK) {
             replace_text(&memory->saved, &text);
+        } else {
+            buffer_finish(&memory->saved); /* nobody knows what the file holds */
         }
     }
     buffer_finish(&text);

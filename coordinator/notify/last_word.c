@@ -92,14 +92,23 @@ void last_word_prepare(const struct node_config *config) {
     }
 }
 
-bool last_word_clear_mark(const struct node_config *config) {
-    char path[PATH_MAX];
+static bool has_mark_in_data(const struct node_config *config) {
     char mark = read_mark(config, IN_DATA);
-    bool in_data =
-        (mark == MARK_SENT || mark == MARK_TOLD) && write_mark(config, IN_DATA, 0, MARK_NONE);
-    bool in_temporary =
-        read_mark(config, IN_TEMPORARY) != 0 && unlink(mark_path(config, IN_TEMPORARY, path)) == 0;
-    return in_data || in_temporary;
+    return mark == MARK_SENT || mark == MARK_TOLD;
+}
+
+bool last_word_has_mark(const struct node_config *config) {
+    return has_mark_in_data(config) || read_mark(config, IN_TEMPORARY) != 0;
+}
+
+void last_word_clear_mark(const struct node_config *config) {
+    char path[PATH_MAX];
+    if (has_mark_in_data(config)) {
+        (void)write_mark(config, IN_DATA, 0, MARK_NONE);
+    }
+    if (read_mark(config, IN_TEMPORARY) != 0) {
+        (void)unlink(mark_path(config, IN_TEMPORARY, path));
+    }
 }
 
 /* --- the failing node --- */

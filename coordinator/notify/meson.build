@@ -8,6 +8,7 @@ notify_dep = declare_dependency(
     'delivery.c',
     'incident_file.c',
     'incident_memory.c',
+    'incident_saver.c',
     'incidents.c',
     'last_word.c',
     'letter_mail.c',

@@ -7,13 +7,32 @@
 #include "explain/document_parts.h"
 #include "server_private.h"
 
+static void fail_without_output(struct operator_request *request, const char *why) {
+    request_fail(request, EXIT_CODE_REFUSED, "NO_OUTPUT", "%s has no output: %s",
+                 request->message->output->node, why);
+}
+
+static void on_output(void *context, const struct error *error, const char *text, bool is_tail) {
+    struct operator_request *request = context;
+    if (!request_resume(request)) {
+        return;
+    }
+    if (error == NULL) {
+        struct answer answer = {.document = json_object(),
+                                .index = server_facts(request->server).state->applied_index};
+        document_set(answer.document, "output", json_string(text));
+        document_set(answer.document, "is_tail", document_bool(is_tail));
+        request_answer(request, &answer);
+    } else {
+        fail_without_output(request, error->message);
+    }
+    request_end(request);
+}
+
 static void answer_from_disk(struct operator_request *request, const struct facts *facts) {
     const Noctua__OutputRequest *wanted = request->message->output;
     const struct operator_calls *calls = &request->server->calls;
     const struct run *run = state_find_run(facts->state, wanted->number);
-    struct error error = {ERROR_UNSUPPORTED, "it runs no programs"};
-    struct buffer output;
-    bool is_tail = false;
     if (run == NULL || wanted->step == 0 || wanted->step > run->step_count) {
         request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
                      "%s knows no step %" PRIu32 " of run %" PRIu64 ". See %s", facts->node,
@@ -23,20 +42,12 @@ static void answer_from_disk(struct operator_request *request, const struct fact
     if (!request_may_act(request, facts, run->service)) {
         return;
     }
-    buffer_init(&output, 0);
-    if (calls->read_output != NULL &&
-        calls->read_output(calls->context, run, wanted->step - 1, wanted->retries, &output,
-                           &is_tail, &error) == ERROR_OK) {
-        struct answer answer = {.document = json_object(), .index = facts->state->applied_index};
-        document_set(answer.document, "output",
-                     json_string(output.data == NULL ? "" : output.data));
-        document_set(answer.document, "is_tail", document_bool(is_tail));
-        request_answer(request, &answer);
-    } else {
-        request_fail(request, EXIT_CODE_REFUSED, "NO_OUTPUT", "%s has no output: %s", facts->node,
-                     error.message);
+    if (calls->read_output == NULL) {
+        fail_without_output(request, "it runs no programs");
+        return;
     }
-    buffer_finish(&output);
+    request->waiting = true;
+    calls->read_output(calls->context, run, wanted->step - 1, wanted->retries, on_output, request);
 }
 
 void operator_output_begin(struct operator_request *request) {

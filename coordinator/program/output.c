@@ -196,7 +196,7 @@ enum error_code program_read_output(const char *data, const char *id, struct buf
     struct program_report report;
     enum error_code code = record_path_in(path, data, FOLDER, id, error);
     if (code == ERROR_OK) {
-        code = program_look(data, id, &report, error);
+        code = program_read_report(data, id, &report, error);
     }
     if (code != ERROR_OK) {
         return code;

@@ -105,4 +105,8 @@ void output_save(struct output *output);
 /* The end of the output, as program_report has it. */
 void output_tail(const struct output *output, char text[PROGRAM_OUTPUT_SIZE]);
 
+/* Like program_look, but any thread may call it, because it leaves the list of runners alone. */
+enum error_code program_read_report(const char *data, const char *id, struct program_report *ret,
+                                    struct error *error);
+
 #endif

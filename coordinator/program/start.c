@@ -209,9 +209,14 @@ enum error_code program_start(const struct program_request *request, struct erro
 
 enum error_code program_look(const char *data, const char *id, struct program_report *ret,
                              struct error *error) {
+    (void)reap_runners();
+    return program_read_report(data, id, ret, error);
+}
+
+enum error_code program_read_report(const char *data, const char *id, struct program_report *ret,
+                                    struct error *error) {
     struct record record = {.runner = 0};
     int fd = -1;
-    (void)reap_runners();
     enum error_code code = record_open(data, id, &fd, error);
     if (code != ERROR_OK) {
         return code;

@@ -199,7 +199,7 @@ STEP_MUTANTS = {
     "program-again": Mutant(
         "a node that has restarted starts the program that its earlier process was to start",
         ["a program starts where the log says (26)", "a program starts once (26)"],
-        [("coordinator/executor/local_programs.c", " && step->boot == programs->boot && !step->has_begun &&", " &&")],
+        [("coordinator/executor/local_programs.c", " && step->boot == programs->boot && !step->has_begun;", ";")],
         world=(1, 100),
         options=("--with", "runbooks"),
     ),

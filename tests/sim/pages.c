@@ -315,7 +315,7 @@ void pages_judge_ends(struct sim_pages *pages) {
     }
 }
 
-/* --- notify's alarm_receivers.c, incident_file.c and last_word.c --- */
+/* --- notify's alarm_receivers.c, incident_file.c, incident_saver.c and last_word.c --- */
 
 void alarms_configure(struct alarms *alarms) {
     static const struct pager_receivers receivers = {.webhook_url = PAGES_URL};
@@ -335,8 +335,8 @@ enum error_code incident_file_read(const struct node_config *config, struct buff
     return ERROR_OK;
 }
 
-enum error_code incident_file_write(const struct node_config *config, const struct buffer *text,
-                                    struct error *error) {
+enum error_code incident_file_save(const struct node_config *config, const struct buffer *text,
+                                   struct error *error) {
     (void)config, (void)error;
     if (!TEXT_COPY(disk_own()->incidents, text->data)) {
         abort();
@@ -348,7 +348,11 @@ void last_word_prepare(const struct node_config *config) {
     (void)config;
 }
 
-bool last_word_clear_mark(const struct node_config *config) {
+void last_word_clear_mark(const struct node_config *config) {
+    (void)config;
+}
+
+bool last_word_has_mark(const struct node_config *config) {
     (void)config;
     return false;
 }

@@ -12,13 +12,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/checksum.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/allocate.h"
 #include "aws/client.h"
 #include "eks_cluster.h"
+#include "eks_files.h"
 
 #define DIRECTORY_SIZE 256
 #define PATH_SIZE                                                                                  \
@@ -29,7 +28,6 @@ enum {
     /* The most EKS clusters whose addresses and tokens are cached at the same time. */
     CLUSTER_MAX = 1024,
     ACCOUNT_DIGITS = 12,
-    FILE_MAX_BYTES = 64 * 1024,
     REQUEST_TIMEOUT_MS = 10000,
     CONNECT_TIMEOUT_MS = 3000,
     /* How often a cluster's address is fetched again with DescribeCluster. */
@@ -83,11 +81,14 @@ struct call {
 };
 
 struct eks {
+    uv_loop_t *loop;
     const struct clock *clock;
     char data[DIRECTORY_SIZE];
+    struct eks_file *files; /* as they were at the start */
     struct aws_client *aws;
     struct entry *entries;
     uint32_t entry_count;
+    uint32_t open_count; /* the AWS client, and the writes under way */
     bool closing;
     void (*on_closed)(void *context);
     void *close_context;
@@ -106,29 +107,22 @@ static void write_path(const struct entry *entry, char path[PATH_SIZE]) {
     const char *before = strstr(entry->role, "::");
     const char *account = before == NULL ? "" : before + 2;
     size_t digits = strspn(account, "0123456789");
-    (void)snprintf(path, PATH_SIZE, "%s/eks-%s-%s%s%.*s.json", entry->owner->data,
-                   entry->name.region, entry->name.cluster, entry->role[0] == '\0' ? "" : ".",
+    (void)snprintf(path, PATH_SIZE, "%s/" EKS_FILE_PREFIX "%s-%s%s%.*s" EKS_FILE_SUFFIX,
+                   entry->owner->data, entry->name.region, entry->name.cluster,
+                   entry->role[0] == '\0' ? "" : ".",
                    digits < ACCOUNT_DIGITS ? (int)digits : ACCOUNT_DIGITS, account);
 }
 
-/* Loads the cached address. A file that is damaged or can't be read is treated as missing. */
 static void load_cluster(struct entry *entry) {
-    char path[PATH_SIZE], *text = NULL;
-    size_t size_bytes = 0;
-    struct error error;
+    char path[PATH_SIZE];
     write_path(entry, path);
-    if (file_read(path, FILE_MAX_BYTES, &text, &size_bytes, &error) == ERROR_OK) {
-        entry->has_cluster =
-            checksum_json_holds(text, size_bytes) &&
-            eks_cluster_read(text, size_bytes, &entry->name, &entry->cluster, &error) == ERROR_OK;
-        free(text);
-    }
+    entry->has_cluster = eks_files_find(entry->owner->files, path, &entry->name, &entry->cluster);
 }
+
+static void on_part_ended(void *context);
 
 static void store_cluster(struct entry *entry, const struct eks_cluster *cluster) {
     char path[PATH_SIZE];
-    struct buffer json = {0}, text = {.limit_bytes = FILE_MAX_BYTES};
-    struct error error;
     bool is_known = entry->has_cluster && memcmp(&entry->cluster, cluster, sizeof *cluster) == 0;
     entry->cluster = *cluster;
     entry->has_cluster = true;
@@ -137,13 +131,8 @@ static void store_cluster(struct entry *entry, const struct eks_cluster *cluster
         return;
     }
     write_path(entry, path);
-    if (eks_cluster_write(cluster, &json) &&
-        checksum_append_json(&text, json.data, json.size_bytes) &&
-        file_replace(path, text.data, text.size_bytes, &error) != ERROR_OK) {
-        LOG_EVENT(CLUSTER_NOT_KEPT, LOG_TEXT("why", error.message));
-    }
-    buffer_finish(&json);
-    buffer_finish(&text);
+    entry->owner->open_count++;
+    eks_file_store(entry->owner->loop, path, cluster, on_part_ended, entry->owner);
 }
 
 /* --- the end of a call ---------------------------------------------------------------------- */
@@ -341,14 +330,20 @@ enum error_code eks_create(const struct capacity_options *options, struct eks **
         free(eks);
         return error_set(error, ERROR_LIMIT, "too long a data directory");
     }
+    eks->files = eks_files_load(eks->data, CLUSTER_MAX);
+    eks->open_count = 1;
+    eks->loop = options->loop;
     eks->clock = options->clock;
     eks->aws = aws_client_create(options->aws);
     *ret_eks = eks;
     return ERROR_OK;
 }
 
-static void on_client_closed(void *context) {
+static void on_part_ended(void *context) {
     struct eks *eks = context;
+    if (--eks->open_count > 0) {
+        return;
+    }
     while (eks->entries != NULL) {
         struct entry *entry = eks->entries;
         eks->entries = entry->next;
@@ -356,6 +351,7 @@ static void on_client_closed(void *context) {
         buffer_forget(&entry->authorization);
         free(entry);
     }
+    eks_files_destroy(eks->files);
     eks->on_closed(eks->close_context);
     free(eks);
 }
@@ -365,5 +361,5 @@ void eks_close(struct eks *eks, void (*on_closed)(void *context), void *context)
     eks->closing = true;
     eks->on_closed = on_closed;
     eks->close_context = context;
-    aws_client_close(eks->aws, on_client_closed, eks);
+    aws_client_close(eks->aws, on_part_ended, eks);
 }

@@ -5,6 +5,7 @@ driver_sources += files(
   'driver.c',
   'eks.c',
   'eks_cluster.c',
+  'eks_files.c',
   'exec_plugin.c',
   'kubeconfig.c',
   'quota.c',

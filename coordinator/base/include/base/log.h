@@ -54,7 +54,7 @@ void log_write_plain(const char *lines, size_t size_bytes);
 
 /* A daemon calls log_never_block once at its start. From then on, logging never waits for the
  * reader of standard error. Up to LOG_QUEUE_BYTES of lines are queued for a slow reader; further
- * lines are dropped and counted. */
+ * lines are dropped and counted. For a file on a stalled disk, logging waits once, for 250 ms. */
 #define LOG_QUEUE_BYTES (1 << 20)
 void log_never_block(void);
 uint64_t log_dropped_count(void);

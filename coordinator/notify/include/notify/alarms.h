@@ -9,6 +9,8 @@
 #ifndef NOTIFY_ALARMS_H
 #define NOTIFY_ALARMS_H
 
+#include <uv.h>
+
 #include "explain/facts.h"
 #include "notify/incidents.h"
 
@@ -25,7 +27,9 @@ struct incident_memory {
 };
 
 struct alarms {
-    /* The owner sets these four members before alarms_begin, and closes the pager. */
+    /* The owner sets these five members before alarms_begin, and closes the pager. It calls
+     * alarms_finish after the loop has ended. */
+    uv_loop_t *loop;
     const struct node_config *config;
     const struct clock *clock;
     struct replica *replica;
@@ -36,8 +40,10 @@ struct alarms {
     char unread_secret[32]; /* the key of the configuration whose secret can't be used, or "" */
     uint64_t readiness_ms;  /* when the alarm `not_ready` was last judged */
     uint64_t last_word_ms;  /* when the node last checked whether `stopped` was paged */
-    uint64_t upgrade_ms;    /* when the previous version may last have paged; 0 if it hasn't */
-    uint64_t old_keys;      /* the alarms whose key of that version may be open, as bits */
+    uv_work_t last_word_work;
+    bool is_checking, was_paged; /* another thread has `was_paged` while `is_checking` */
+    uint64_t upgrade_ms;         /* when the previous version may last have paged; 0 if it hasn't */
+    uint64_t old_keys;           /* the alarms whose key of that version may be open, as bits */
 };
 
 /* A node that has run for this long has heard from the leader, if there is one. */
@@ -78,6 +84,13 @@ enum error_code incident_file_write(const struct node_config *config, const stru
 /* Writes an empty list into a new data directory. */
 enum error_code incident_file_create(const struct node_config *config, struct error *error);
 
+/* --- incident_saver.c --- */
+
+/* Like incident_file_write, but returns ERROR_UNAVAILABLE, without a message, if the disk hangs.
+ * The write may then still happen later. */
+enum error_code incident_file_save(const struct node_config *config, const struct buffer *text,
+                                   struct error *error);
+
 /* --- alarm_receivers.c --- */
 
 #define ALARM_SECRET_MAX 4 /* keys of the configuration that may name a secret */
@@ -105,8 +118,8 @@ void last_word_spawn(const struct node_config *config, const char *config_path, 
 /* The main function of the spawned process: pages that the node has stopped. Returns the exit
  * status. */
 int last_word_page_stopped(const struct node_config *config, const char *why);
-/* Returns whether `stopped` was paged since the last call, even by an earlier process, and clears
- * the record of that page. */
-bool last_word_clear_mark(const struct node_config *config);
+/* Returns whether `stopped` was paged, even by an earlier process, since the mark was cleared. */
+bool last_word_has_mark(const struct node_config *config);
+void last_word_clear_mark(const struct node_config *config);
 
 #endif

@@ -46,6 +46,10 @@ typedef void (*operator_barrier_cb)(void *context, enum error_code error);
 typedef void (*operator_tried_cb)(void *context, const struct receiver_answer *answers,
                                   uint32_t count);
 
+/* `error` is NULL if `text` and `is_tail` are valid. */
+typedef void (*operator_output_cb)(void *context, const struct error *error, const char *text,
+                                   bool is_tail);
+
 /* What a latch needs next. */
 struct latch_answer {
     enum { LATCH_BY_ADMIN, LATCH_OBJECT, LATCH_LATER, LATCH_ARMS, LATCH_DONE } next;
@@ -102,9 +106,8 @@ struct operator_calls {
     const struct selftest_report *(*selftest)(void *context, const struct selftest_plan *plan,
                                               bool begins);
     /* What this node has of the output of a step's program, as program_read_output. May be NULL. */
-    enum error_code (*read_output)(void *context, const struct run *run, uint32_t step,
-                                   uint32_t retries, struct buffer *out, bool *ret_is_tail,
-                                   struct error *error);
+    void (*read_output)(void *context, const struct run *run, uint32_t step, uint32_t retries,
+                        operator_output_cb callback, void *callback_context);
 };
 
 struct operator_server_options {

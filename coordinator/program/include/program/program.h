@@ -7,7 +7,8 @@
  * kernel lets go of that lock when the runner is gone. So no crash, no reboot and no pid that is
  * used again can make a program that is gone look as if it ran, or the other way round.
  *
- * All calls of one process come from one thread. */
+ * Every call that names the data directory may wait for its disk. Only one thread at a time may
+ * call program_start or program_look. */
 #ifndef PROGRAM_PROGRAM_H
 #define PROGRAM_PROGRAM_H
 
@@ -55,7 +56,7 @@ enum error_code program_check(const char *programs, const char *command, struct 
  * process can be created) and ERROR_LIMIT (PROGRAM_RUNNING_MAX). It never returns
  * ERROR_UNSUPPORTED, but tries the start: the machine may know more formats (binfmt_misc).
  *
- * Returns within milliseconds, and doesn't wait for the disk. The runner syncs the record before it
+ * This call syncs nothing. The runner syncs the record before it
  * starts the program. So if a power cut loses the record, the program had not begun. */
 enum error_code program_start(const struct program_request *request, struct error *error);
 

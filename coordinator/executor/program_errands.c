@@ -1,0 +1,148 @@
+/* Starts and stops programs, and reads their records, off the main loop (see program_errands.h). */
+#include "program_errands.h"
+
+#include "base/text.h"
+#include "executor/runs.h"
+#include "program/program.h"
+
+/* A node starts a program only within this time after the leader started the program's step. If the
+ * node's noctuad has stalled for longer, the leader may already have given up the step, and the
+ * node may not know that yet. */
+#define START_WITHIN_MS 10000
+
+/* Fills in the report about a program for which this node's disk has no record. Either the program
+ * never began, or its record was lost. The report says that the program hasn't begun only if a lost
+ * record can be ruled out. Otherwise it says that the outcome is unknown.
+ *
+ * The caller sets `is_untried` if this noctuad process hasn't started the program, and never
+ * will. */
+static void report_unrecorded_program(const struct errands *errands, const struct run_step *step,
+                                      bool is_untried, struct report_program *ret) {
+    bool never_began = is_untried && step->start_index != 0 && !step->has_begun &&
+                       errands->records_since <= step->boot;
+    ret->phase = never_began ? RUN_STEP_WAITING : RUN_STEP_UNKNOWN;
+    (void)TEXT_COPY(ret->detail,
+                    never_began ? "it hasn't begun yet" : "its node knows of no start");
+}
+
+static enum error_code launch_program(const struct errands *errands, const struct errand *errand,
+                                      struct error *error) {
+    const struct program_request request = {
+        .id = errand->id,
+        .command = errand->command,
+        .programs = errands->config->programs,
+        .data = errands->config->data,
+        .service = errand->service,
+        .from = errand->from,
+        .to = errand->to,
+        .move_kind = errand->move_kind,
+        .epoch = errand->epoch,
+        .timeout_ms = (uint32_t)errand->step.what.timeout_ms,
+        .uses_proxy = errands->config->programs_use_proxy,
+        .secret_variables = errands->secret_variables.data,
+    };
+    return errands->secret_variables.failed ? error_set(error, ERROR_NO_MEMORY, "out of memory")
+                                            : program_start(&request, error);
+}
+
+/* Starts the program, unless it is too late for that.
+ *
+ * If this call doesn't start the program, it reads the program's record on the disk, to learn
+ * whether the program began earlier. If that read fails too, the news is left unchanged, so the
+ * next call of local_programs_run tries again. */
+static void start_program(const struct errands *errands, struct errand *errand) {
+    const struct run_step *step = &errand->step;
+    struct program_news *news = &errand->news;
+    struct error error = {ERROR_OK, "its node learned of the step too late"};
+    struct program_report seen = {.state = PROGRAM_RUNNING};
+    bool is_late = clock_wall_ms(errands->clock) > step->started_wall_ms + START_WITHIN_MS;
+    if ((is_late || launch_program(errands, errand, &error) != ERROR_OK) &&
+        program_look(errands->config->data, errand->id, &seen, NULL) != ERROR_OK) {
+        return;
+    }
+    news->is_tried = true;
+    news->is_final = seen.state == PROGRAM_NONE;
+    if (news->is_final && is_late && step->start_index != 0) {
+        report_unrecorded_program(errands, step, true, &news->said);
+    } else if (news->is_final) {
+        news->said.phase = RUN_STEP_FAILED;
+        (void)TEXT_COPY(news->said.detail, error.message);
+    }
+}
+
+/* Describes a program's result. If the program has failed, and its file has a fault, the detail
+ * names the cause that `noctuactl ready` names. Such a program may also end with a status, as when
+ * env doesn't find the interpreter. */
+static void write_detail(const struct errands *errands, const char *command,
+                         const struct program_report *report, char detail[REASON_SIZE]) {
+    char words[PROGRAM_WORDS_SIZE];
+    char line[REASON_SIZE / 2];
+    struct error fault;
+    bool has_failed = report->state == PROGRAM_ENDED && !program_succeeded(report) &&
+                      (report->end == PROGRAM_NO_START || report->end == PROGRAM_EXITED);
+    (void)program_describe(report, words);
+    (void)program_last_line(report, line, sizeof line);
+    if (!has_failed ||
+        program_check(errands->config->programs, command, &fault) != ERROR_UNSUPPORTED) {
+        run_detail_write(detail, words, line);
+        return;
+    }
+    (void)TEXT_APPEND(fault.message, "%s%s", line[0] == '\0' ? "" : "; it printed: ", line);
+    run_detail_write(detail, report->end == PROGRAM_NO_START ? "could not be started" : words,
+                     text_make_line(text_clean(fault.message)));
+}
+
+/* Fills in what the program's record on the disk says. */
+static void read_record(const struct errands *errands, struct errand *errand) {
+    struct report_program *said = &errand->news.said;
+    struct program_report report;
+    struct error error;
+    if (program_look(errands->config->data, errand->id, &report, &error) != ERROR_OK) {
+        /* The record can't be read, so report the error and leave the reported phase unchanged. */
+        (void)TEXT_COPY(said->detail, error.message);
+        return;
+    }
+    if (report.state == PROGRAM_NONE) {
+        report_unrecorded_program(errands, &errand->step, errand->step.boot < errands->boot, said);
+        return;
+    }
+    write_detail(errands, errand->command, &report, said->detail);
+    if (report.state == PROGRAM_ENDED && report.end != PROGRAM_INTERRUPTED) {
+        said->phase = program_succeeded(&report) ? RUN_STEP_DONE : RUN_STEP_FAILED;
+    } else if (report.state != PROGRAM_RUNNING) {
+        said->phase = RUN_STEP_UNKNOWN;
+    }
+}
+
+/* A program whose record can't be read counts as over. Otherwise a failing disk could delay the
+ * next run of the runbook. */
+static void await_program(const struct errands *errands, struct errand *errand) {
+    struct program_report seen;
+    if (program_look(errands->config->data, errand->id, &seen, NULL) == ERROR_OK &&
+        seen.state == PROGRAM_RUNNING) {
+        (void)program_stop(errands->config->data, errand->id, NULL);
+    } else {
+        errand->news.said.phase = RUN_STEP_UNKNOWN;
+    }
+}
+
+void errands_carry_out(struct errands *errands) {
+    struct errand *errand;
+    if (errands->records_since == 0) {
+        errands->records_since = program_records_since(errands->config->data, errands->boot);
+    }
+    STAILQ_FOREACH(errand, &errands->list, link) {
+        if (errand->kind == ERRAND_START) {
+            start_program(errands, errand);
+        }
+        if (errand->kind == ERRAND_STOP) {
+            (void)program_stop(errands->config->data, errand->id, NULL);
+        } else if (errand->kind == ERRAND_AWAIT) {
+            await_program(errands, errand);
+        } else if (!errand->news.is_final) {
+            read_record(errands, errand);
+        }
+        /* The text may have been cut within a UTF-8 character. */
+        (void)text_clean(errand->news.said.detail);
+    }
+}
