@@ -6,6 +6,7 @@ import itertools
 import json
 import shutil
 
+import disks
 import mongod
 import noctua
 from receiver import Receiver
@@ -18,7 +19,7 @@ SERVING = [EAST, WEST]
 LAYOUT = [EAST, EAST, WEST, WEST, WITNESS]  # of the nodes, and of the members
 # `nocturnal` has the replica set. `api` has none, so its moves are short and frequent.
 SERVICES = {"nocturnal": "nocturnal.com", "api": "api.nocturnal.com"}
-DISK_BYTES = 96 << 20
+DISK_MIB = 96
 START_S = 120  # a bound for whatever starts on a busy machine
 
 SPEC = """# register {value}
@@ -101,6 +102,7 @@ class Cluster:
         self.group = noctua.Group(directory / "group", self.world, LAYOUT)
         self.nodes = list(self.group.nodes.values())  # a replacement takes its predecessor's position
         self.retired = []
+        self.disks = {}  # by node
         self.names = (f"n{number}" for number in itertools.count(len(LAYOUT) + 1))
         self.program = released if "release" in needs else noctua.NOCTUAD
         self.starts = directory / "starts"
@@ -139,12 +141,7 @@ class Cluster:
         data = node.directory / "data"
         data.mkdir(mode=0o700)
         if "disks" in self.needs:
-            image = node.directory / "disk.img"
-            system("truncate", "--size", DISK_BYTES, image)
-            system("mkfs.ext4", "-q", "-m", "0", image)
-            system("mount", "-o", "loop", image, data)
-            image.unlink()  # the kernel frees the image with the mount
-            data.chmod(0o700)
+            self.disks[node] = disks.Disk(node.directory / "disk.img", data, size_mib=DISK_MIB)
             (data / "lost+found").rmdir()
         if "clocks" in self.needs:
             self.set_clock(node, 0)
@@ -328,3 +325,5 @@ class Cluster:
         for node in self.nodes + self.retired:
             node.kill()
             shutil.rmtree(node.directory / "data", ignore_errors=True)  # a mount point stays
+        for disk in self.disks.values():
+            disk.image.unlink()  # the kernel frees the image with the mount

@@ -9,6 +9,7 @@ import threading
 import time
 from typing import Callable, NamedTuple
 
+import disks
 import noctua
 
 from jepsen import checkers, network
@@ -221,8 +222,30 @@ def disk_full(cluster, random):
     for node in nodes:
         cluster.kill(node)
         cluster.may_end.remove(node)
-        (node.directory / "data" / "ballast").unlink()
+        (node.directory / "data" / "ballast").unlink(missing_ok=True)  # a power cut may have taken it
         node.start()
+
+
+@contextlib.contextmanager
+def without_power(cluster, random, count):
+    """The nodes and their programs end at one instant, and their disks lose what wasn't synced."""
+    nodes, how = victims(cluster, random, count), random.choice(["power", "journal"])
+    disks.crash(how, [node.process for node in nodes], [cluster.disks[node] for node in nodes])
+    yield Hold(f"{names(nodes)} ({how})")
+    for node in nodes:
+        node.start()
+
+
+def power_of_one(cluster, random):
+    return without_power(cluster, random, 1)
+
+
+def power_of_two(cluster, random):
+    return without_power(cluster, random, 2)
+
+
+def power_of_all(cluster, random):
+    return without_power(cluster, random, len(cluster.nodes))
 
 
 def empty(directory):
@@ -329,6 +352,7 @@ NEMESES = {
     "links": Nemesis([slow_links, lossy_links]),
     "clock": Nemesis([clocks_jump], needs=("clocks",)),
     "disk": Nemesis([disk_full], needs=("disks",)),
+    "power": Nemesis([power_of_one, power_of_two, power_of_all], needs=("disks",)),
     "route53": Nemesis([route53_loses, route53_is_late, route53_is_dead]),
     "rfc2136": Nemesis([primary_killed], needs=("name servers",)),
     "region": Nemesis([region_dies]),
