@@ -303,13 +303,19 @@ static int result_of_epoch(struct session *session, const char *service, uint64_
 }
 
 /* A repair that takes over the raising of capacity from a move stays open after its own steps are
- * done. Tell the user so. */
-static void tell_of_raise(const struct options *options, const json_t *document,
-                          const char *service, uint64_t epoch) {
+ * done, and so may an adoption after a recovery. Tell the user so. */
+static void tell_what_goes_on(const struct options *options, const json_t *document,
+                              const char *service, uint64_t epoch) {
     const json_t *execution = json_object_get(document, "execution");
-    if (options->output == OUTPUT_TABLE && field_u64(execution, "epoch") == epoch &&
-        field_true(execution, "only_raises")) {
+    if (options->output != OUTPUT_TABLE || field_u64(execution, "epoch") != epoch) {
+        return;
+    }
+    if (field_true(execution, "only_raises")) {
         (void)printf("Noctua continues to raise the copies: %s\n", ADVICE(capacity, service));
+    }
+    if (field_true(execution, "owes_fences")) {
+        (void)printf("Noctua continues to write the fences that keep the lost group out: %s\n",
+                     ADVICE(status, service));
     }
 }
 
@@ -336,7 +342,7 @@ static void tell_what_follows(struct session *session, const char *service, uint
                           field_text(answers, "text"));
         }
         if (!waits) {
-            tell_of_raise(session->options, document, service, epoch);
+            tell_what_goes_on(session->options, document, service, epoch);
         }
         json_decref(document);
     }

@@ -124,6 +124,14 @@ static int run_move(const struct options *options) {
 /* A person's next commands need the adopted service, so on a terminal `adopt` waits for its end. A
  * script waits only if it says --wait. */
 static int run_adopt(const struct options *options) {
+    if (options->all == (options->argument_count > 0)) {
+        return complain_with(
+            EXIT_USAGE,
+            "adopt takes either a SERVICE, or --all for every service that isn't adopted");
+    }
+    if (options->all) {
+        return run_adopt_all(options);
+    }
     struct options waiting = *options;
     waiting.wait = options->wait || (options->output == OUTPUT_TABLE && isatty(STDIN_FILENO) != 0 &&
                                      isatty(STDOUT_FILENO) != 0);
@@ -325,7 +333,7 @@ const struct client_command client_commands[] = {
      .run = run_runs_choice, .kind = NOCTUA__RUN_CHOICE__CHOICE_ABORT},
     {"report", "[SERVICE]", 0, 1, TAKES(OPTION_SINCE, OPTION_MOVE),
      "outages against RTO and RPO, backups, drills and runbooks", .run = run_report},
-    {"adopt", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO),
+    {"adopt", "[SERVICE]", 0, 1, TAKES(PLAN_OPTIONS, OPTION_TO, OPTION_ALL),
      "take control of a service: add fences, move nothing", .run = run_adopt,
      .kind = NOCTUA__MOVE_REQUEST__KIND__ADOPT},
     {"veto", "[SERVICE]", 0, 1, TAKES(OPTION_FOR, OPTION_REASON, OPTION_ALL), "let no move begin",

@@ -256,6 +256,7 @@ void spec_view_differences(const json_t *document, FILE *out);
 int run_help(const struct options *options);
 int run_completion(const struct options *options);
 int run_reference(const struct options *options);
+int run_adopt_all(const struct options *options);
 int run_approve_from(const struct options *options);
 int run_backup(const struct options *options);
 int run_evacuate(const struct options *options);

@@ -43,6 +43,7 @@ static const struct {
     {"approve", OPTION_TO, "approve only a move to this region"},
     {"approve", OPTION_FROM, "list and approve all failovers that wait to leave this region"},
     {"adopt", OPTION_TO, "the region that serves it now"},
+    {"adopt", OPTION_ALL, "every service that isn't adopted, where its records point"},
     {"release", OPTION_STEP, "the step to give up"},
     {"runs ", OPTION_STEP, "only if the run is at the step with this number"},
     {"runs ", OPTION_DEAD, "the name of the step's silent node, whose machine is off"},

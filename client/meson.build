@@ -31,6 +31,7 @@ client_command_deps = [
 ]
 client_commands = static_library(
   'client_commands',
+  'adopt_command.c',
   'approve_command.c',
   'arguments.c',
   'ask.c',

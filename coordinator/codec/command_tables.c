@@ -176,6 +176,7 @@ static DEFINE_TABLE(move_command_table, struct command_move, move_command,
     ROW_PLACES(struct command_move, gates, gate_reading_table),
     ROW_MESSAGE(struct command_move, plan, plan_table),
     ROW_MESSAGE(struct command_move, mongo, mongo_view_table),
+    ROW_BOOL(struct command_move, overrules),
 );
 
 static DEFINE_TABLE(override_command_table, struct command_override, override_command,

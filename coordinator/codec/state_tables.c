@@ -111,6 +111,8 @@ DEFINE_TABLE(execution_table, struct execution, execution,
     ROW_NUMBER(struct execution, approved_to, REGION_MAX - 1),
     ROW_TEXT(struct execution, approved_by),
     ROW_BOOL(struct execution, is_beyond_latch),
+    ROW_BOOL(struct execution, after_recovery),
+    ROW_BOOL(struct execution, overrules),
 );
 
 static DEFINE_TABLE(debt_table, struct debt, debt,

@@ -3,8 +3,8 @@
 #include "core/debts.h"
 
 bool step_leaves_debt(const struct execution *execution, const struct step *step) {
-    bool gives_way =
-        step_is_latch(step) || execution_is_own_repair(execution) || execution->has_stages;
+    bool gives_way = execution->after_recovery || step_is_latch(step) ||
+                     execution_is_own_repair(execution) || execution->has_stages;
     return gives_way && step_is(step->kind, CLASS_FENCED) && !step_is_ended(step->phase) &&
            step->attempts > 0;
 }
@@ -15,7 +15,8 @@ bool step_leaves_debt(const struct execution *execution, const struct step *step
 static const struct step *find_future_debt(const struct execution *execution, uint32_t index) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        if (step_leaves_debt(execution, step) && !step_is_latch(step) && index-- == 0) {
+        if (step_leaves_debt(execution, step) && step->zone != TARGET_NUMBER_OF_LATCH &&
+            index-- == 0) {
             return step;
         }
     }

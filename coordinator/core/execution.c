@@ -225,8 +225,14 @@ bool execution_is_repairing(const struct execution *execution) {
     return writes;
 }
 
+bool execution_owes_fences(const struct execution *execution) {
+    const struct step *change = execution_find_step(execution, STEP_SWITCH);
+    return execution->after_recovery && execution_is_open(execution) && change != NULL &&
+           change->phase == STEP_DONE;
+}
+
 bool execution_is_moving(const struct execution *execution) {
-    if (execution_is_own_repair(execution)) {
+    if (execution_is_own_repair(execution) || execution_owes_fences(execution)) {
         return false;
     }
     bool others = false;
@@ -240,8 +246,13 @@ bool execution_is_moving(const struct execution *execution) {
 
 bool step_can_start(const struct execution *execution, uint32_t step) {
     assert(step < STEP_MAX);
+    bool passes_fences = execution->after_recovery && execution->steps[step].kind == STEP_SWITCH;
     for (uint32_t i = 0; i < step; i++) {
+        const struct step *need = &execution->steps[i];
         bool needed = (execution->steps[step].needs >> i & 1) != 0;
+        if (passes_fences && step_has_fence(need->kind) && !step_is_ended(need->phase)) {
+            continue;
+        }
         if (needed && !step_satisfies(&execution->steps[i])) {
             return false;
         }

@@ -1,4 +1,5 @@
 core_sources = files(
+  'adoption.c',
   'before_switch.c',
   'calendar.c',
   'capacity.c',

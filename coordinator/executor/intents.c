@@ -8,6 +8,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/adoption.h"
 #include "core/mongo_steer.h"
 #include "driver/latch.h"
 #include "driver/mongo.h"
@@ -73,23 +74,28 @@ static bool latch_matches_region(const struct driver_target *target,
  * There is one exception. If Noctua already manages the service, and the adoption names its current
  * active region, the records may point elsewhere. Such an adoption only restores lost fences, and a
  * repair corrects the records afterwards. Without the exception, somebody would have to edit
- * records by hand in the middle of an outage. */
+ * records by hand in the middle of an outage.
+ *
+ * After a recovery, the primary may be elsewhere too, if a person has overruled the targets or the
+ * adoption has already switched. The lost group must be fenced out in any case. */
 static bool target_matches_adoption(struct task *task, uint32_t service,
                                     const struct driver_target *target,
                                     const struct driver_reading *reading, struct error *error) {
     const struct state *state = executor_state(task->executor);
     const struct execution *execution = &state->services[service].execution;
-    bool stays = service_is_managed(&state->services[service]) &&
-                 state->services[service].active == execution->to &&
-                 knows_fence(state, service, reading);
+    bool is_settled = execution->overrules || execution_owes_fences(execution);
+    bool stays = is_settled || (service_is_managed(&state->services[service]) &&
+                                state->services[service].active == execution->to &&
+                                knows_fence(state, service, reading));
     char diff[REASON_SIZE];
     uint32_t zone = execution->steps[task->step].zone;
     if (step_is_of_set(state, service, task->step)) {
-        if (reading->database.primary_region != execution->to) {
+        bool matches = is_settled || reading->database.primary_region == execution->to;
+        if (!matches) {
             (void)error_set(error, ERROR_CONFLICT, "the replica set's primary isn't in %s (%.120s)",
                             state->spec.regions[execution->to].name, reading->summary);
         }
-        return reading->database.primary_region == execution->to;
+        return matches;
     }
     if (zone == TARGET_NUMBER_OF_LATCH) {
         return (stays && execution->kind == EXECUTION_ADOPT) ||
@@ -180,6 +186,13 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
         *ret_cause = STEP_CAUSE_WRONG_FENCE;
         return error_set(error, ERROR_CONFLICT,
                          "the fence is of a later epoch than this move: %.150s", reading->fence);
+    }
+    if (adoption_refuses_fence(state, execution, fields->fence)) {
+        *ret_cause = STEP_CAUSE_WRONG_FENCE;
+        return error_set(error, ERROR_CONFLICT,
+                         "the fence is of another recovery of the group: %.120s. If that group is "
+                         "stopped for good, adopt with --skip target_ready",
+                         reading->fence);
     }
     uint32_t keeper = of_set ? mongo_fence_keeper(state, service, fields->fence) : NONE_INDEX;
     if (keeper != NONE_INDEX) {

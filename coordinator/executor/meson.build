@@ -5,6 +5,7 @@ executor_sources = files(
   'dns_watch.c',
   'early_raise.c',
   'executor.c',
+  'finder.c',
   'inspector.c',
   'intents.c',
   'latch_judge.c',

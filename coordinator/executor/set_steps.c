@@ -176,6 +176,19 @@ static void verify_write(struct task *task, uint32_t service, uint32_t write) {
                   eid, on_write_verified, task);
 }
 
+/* After a recovery, apply lets an adoption switch without its fences. The leader still gives the
+ * targets some time, so that one which contradicts the adoption can stop it. */
+static bool waits_for_fences(struct task *task, const struct execution *execution) {
+    uint64_t now_ms = executor_now(task->executor);
+    bool any = false;
+    for (uint32_t i = 0; execution->after_recovery && i < task->step; i++) {
+        any = any || ((execution->steps[task->step].needs >> i & 1) != 0 &&
+                      !step_satisfies(&execution->steps[i]));
+    }
+    task->first_ms = any && task->first_ms == 0 ? now_ms : task->first_ms;
+    return any && now_ms - task->first_ms < FENCES_WAIT_MS;
+}
+
 void task_switch(struct task *task, uint32_t service) {
     const struct execution *execution =
         &executor_state(task->executor)->services[service].execution;
@@ -186,7 +199,11 @@ void task_switch(struct task *task, uint32_t service) {
         }
     }
     task_begin(task);
-    propose_switch(task, service);
+    if (waits_for_fences(task, execution)) {
+        task_end(task, TASK_WAIT_MS);
+    } else {
+        propose_switch(task, service);
+    }
 }
 
 /* Receives the result of unfreezing the replica set's members, and ends the step `prefer` as done
@@ -236,8 +253,10 @@ bool task_waits_for_set(struct task *task, uint32_t service, const struct driver
     task->first_ms = task->first_ms == 0 ? now_ms : task->first_ms;
     /* Other steps are refused after SET_WAITS_MS, but the step `prefer` waits without limit. If it
      * gave up, the replica set would move its primary back to the old region when the old primary
-     * returns. */
-    if (kind != STEP_PREFER && now_ms - task->first_ms >= SET_WAITS_MS) {
+     * returns. An adoption after a recovery doesn't give up either, because it holds nothing up. */
+    bool is_patient = kind == STEP_PREFER ||
+                      executor_state(task->executor)->services[service].execution.after_recovery;
+    if (!is_patient && now_ms - task->first_ms >= SET_WAITS_MS) {
         task_propose_outcome(task, service, STEP_REFUSED, why);
     } else {
         task->delay_ms = task->delay_ms < SET_LOOKS_MS ? task->delay_ms : SET_LOOKS_MS;

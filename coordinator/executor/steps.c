@@ -30,7 +30,7 @@ void task_outlast(struct task *task, uint32_t service) {
         uint32_t from = state->services[service].execution.from;
         char text[TEXT_DURATION_SIZE];
         (void)snprintf(task->trouble, sizeof task->trouble, "%s may hold its lease for another %s",
-                       state->spec.regions[from].name,
+                       from == NONE_INDEX ? "a region" : state->spec.regions[from].name,
                        text_from_duration_ms((wait_ms + 999) / 1000 * 1000, text));
         task_end(task, wait_ms < TASK_WAIT_MS ? (uint32_t)wait_ms : TASK_WAIT_MS);
         return;

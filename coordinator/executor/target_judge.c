@@ -53,6 +53,14 @@ static bool fence_is_right(const struct state *state, const struct service *serv
         finding->of_old_side = true;
         return false;
     }
+    if (state->recovery.index != 0 && fence.incarnation < state->incarnation &&
+        !execution_is_open(&service->execution)) {
+        /* The adoption has ended without this fence, for example because it was cancelled. */
+        (void)TEXT_COPY(finding->words,
+                        "the fence is still the lost group's, so that group could make changes");
+        finding->remedy = TARGET_REMEDY_ADOPT;
+        return false;
+    }
     return true;
 }
 

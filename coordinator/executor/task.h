@@ -30,6 +30,8 @@
 /* If a replica set can't accept a new config, a step waits this long before it ends as refused. The
  * step `prefer` waits without limit. */
 #define SET_WAITS_MS 30000
+/* How long the switch of an adoption after a recovery waits for the adoption's fences. */
+#define FENCES_WAIT_MS 5000
 /* While a step waits for a replica set to accept a new config, the step pauses at most this long
  * between two reads of the set. */
 #define SET_LOOKS_MS 2000
@@ -149,7 +151,7 @@ struct task {
     char trouble[REASON_SIZE];
 
     /* The remaining members are for the steps `scale` and `lower`, and for the step `capacity`,
-     * which waits for the replicas. One exception: task_waits_for_set uses `first_ms` too. */
+     * which waits for the replicas. set_steps.c uses `first_ms` too. */
     uint64_t first_ms;           /* when this leader first worked on the step */
     uint64_t heard_ms;           /* when the target last answered; 0 if it never has */
     struct driver_copies copies; /* the target's last answer */

@@ -144,6 +144,13 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
     if (preview->kind == EXECUTION_ADOPT) {
         append_name_warnings(facts, preview->service, warnings);
     }
+    if (preview->overrules) {
+        document_append(warnings,
+                        document_format("Noctua takes your word that %s serves %s, and changes no "
+                                        "record and no primary. Afterwards: %s",
+                                        document_region_name(facts->state, preview->to), spec->name,
+                                        ADVICE(status, spec->name)));
+    }
     if (!execution_kind_moves(preview->kind)) {
         return;
     }

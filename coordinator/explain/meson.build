@@ -1,6 +1,7 @@
 explain_dep = declare_dependency(
   link_with: static_library(
     'explain',
+    'adoption.c',
     'backups.c',
     'countdown.c',
     'course.c',

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "concerns/rows.h"
+#include "core/adoption.h"
 #include "explain/document_parts.h"
 #include "explain/preview.h"
 
@@ -59,6 +60,11 @@ void operation_advise_adoption(const struct facts *facts, uint32_t service, uint
     const char *name = document_region_name(state, region);
     struct move_preview move;
     char skips[CONCERN_TEXT_SIZE];
+    if (service_awaits_adoption(s) && !execution_is_open(&s->execution)) {
+        /* The leader finds the region, and no veto holds this adoption. */
+        (void)text_copy(command, CONCERN_TEXT_SIZE, ADVICE(adopt, s->name));
+        return;
+    }
     if (preview_move(facts, service, EXECUTION_ADOPT, region, 0, &move) != CORE_OK ||
         (move.failing & GATE_BIT(GATE_IN_PROGRESS)) != 0) {
         (void)text_copy(command, CONCERN_TEXT_SIZE, ADVICE(explain, s->name));

@@ -13,6 +13,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
+#include "core/adoption.h"
 #include "core/errors.h"
 #include "core/move.h"
 #include "explain/document_mongo.h"
@@ -99,6 +100,7 @@ static void hash_plan(const struct facts *facts, struct move_preview *preview) {
         document_region_name(state, preview->from), document_region_name(state, preview->to),
         state->incarnation, preview->epoch, state->spec_index, preview->skipped_gates);
     hash_members(preview, &text);
+    buffer_append_text(&text, preview->overrules ? "overrules\n" : "");
     for (uint32_t i = 0; i < preview->plan.count; i++) {
         buffer_append_format(&text, "%s %u %" PRIx64 " %x %x %d\n", preview->plan.steps[i].name,
                              preview->plan.steps[i].kind, preview->plan.steps[i].needs,
@@ -192,6 +194,15 @@ static void read_dns_gate(const struct facts *facts, struct move_preview *ret) {
     ret->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
 }
 
+/* Returns the gates that fail because of a veto, pause or maintenance. A recovery keeps these
+ * overrides, but they were meant for moves. They must not keep a service's endpoints at 503. */
+static uint32_t overrides_in_force(const struct facts *facts, uint32_t service, uint32_t to,
+                                   const struct mongo_view *view) {
+    struct gate_reading gates[GATE_COUNT];
+    return read_gates(facts, service, to, false, 0, view, gates) &
+           (GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED) | GATE_BIT(GATE_TARGET_MAINTENANCE));
+}
+
 static void ignore_set_gates(struct move_preview *ret) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         if (gate_is_of_set((enum gate)gate)) {
@@ -228,6 +239,9 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
         return CORE_NO_REGION;
     }
     begin_preview(facts, service, to, kind, ret);
+    if (service_awaits_adoption(s)) {
+        skipped_gates |= overrides_in_force(facts, service, to, view);
+    }
     ret->skipped_gates = skipped_gates;
     store_set_view(facts, view, ret);
     ret->failing = read_gates(facts, service, to, false, skipped_gates, view, ret->gates);
@@ -262,6 +276,11 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     return error == CORE_GATE && ret->failing != 0 ? CORE_OK : error;
 }
 
+void preview_overrule(const struct facts *facts, struct move_preview *preview) {
+    preview->overrules = true;
+    hash_plan(facts, preview);
+}
+
 void preview_to_command(const struct state *state, const struct move_preview *preview,
                         struct command_move *ret) {
     assert(preview->to < state->spec.region_count);
@@ -275,6 +294,7 @@ void preview_to_command(const struct state *state, const struct move_preview *pr
     memcpy(ret->gates, preview->gates, sizeof ret->gates);
     ret->mongo = preview->mongo;
     ret->plan = preview->plan;
+    ret->overrules = preview->overrules;
 }
 
 bool preview_run_move(const struct facts *facts, const struct run *run, struct command_move *ret,

@@ -14,6 +14,7 @@
 #include "executor/dns_watch.h"
 #include "executor/early_raise.h"
 #include "executor/executor.h"
+#include "executor/finder.h"
 #include "executor/inspector.h"
 #include "executor/latch_watch.h"
 #include "executor/leader.h"
@@ -34,7 +35,7 @@
 #include "probe/observer.h"
 #include "replica/replica.h"
 
-#define NODE_POLLER_COUNT 15
+#define NODE_POLLER_COUNT 16
 
 /* Times are CLOCK_BOOTTIME. */
 struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
@@ -96,6 +97,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
      * checks and is part of the member `observer`. */
     struct inspector *inspector;
     struct name_watch *name_watch;
+    struct finder *finder;
     struct capacity_watch *capacity_watch;
     struct vcpu_watch *vcpu_watch;
     struct early_raiser *early_raiser;

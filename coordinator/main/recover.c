@@ -266,7 +266,7 @@ int node_recover(struct noctuad *node, const struct recover_request *request) {
     const struct installation installation = {node->config_path, node->config, true};
     status = install_check_and_start(&installation);
     if (status == EXIT_SUCCESS) {
-        (void)printf("Once it runs, take the services over: %s\n", ADVICE(adopt));
+        (void)printf("Once it runs, take the services over: %s\n", ADVICE(adopt_all));
     }
     return status;
 }

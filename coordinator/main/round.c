@@ -35,6 +35,8 @@ void node_begin_pollers(struct noctuad *node) {
         /* Judges the other record sets in the inspector's readings, and looks up the records'
          * targets. */
         {POLLER(node->name_watch), {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT}},
+        /* Finds the regions of services that an admin is about to adopt. */
+        {POLLER(node->finder), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
         /* Reads how many copies (such as pods) of each service run in each region. */
         {POLLER(node->capacity_watch), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
         /* Reads the vCPU quotas that limit those copies at AWS. */

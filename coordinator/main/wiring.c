@@ -33,6 +33,7 @@ static uint64_t tick_proposed_ms(void *context) {
 static void add_inspections(void *context, struct policy_input *input) {
     const struct noctuad *node = context;
     inspector_fence_epochs(node->inspector, input->fence_epochs);
+    finder_raise_epochs(node->finder, input->fence_epochs);
     inspector_stray_zones(node->inspector, input->stray_zones);
 }
 
@@ -121,6 +122,12 @@ static void operator_read_output(void *context, const struct run *run, uint32_t 
 
 static void on_program_news(void *context) {
     node_report_soon(context);
+}
+
+static const struct whereabouts *operator_find_whereabouts(void *context, uint32_t service,
+                                                           bool wants_fresh) {
+    struct noctuad *node = context;
+    return finder_find(node->finder, service, wants_fresh);
 }
 
 static void request_web_document(void *context, uint64_t leader_id, const char *service) {
@@ -348,6 +355,7 @@ static enum error_code start_pollers(struct noctuad *node, struct error *error) 
     node->inspector = inspector_create(&options, watched);
     node->name_watch = name_watch_create(&options, node->drivers);
     inspector_share_readings(node->inspector, node->name_watch);
+    node->finder = finder_create(&options, node->drivers);
     node->capacity_watch = capacity_watch_create(&options, watched);
     node->vcpu_watch = vcpu_watch_create(&options, node->aws);
     capacity_watch_share_pools(node->capacity_watch, node->vcpu_watch);
@@ -489,6 +497,7 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
                   .try_messages = operator_try_messages,
                   .look_at_latch = node_read_latch,
                   .survey_names = node_survey_names,
+                  .find_whereabouts = operator_find_whereabouts,
                   .selftest = node_selftest,
                   .read_output = operator_read_output},
     };

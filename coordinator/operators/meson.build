@@ -1,6 +1,7 @@
 operators_dep = declare_dependency(
   link_with: static_library(
     'operators',
+    'adoption.c',
     'backup.c',
     'command.c',
     'declared.c',

@@ -172,6 +172,14 @@ static bool preview_or_refuse(struct operator_request *request, const struct fac
         !declared_take(request, facts, wanted.service, wanted.kind, wanted.to, &wanted.mongo)) {
         return false;
     }
+    const struct service *s = &facts->state->services[wanted.service];
+    bool overrules = false;
+    if (wanted.kind == EXECUTION_ADOPT && service_awaits_adoption(s) &&
+        !execution_is_open(&s->execution) &&
+        !adoption_take_region(request, facts, wanted.service, wanted.skip, &wanted.to,
+                              &overrules)) {
+        return false;
+    }
     enum core_error error = preview_move_of_set(facts, wanted.service, wanted.kind, wanted.to,
                                                 wanted.skip, &wanted.mongo, ret);
     if (error != CORE_OK) {
@@ -181,6 +189,9 @@ static bool preview_or_refuse(struct operator_request *request, const struct fac
     if (ret->failing != 0) {
         refuse_by_gates(request, facts, ret);
         return false;
+    }
+    if (overrules) {
+        preview_overrule(facts, ret);
     }
     return true;
 }

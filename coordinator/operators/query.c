@@ -8,6 +8,7 @@
 #include "base/advice.h"
 #include "base/guess.h"
 #include "base/text.h"
+#include "explain/adoption.h"
 #include "explain/document_parts.h"
 #include "explain/report.h"
 #include "server_private.h"
@@ -269,14 +270,20 @@ static void answer_nodes(struct operator_request *request, const struct facts *f
     answer_people(request, facts, document_nodes(facts));
 }
 
+static void answer_adoptions(struct operator_request *request, const struct facts *facts) {
+    answer_people(request, facts, document_adoptions(facts));
+}
+
 static void answer_query(struct operator_request *request, const struct facts *facts) {
     static const struct {
         const char *what;
         void (*answer)(struct operator_request *request, const struct facts *facts);
-    } questions[] = {
-        {"status", answer_status},   {"service", answer_service}, {"explain", answer_explain},
-        {"history", answer_history}, {"ready", answer_ready},     {"nodes", answer_nodes},
-        {"version", answer_version}, {"runs", answer_runs},       {"report", answer_report}};
+    } questions[] = {{"status", answer_status},      {"service", answer_service},
+                     {"explain", answer_explain},    {"history", answer_history},
+                     {"ready", answer_ready},        {"nodes", answer_nodes},
+                     {"version", answer_version},    {"runs", answer_runs},
+                     {"report", answer_report},      {"adoption", operator_adoption_answer},
+                     {"adoptions", answer_adoptions}};
     const char *what = request->message->query->what;
     for (size_t i = 0; i < ARRAY_LENGTH(questions); i++) {
         if (text_equal(what, questions[i].what)) {

@@ -223,6 +223,14 @@ void operator_member_begin(struct operator_request *request, const struct facts 
 /* A request for a program's output needs no leader, so this handler runs on any node. */
 void operator_output_begin(struct operator_request *request);
 
+/* adoption.c */
+/* Chooses the region in which a service is adopted after a recovery, or checks the region `*to` if
+ * the request names one. `skip` has the gates that the request skips. */
+bool adoption_take_region(struct operator_request *request, const struct facts *facts,
+                          uint32_t service, uint32_t skip, uint32_t *to, bool *ret_overrules);
+/* Answers the question of `adopt --all`: what would become of each service that isn't adopted. */
+void operator_adoption_answer(struct operator_request *request, const struct facts *facts);
+
 /* backup.c */
 void operator_backup_answer(struct operator_request *request, const struct facts *facts);
 /* Frees the backups that nobody fetches any more, or all of them if the server is closing. */

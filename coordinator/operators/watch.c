@@ -18,14 +18,15 @@ static bool event_fits(const struct operator_watch *watch, const struct event *e
 }
 
 /* Whether the move that the watch waits for has ended. A repair counts as ended once it only
- * continues to raise capacity. */
+ * continues to raise capacity, and an adoption once it only owes fences. */
 static bool move_has_ended(const struct operator_watch *watch, const struct state *state) {
     uint32_t service = state_find_service(state, watch->service);
     if (watch->epoch == 0 || service == NONE_INDEX) {
         return watch->epoch != 0;
     }
     const struct service *s = &state->services[service];
-    bool is_over = !execution_is_open(&s->execution) || capacity_only_continues(&s->execution);
+    bool is_over = !execution_is_open(&s->execution) || capacity_only_continues(&s->execution) ||
+                   execution_owes_fences(&s->execution);
     return s->epoch > watch->epoch || (s->epoch == watch->epoch && is_over);
 }
 

@@ -53,7 +53,8 @@ MOVES = [
     (f"evacuate {WEST}", 7, 1, ""), (f"evacuate {WEST} --yes", 0, 1),
 ]
 # Nothing is there for these to do: whether they refuse or agree, the form of their output counts.
-IDLE = ["adopt nocturnal --yes --dry-run", "approve nocturnal", f"reject nocturnal {WHY}", f"cancel nocturnal {WHY}",
+IDLE = ["adopt nocturnal --yes --dry-run", "adopt --all",
+        "approve nocturnal", f"reject nocturnal {WHY}", f"cancel nocturnal {WHY}",
         "dns prepare nocturnal", "mongo readmit nocturnal 127.0.0.1:1 --yes", "notify --test",
         f"resume-automation {WHY}", "nodes add n9", "nodes accept-regions",
         f"selftest {noctua.ZONE} --dry-run"]

@@ -10,6 +10,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "core/adoption.h"
 #include "core/capacity.h"
 #include "core/errors.h"
 #include "core/move.h"
@@ -421,7 +422,8 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
     const struct service *s = &state->services[service];
     bool adopt = c->kind == EXECUTION_ADOPT;
     if (execution_kind_is_of_admin(c->kind) != (a->command->kind == COMMAND_ADOPT) ||
-        (unsigned)c->kind >= EXECUTION_KIND_COUNT) {
+        (unsigned)c->kind >= EXECUTION_KIND_COUNT ||
+        (c->overrules && !service_awaits_adoption(s))) {
         return CORE_MALFORMED;
     }
     if (!adopt && !service_is_managed(s)) {
@@ -488,6 +490,8 @@ enum core_error move_open(struct apply *a, const struct command_move *c,
         /* The person's operation replaces any open suspicion. */
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }
+    execution->after_recovery = service_awaits_adoption(&a->state->services[service]);
+    execution->overrules = c->overrules;
     execution->skipped_gates = c->skipped_gates;
     memcpy(execution->gates, c->gates, sizeof execution->gates);
     execution->mongo = c->mongo;

@@ -162,9 +162,12 @@ void execution_give_way(struct apply *a, uint32_t service, enum move_ending endi
     if (execution->has_stages && !execution->withdrawn && execution_is_moving(execution)) {
         execution->gave_way = true;
     }
+    /* An adoption that only owes fences has succeeded, so its open steps don't count as failed. */
+    bool owes_fences = execution_owes_fences(execution);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         struct step *step = &execution->steps[i];
-        if (step_leaves_debt(execution, step) && debt_add(a, service, i) == CORE_OK) {
+        if (step_leaves_debt(execution, step) ? debt_add(a, service, i) == CORE_OK
+                                              : owes_fences && !step_is_ended(step->phase)) {
             step_end(a, step, STEP_RELEASED);
         }
     }

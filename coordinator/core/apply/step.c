@@ -9,6 +9,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "core/adoption.h"
 #include "core/capacity.h"
 #include "core/mongo_steer.h"
 #include "core/move.h"
@@ -42,7 +43,8 @@ static enum core_error check_fence(const struct apply *a, const struct service *
     }
     uint64_t incarnation = a->state->incarnation;
     if ((same_service && !fence_is_before(&fence, incarnation, service->execution.epoch)) ||
-        (ours && fence.incarnation > incarnation)) {
+        (ours && fence.incarnation > incarnation) ||
+        adoption_refuses_fence(a->state, &service->execution, a->command->step.fence)) {
         return CORE_CHANGED;
     }
     /* The members that a forced reconfiguration left out may go on as a separate replica set, the
@@ -200,6 +202,18 @@ static bool adopts_set(const struct state *state, const struct step *step) {
            step->zone == TARGET_NUMBER_OF_SET;
 }
 
+/* A fence that is newer than the recovered copy shows that the lost group has changed the zone
+ * since. A move leaves records that no longer follow the latch. */
+static void doubt_latch(const struct state *state, struct service *service,
+                        const struct step *step) {
+    struct fence fence;
+    if (service_awaits_adoption(service) && step->zone < ZONE_MAX &&
+        fence_parse(step->fence_before, state->cluster, &fence) &&
+        fence.epoch > service->before.epoch) {
+        service->armed = false;
+    }
+}
+
 static enum core_error apply_intent(struct apply *a, struct service *service, struct step *step) {
     const struct command_step *c = &a->command->step;
     enum core_error error = check_intent(a, service, step);
@@ -225,6 +239,7 @@ static enum core_error apply_intent(struct apply *a, struct service *service, st
          * adoption's step `switch` may have made the service managed by then. */
         service->set_is_new = true;
     }
+    doubt_latch(a->state, service, step);
     if (step->kind == STEP_FORCE) {
         left_out_remember(service, c);
         service->forced_version = c->forced_version;

@@ -39,6 +39,7 @@ struct zone_answer_query {
     uint32_t region;
     /* For each region, how many values in the name server's answer belong to that region. */
     uint32_t matches[REGION_MAX];
+    uint32_t best_regions; /* see dns_answers.regions */
     char regions[REGION_MAX][NAME_SIZE];
 };
 
@@ -132,6 +133,7 @@ __attribute__((format(printf, 3, 4))) static void finish_asking(struct zone_answ
                                                                 enum answers_result result,
                                                                 const char *format, ...) {
     struct dns_answers answers = {.result = result,
+                                  .regions = asking->best_regions,
                                   .is_empty = asking->is_empty,
                                   .may_be_cached = asking->zone.count == 0,
                                   .may_lag = asking->may_lag};
@@ -194,6 +196,9 @@ static void finish_with_best_region(struct zone_answer_query *asking) {
                       "leads to %.80s, which belongs to no region of the spec",
                       asking->answer.items[0]);
         return;
+    }
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        asking->best_regions |= (uint32_t)(asking->matches[r] == asking->matches[best]) << r;
     }
     finish_asking(asking, best == asking->active ? ANSWERS_RIGHT : ANSWERS_ELSEWHERE,
                   "leads to %s (%.80s)", asking->regions[best], asking->answer.items[0]);

@@ -39,6 +39,9 @@ static const struct row rows[] = {
     ROW("NO QUORUM",           GROUP,    NOW,  NO_QUORUM,         no_quorum,         NULL,
         "This node sees no majority of the nodes. Nothing moves, and commands are "
         "refused. The alarm fires after `alarm.no_quorum_after`.", NULL),
+    ROW("NOT ADOPTED",         GROUP,    NOW,  NONE,              not_adopted,       NULL,
+        "Services await adoption after a recovery.",
+        "{adopt_all}"),
     ROW("AUTOMATION HALTED",   GROUP,    NOW,  DIGESTS_DIFFER,    halted,            NULL,
         "Two nodes hold different states, because of damaged data or a bug. Nothing moves "
         "automatically.", NULL),

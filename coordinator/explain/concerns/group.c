@@ -97,13 +97,17 @@ bool concern_recovered(const struct facts *facts, uint32_t group, struct concern
     if (!facts->state->recovery.is_halting) {
         return false;
     }
+    const char *adds = facts->state->node_count < VERDICT_REGIONS_MIN ? " and add nodes" : "";
     concern->since_wall_ms = facts->state->recovery.wall_ms;
     concern_say(concern->text,
                 "the group was recovered, and may lack the newest spec and vetoes. "
                 "Check those%s, then",
-                facts->state->node_count < VERDICT_REGIONS_MIN ? " and add nodes" : "");
+                adds);
     concern_advise(concern, ADVICE(resume_automation));
-    concern_say(concern->sentence, "Nothing moves by itself: the group was recovered.");
+    concern_say(concern->sentence,
+                "Nothing moves by itself: the group was recovered. Check its spec and vetoes%s",
+                adds);
+    concern_offer(concern, "Then", concern->command);
     return true;
 }
 

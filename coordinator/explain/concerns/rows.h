@@ -49,6 +49,8 @@ concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_ru
 /* These two are also in runs.c. concern_backup_bad detects both a late backup and one that is too
  * small. It learns from `concern->alarm` which of the two problems to look for. */
 concern_test concern_backup_bad, concern_backup_unread;
+/* ../adoption.c */
+concern_test concern_not_adopted;
 /* ../served.c */
 concern_test concern_not_served;
 /* writes.c */

@@ -281,14 +281,14 @@ static bool service_matches(const struct history_query *query, const char *servi
 }
 
 /* An operation, such as a repair, may take over the unfinished `scale` steps of an earlier move. It
- * then stays open until those steps end, although it has done what it was ordered to do. This
- * function appends a provisional row with the result "done" for such an operation, if the query
- * asks for the operation's epoch.
+ * then stays open until those steps end, although it has done what it was ordered to do. So does an
+ * adoption that owes fences. This function appends a provisional row with the result "done" for
+ * such an operation, if the query asks for the operation's epoch.
  *
  * A command with `--wait` needs this row, because it takes its exit status from the history. The
  * operation's real row only appears there when the operation ends. */
-static void append_done_but_raising(const struct state *state, const struct history_query *query,
-                                    json_t *rows) {
+static void append_done_but_open(const struct state *state, const struct history_query *query,
+                                 json_t *rows) {
     uint32_t service =
         query->service == NULL ? NONE_INDEX : state_find_service(state, query->service);
     if (service == NONE_INDEX) {
@@ -296,7 +296,7 @@ static void append_done_but_raising(const struct state *state, const struct hist
     }
     const struct execution *execution = &state->services[service].execution;
     if (execution->epoch != query->epoch || !execution_is_open(execution) ||
-        !capacity_only_continues(execution)) {
+        !(capacity_only_continues(execution) || execution_owes_fences(execution))) {
         return;
     }
     struct move move = {.epoch = execution->epoch,
@@ -322,7 +322,7 @@ static void append_done_but_raising(const struct state *state, const struct hist
 /* Returns the moves that match the query, newest first. */
 static json_t *history_moves(const struct state *state, const struct history_query *query) {
     json_t *rows = json_array();
-    append_done_but_raising(state, query, rows);
+    append_done_but_open(state, query, rows);
     uint64_t kept = state->move_count < MOVE_MAX ? state->move_count : MOVE_MAX;
     for (uint64_t i = 0; i < kept; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];

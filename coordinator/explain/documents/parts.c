@@ -286,7 +286,8 @@ uint64_t document_confirming_ms(const struct facts *facts, uint32_t service) {
 bool document_is_moving(const struct service *service) {
     const struct execution *execution = &service->execution;
     return move_holds_failover(service, true) ||
-           (execution_is_open(execution) && !service->suspect.open);
+           (execution_is_open(execution) && !service->suspect.open &&
+            !execution_owes_fences(execution));
 }
 
 /* Formats `amount`, a gate's value or limit, as a duration or as a count, depending on the gate. */

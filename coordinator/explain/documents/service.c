@@ -327,6 +327,7 @@ json_t *document_execution(const struct facts *facts, uint32_t service) {
     document_set(object, "turn", document_text(course_turn_word(execution->turn)));
     document_set(object, "course", course_document(facts, service));
     document_set(object, "open", document_bool(execution_is_open(execution)));
+    document_set(object, "owes_fences", document_bool(execution_owes_fences(execution)));
     document_set(object, "only_raises", document_bool(capacity_only_continues(execution)));
     document_set(object, "from", document_region(state, execution->from));
     document_set(object, "to", document_region(state, execution->to));

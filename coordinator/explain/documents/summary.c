@@ -34,6 +34,9 @@ static int concern_rank(const struct facts *facts, const struct concern *concern
     if (concern->alarm == ALARM_NO_QUORUM && document_is_cut_off(facts)) {
         return 5;
     }
+    if (concern->alarm == ALARM_RECOVERED) {
+        return CONCERN_SOON; /* automation resumes last, when the services are in order */
+    }
     if (concern->level == CONCERN_NOW) {
         return concern->region != NONE_INDEX && concern->alarm != ALARM_MOVE_TURNED ? 4 : 3;
     }

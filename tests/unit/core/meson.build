@@ -42,6 +42,7 @@ foreach name : [
   'random_moves',
   'read',
   'recover',
+  'adoption',
   'remembered',
   'repair',
   'restored',

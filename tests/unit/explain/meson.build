@@ -11,6 +11,7 @@ explain_scene = static_library(
 )
 
 foreach name : [
+  'adoption',
   'backups',
   'by_region',
   'check_answers',

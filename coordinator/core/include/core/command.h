@@ -198,6 +198,7 @@ struct command_move {
      * if the execution moves nothing. */
     struct mongo_view mongo;
     struct plan plan;
+    bool overrules; /* see struct execution */
 };
 
 struct command_override {

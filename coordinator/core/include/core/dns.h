@@ -50,6 +50,8 @@ struct dns_answers {
     /* If each of the zone's name servers was asked: those that lead to another region, and those
      * that gave no answer, as bits. */
     uint8_t wrong_servers, silent_servers;
+    /* The regions whose values match the answer best, as bits; 0 if none matches. */
+    uint32_t regions;
     /* The first values of the answer, with one on each line, or "" if there was no answer. */
     char values[DNS_NAME_SIZE];
     char words[REASON_SIZE];

@@ -299,6 +299,12 @@ struct execution {
     /* True if the service's latch can't send users to this move's destination. A latch can send
      * users only to the home region, or to the region that the spec names for the latch. */
     bool is_beyond_latch;
+    /* True for the adoption of a service that a recovery has left unadopted. Its switch needn't
+     * wait for the fences, because the targets may have died with the lost nodes' region. */
+    bool after_recovery;
+    /* True if a person has named such an adoption's region although the targets disagree about it.
+     * The steps then don't check to which region a target leads. */
+    bool overrules;
 };
 
 /* The following types make up the two transition tables in execution.c: step_transitions for the
@@ -419,7 +425,8 @@ const struct step *execution_find_step(const struct execution *execution, enum s
  * phase is ACCEPTED, DONE or RELEASED. It is also so if the step has failed, but has
  * continue_on_failure set. */
 bool step_satisfies(const struct step *step);
-/* Whether all steps that `step` waits for allow it to start (see step_satisfies). */
+/* Whether all steps that `step` waits for allow it to start (see step_satisfies). The switch of an
+ * adoption after a recovery may pass the open steps that write fences. */
 bool step_can_start(const struct execution *execution, uint32_t step);
 
 /* Whether the execution is a switchover that still waits for the replicas in its destination to
@@ -433,9 +440,13 @@ static inline bool execution_is_own_repair(const struct execution *execution) {
 /* Whether the execution is an automatic repair that is still changing records. Any other operation
  * may replace such a repair. */
 bool execution_is_repairing(const struct execution *execution);
-/* Whether the execution is open and makes other operations wait. In three cases an open execution
+/* Whether the execution is an adoption after a recovery that has switched, and stays open only to
+ * write its fences. */
+bool execution_owes_fences(const struct execution *execution);
+/* Whether the execution is open and makes other operations wait. In four cases an open execution
  * makes nothing wait, and the next move simply replaces it:
  *   - it is an automatic repair;
+ *   - it is an adoption that owes fences;
  *   - it is a switchover that still waits for its replicas;
  *   - it is a move whose only remaining steps scale up or write the latch.
  * A write to the latch must not delay the next move, because the latch's region may be dead. */

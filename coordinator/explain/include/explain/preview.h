@@ -33,6 +33,7 @@ struct move_preview {
     /* A bit mask of the gates that fail. If the preview has no plan, at least one bit is set. */
     uint32_t failing;
     char hash[PLAN_HASH_SIZE];
+    bool overrules; /* see struct execution */
 };
 
 /* Returns the destination that the policy would choose now. It is used when a person asks for a
@@ -54,6 +55,9 @@ enum core_error preview_move(const struct facts *facts, uint32_t service, enum e
 enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
                                     enum execution_kind kind, uint32_t to, uint32_t skipped_gates,
                                     const struct mongo_view *view, struct move_preview *ret);
+
+/* Notes that a person has named the region of an adoption although its targets disagree. */
+void preview_overrule(const struct facts *facts, struct move_preview *preview);
 
 /* Fills in the command for the Raft log that starts the previewed move. The preview must have a
  * destination. */

@@ -21,6 +21,7 @@
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "core/adoption.h"
 #include "core/command.h"
 #include "core/selftest.h"
 
@@ -101,6 +102,10 @@ struct operator_calls {
      * within seconds, and never before this call has returned. May be NULL. */
     void (*survey_names)(void *context, uint32_t service, void (*callback)(void *context),
                          void *callback_context);
+    /* Returns what the targets of a service that isn't adopted say about its region, or NULL while
+     * they are being read. Without `wants_fresh`, an old result will do. May be NULL. */
+    const struct whereabouts *(*find_whereabouts)(void *context, uint32_t service,
+                                                  bool wants_fresh);
     /* Returns the report of the test with the plan's ID, or NULL if there is none. With `begins`,
      * begins that test instead, or returns NULL if another one runs. May be NULL. */
     const struct selftest_report *(*selftest)(void *context, const struct selftest_plan *plan,

@@ -1,0 +1,23 @@
+/* Tells the fences of this group's own past from those of other groups (see core/adoption.h). */
+#include "core/adoption.h"
+
+bool fence_is_of_stranger(const struct state *state, const char *text) {
+    const struct last_recovery *recovery = &state->recovery;
+    struct fence fence;
+    if (recovery->earlier_count == 0 || !fence_parse(text, state->cluster, &fence)) {
+        return false;
+    }
+    bool is_known = fence.incarnation == state->incarnation;
+    for (uint32_t i = 0; i < recovery->earlier_count; i++) {
+        is_known = is_known || fence.incarnation == recovery->earlier[i];
+    }
+    /* The lost group itself has already succeeded any incarnation below the oldest known one. */
+    return !is_known && fence.incarnation > recovery->earlier[recovery->earlier_count - 1];
+}
+
+bool adoption_refuses_fence(const struct state *state, const struct execution *adoption,
+                            const char *text) {
+    return adoption->kind == EXECUTION_ADOPT &&
+           (adoption->skipped_gates & GATE_BIT(GATE_TARGET_READY)) == 0 &&
+           fence_is_of_stranger(state, text);
+}

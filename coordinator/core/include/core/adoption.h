@@ -1,0 +1,50 @@
+/* The adoption of services after a recovery, and what the leader has found out about the region
+ * that serves a service which isn't adopted. See "Recovery" in
+ * docs/internals/protocol.md. */
+#ifndef CORE_ADOPTION_H
+#define CORE_ADOPTION_H
+
+#include "core/state.h"
+
+/* Whether a recovery has ended the service's adoption, and the service hasn't been adopted
+ * since. */
+static inline bool service_awaits_adoption(const struct service *service) {
+    return service->before.active[0] != '\0';
+}
+
+/* Whether the text is a fence of a group that has this group's name, but was made by another
+ * recovery or was bootstrapped anew. That group may still run. Always false unless this group was
+ * recovered, because only then are its earlier incarnations known. */
+bool fence_is_of_stranger(const struct state *state, const char *text);
+
+/* Whether the open adoption must refuse the fence because it is a stranger's. A person accepts such
+ * a fence by skipping the gate `target_ready`. */
+bool adoption_refuses_fence(const struct state *state, const struct execution *adoption,
+                            const char *text);
+
+#define CLUE_ANY_REGION UINT32_MAX
+
+/* What one target, or the name servers, say about the region that serves a service. */
+struct clue {
+    bool is_read;
+    /* The regions that fit what was read, as bits. 0 means that no region fits. CLUE_ANY_REGION
+     * means that nothing was learnt, for example because a replica set has no primary. */
+    uint32_t regions;
+    char fence[FENCE_SIZE];  /* "" if there is none */
+    char words[REASON_SIZE]; /* why the target wasn't read, or why no region fits */
+};
+
+/* The clues about a service. Those of targets that the service lacks are unread. */
+struct whereabouts {
+    struct clue zones[ZONE_MAX], set, latch;
+    /* The name servers are asked only about the zones in `doubtful_zones`. This clue counts as read
+     * if they have answered for each record in those zones. */
+    struct clue answers;
+    /* The zones whose records don't show where users go, as bits: the zone couldn't be read, or the
+     * latch chooses between its records. */
+    uint32_t doubtful_zones;
+    /* The highest epoch in the service's fences, whatever their incarnation. */
+    uint64_t newest_epoch;
+};
+
+#endif

@@ -1,0 +1,135 @@
+/* The verdict on the clues about a service that awaits adoption. */
+#include <string.h>
+
+#include "test.h"
+#include "base/text.h"
+#include "explain/adoption.h"
+#include "group.h"
+
+#define E BIT(EAST)
+#define W BIT(WEST)
+#define UNREAD BIT(30)
+#define LACKING BIT(31) /* the service has no such target */
+
+static struct group group;
+static struct whereabouts found;
+static struct adoption_verdict verdict;
+
+static struct clue clue_of(uint32_t regions) {
+    bool is_read = regions != UNREAD && regions != LACKING;
+    return (struct clue){.is_read = is_read, .regions = is_read ? regions : CLUE_ANY_REGION};
+}
+
+/* The group was recovered, and remembers the service in the east, at epoch 5. */
+static void open_with(uint32_t zone, uint32_t answers, uint32_t latch, uint32_t set) {
+    group_open(&group);
+    struct state *state = group.state;
+    if (latch != LACKING) {
+        spec_add_latch(&state->spec);
+    }
+    state->spec.services[0].mongo.used = set != LACKING;
+    state->spec.services[0].mongo.steer = MONGO_STEER_CONFIG;
+    state->spec.services[0].zone_count = zone != LACKING;
+    state->services[0].before = (struct service_before){.active = "us-east-1", .epoch = 5};
+    state->recovery = (struct last_recovery){.index = 1, .earlier = {100}, .earlier_count = 1};
+    state->incarnation = 200;
+    found = (struct whereabouts){.zones = {clue_of(zone)},
+                                 .answers = clue_of(answers),
+                                 .latch = clue_of(latch),
+                                 .set = clue_of(set),
+                                 .doubtful_zones = zone == UNREAD};
+}
+
+/* `words` is "" for a clear verdict. */
+static void expect(uint32_t region, const char *words) {
+    adoption_judge(group.state, 0, &found, &verdict);
+    if (verdict.region != region || (verdict.kind == ADOPTION_CLEAR) != (words[0] == '\0') ||
+        strstr(verdict.why, words) == NULL) {
+        fail_msg("%s: region %u, '%s'", verdict.found, verdict.region, verdict.why);
+    }
+    group_close(&group);
+}
+
+TEST(the_clues_decide_and_the_primary_is_suggested) {
+    static const struct {
+        uint32_t zone, answers, latch, set, region;
+        const char *words;
+    } cases[] = {
+        {W, UNREAD, LACKING, LACKING, WEST, ""},
+        {W, UNREAD, W, W, WEST, ""},
+        {E | W, UNREAD, LACKING, LACKING, EAST, ""},
+        {W, UNREAD, UNREAD, CLUE_ANY_REGION, WEST, ""},
+        {UNREAD, W, LACKING, UNREAD, WEST, ""},
+        {UNREAD, UNREAD, ~W, LACKING, EAST, ""},
+        {UNREAD, UNREAD, LACKING, E, EAST, ""},
+        {LACKING, UNREAD, LACKING, W, WEST, ""},
+        {E, UNREAD, LACKING, W, WEST, "don't agree"},
+        {E, UNREAD, W, LACKING, WEST, "don't agree"},
+        {UNREAD, W, ~W, E, EAST, "don't agree"},
+        {0, UNREAD, LACKING, LACKING, EAST, "don't agree"},
+        {W, UNREAD, LACKING, BIT(EU), WEST, "don't agree"},
+        {UNREAD, UNREAD, LACKING, LACKING, EAST, "nothing shows"},
+        {UNREAD, UNREAD, LACKING, W, WEST, "nothing shows"},
+        {LACKING, UNREAD, LACKING, LACKING, EAST, ""},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(cases); i++) {
+        open_with(cases[i].zone, cases[i].answers, cases[i].latch, cases[i].set);
+        expect(cases[i].region, cases[i].words);
+    }
+}
+
+TEST(a_disagreement_is_named_with_its_command) {
+    open_with(E, UNREAD, ~W, W);
+    expect(WEST, "It was last known in us-east-1");
+    assert_string_equal(verdict.found, "records: us-east-1; latch: us-east-1; primary: us-west-2");
+    assert_string_equal(verdict.command,
+                        "noctuactl adopt nocturnal --to us-west-2 --reason \"...\"");
+}
+
+TEST(records_that_follow_an_unread_latch_show_nothing) {
+    open_with(E, UNREAD, UNREAD, LACKING);
+    found.doubtful_zones = 1;
+    (void)TEXT_COPY(group.state->services[0].before.active, "us-west-2");
+    expect(EAST, "nothing shows");
+}
+
+TEST(without_targets_only_a_survivors_settled_state_decides) {
+    open_with(LACKING, UNREAD, LACKING, LACKING);
+    group.state->recovery.from_backup = true;
+    expect(EAST, "nothing shows");
+    open_with(LACKING, UNREAD, LACKING, LACKING);
+    group.state->services[0].before.was_half_moved = true;
+    expect(EAST, "nothing shows");
+}
+
+TEST(a_set_that_may_be_split_is_for_a_person) {
+    static const char *const words[] = {"left out of a forced config", "", "is newer than the"};
+    for (uint64_t epoch = 4; epoch <= 6; epoch++) {
+        char eid[EID_SIZE];
+        open_with(W, UNREAD, LACKING, W);
+        group.state->services[0].forced_epoch = 5;
+        eid_format(eid, "nocturnal", 100, epoch, 0);
+        fence_format(found.set.fence, group.state->cluster, eid);
+        expect(WEST, words[epoch - 4]);
+    }
+}
+
+TEST(a_store_that_may_be_writable_twice_is_for_a_person) {
+    for (int has_runbook = 0; has_runbook < 2; has_runbook++) {
+        open_with(E, UNREAD, LACKING, LACKING);
+        (void)TEXT_COPY(group.state->services[0].before.other, "us-west-2");
+        (void)TEXT_COPY(group.state->spec.services[0].before_switch, has_runbook ? "stores" : "");
+        expect(EAST, has_runbook ? "writable in both us-east-1 and us-west-2" : "");
+    }
+}
+
+TEST(a_stranger_is_named_at_any_target) {
+    char eid[EID_SIZE];
+    for (uint64_t incarnation = 150; incarnation <= 250; incarnation += 100) {
+        open_with(E, UNREAD, ~W, LACKING);
+        eid_format(eid, "nocturnal", incarnation, 1006, 0);
+        fence_format_void(found.latch.fence, group.state->cluster, eid);
+        expect(EAST, eid);
+        assert_int_equal(strstr(verdict.command, "--skip target_ready") != NULL, incarnation < 200);
+    }
+}
