@@ -287,6 +287,9 @@ void view_plan(const json_t *document, FILE *out) {
             text_from_duration_ms(field_u64(document, "decision_ms"), rto));
     }
     table_show(table_of(plan_columns, document, "steps"), out);
+    if (text_equal(field_text(document, "kind"), "adopt")) {
+        (void)fputs("The service's DNS records don't change.\n", out);
+    }
     const char *loss = field_text(json_object_get(document, "loss"), "text");
     (void)fprintf(out, "Gates: %" PRIu64 " of %" PRIu64 " pass.%s%s%s\n",
                   field_u64(document, "passing"), field_u64(document, "total"),

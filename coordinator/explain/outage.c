@@ -483,7 +483,7 @@ static uint32_t observing_nodes(const struct facts *facts, uint32_t service) {
  * region down. For example, the result is 1 if three regions vote and two votes are needed. Returns
  * -1 if too few regions vote already. A node that is still making its first probes is treated as
  * able to vote. */
-static int spare_observers(const struct facts *facts, uint32_t service) {
+static int spare_observers(const struct facts *facts, uint32_t service, uint32_t silent_nodes) {
     assert(service < facts->state->spec.service_count);
     const struct state *state = facts->state;
     uint32_t active = state->services[service].active;
@@ -492,18 +492,23 @@ static int spare_observers(const struct facts *facts, uint32_t service) {
         return -1;
     }
     votes_count(state, service, active, &votes);
-    struct vote_tally observers = votes_tally(state, active, observing_nodes(facts, service));
+    struct vote_tally observers =
+        votes_tally(state, active, observing_nodes(facts, service) & ~silent_nodes);
     int spare = (int)observers.others - (int)votes.need;
     return votes.regions < VERDICT_REGIONS_MIN || spare < 0 ? -1 : spare;
 }
 
-int outage_least_spare_observers(const struct facts *facts, bool automatic_only) {
+int outage_least_spare_observers(const struct facts *facts, bool for_alarm) {
     const struct state *state = facts->state;
     int least = INT_MAX;
+    uint32_t silent_nodes = 0;
+    for (uint32_t n = 0; !for_alarm && n < state->node_count; n++) {
+        silent_nodes |= (uint32_t)!document_node_is_present(facts, n) << n;
+    }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if (service_is_managed(&state->services[s]) &&
-            (!automatic_only || state->spec.services[s].mode != MODE_OBSERVE)) {
-            int spare = spare_observers(facts, s);
+            (!for_alarm || state->spec.services[s].mode != MODE_OBSERVE)) {
+            int spare = spare_observers(facts, s, silent_nodes);
             least = spare < least ? spare : least;
         }
     }

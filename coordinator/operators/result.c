@@ -291,8 +291,8 @@ static void say_spec(const struct facts *facts, uint64_t index, struct answer *a
     document_set(answer->document, "index", document_number(index));
     document_set(answer->document, "services", document_number(state->spec.service_count));
     document_set(answer->document, "to_adopt", to_adopt);
-    answer_say(answer, "spec %" PRIu64 " applied: %" PRIu32 " services.%s%s", index,
-               state->spec.service_count,
+    answer_say(answer, "spec applied as revision %" PRIu64 ": %" PRIu32 " service%s.%s%s", index,
+               state->spec.service_count, state->spec.service_count == 1 ? "" : "s",
                first == NULL ? "" : " Next: ", first == NULL ? "" : ADVICE(adopt, first));
     char warning[FINDING_MESSAGE_SIZE];
     if (control_warn(facts->control, facts->control_count, &state->spec, warning, sizeof warning)) {

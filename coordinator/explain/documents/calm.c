@@ -58,8 +58,10 @@ static bool node_is_silent(const struct subject *subject, struct concern *calm) 
     if (count > 0) {
         struct quorum quorum = document_quorum(subject->facts, NONE_INDEX);
         concern_say(calm->sentence, " %s silent, %s", count == 1 ? "is" : "are",
-                    quorum.seen >= quorum.need ? "but the group has a quorum"
-                                               : "so the group is losing its quorum");
+                    quorum.seen < quorum.need ? "so the group is losing its quorum"
+                    : outage_least_spare_observers(subject->facts, false) < 0
+                        ? "so no failover would start by itself; your commands still work"
+                        : "but the group has a quorum");
         concern_offer(calm, "The nodes", ADVICE(nodes));
     }
     return count > 0;

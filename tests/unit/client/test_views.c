@@ -307,6 +307,16 @@ TEST(test_plan) {
           "  cooldown FAIL: 2m (limit 30m); too soon\n");
 }
 
+TEST(test_plan_of_an_adoption_says_that_the_records_stay) {
+    shows(view_plan,
+          "{\"kind\": \"adopt\", \"to\": \"east\", \"epoch\": {\"old\": 0, \"new\": 1},"
+          " \"plan\": \"9f3c21\"}",
+          "east  epoch 0 -> 1  plan 9f3c21\n"
+          "STEP  TARGET  NOW -> THEN  NEEDS\n"
+          "The service's DNS records don't change.\n"
+          "Gates: 0 of 0 pass.\n");
+}
+
 TEST(test_plan_leads_with_the_time_until_users_are_served) {
     shows(
         view_plan,

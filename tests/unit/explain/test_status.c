@@ -45,6 +45,19 @@ TEST(test_a_node_without_a_link_is_not_counted, SHOWN) {
     expect_number("quorum.seen", 2);
 }
 
+/* The votes of a node that has just ended count for some more seconds, but people must not be told
+ * that a failover could still rely on them. */
+TEST(test_a_silent_witness_ends_automatic_failovers_at_once, SHOWN) {
+    struct facts facts;
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.links[2].up = false;
+    keep(document_status(&facts));
+    expect_text("summary", "n3 is silent, so no failover would start by itself; your commands "
+                           "still work. The nodes: noctuactl nodes");
+    expect_text("outlook", "Too few regions vote: until more do, each failover needs a person.");
+    assert_int_equal(json_array_size(at("concerns")), 0);
+}
+
 /* Links that have only just dropped raise no alarm, but nor may `status` promise a quorum. */
 TEST(test_a_leader_that_has_just_lost_all_links, SHOWN) {
     struct facts facts;

@@ -87,9 +87,12 @@ bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t 
  * region down. For example, the result is 1 if three regions vote and two votes are needed. A node
  * that is still making its first probes is treated as able to vote.
  *
- * The number is computed for each managed service, and the smallest is returned. If
- * `automatic_only` is true, services in mode observe are ignored. Returns -1 if too few regions
- * vote already, and INT_MAX if no service is managed. */
-int outage_least_spare_observers(const struct facts *facts, bool automatic_only);
+ * The number is computed for each managed service, and the smallest is returned. Returns -1 if too
+ * few regions vote already, and INT_MAX if no service is managed.
+ *
+ * A screen doesn't count a node that it shows as silent, although the node's votes last for some
+ * more seconds. An alarm (`for_alarm`) goes by the committed votes, because one broken link
+ * silences a node only here, and it ignores services in mode observe. */
+int outage_least_spare_observers(const struct facts *facts, bool for_alarm);
 
 #endif
