@@ -85,7 +85,7 @@ static const char doc[] =
     "  join        make an empty data directory for a node that joins a running group\n"
     "  recover     when the quorum is lost for good: make a new group from this\n"
     "              stopped node's data, and have systemd start the node\n"
-    "  restore     the same from the file of `noctuactl backup`, when no node is left\n\n"
+    "  restore     the same from a file of `noctuactl backup`, if no node is left\n\n"
     "Signals: SIGTERM and SIGINT stop the node cleanly: it hands leadership over and\n"
     "answers open requests. A second signal stops it at once. SIGHUP reloads the\n"
     "certificates, the revocation list and the configuration's reloadable keys.\n"

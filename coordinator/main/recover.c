@@ -39,7 +39,7 @@ struct work {
 static enum error_code read_backup(struct work *work) {
     struct recover_source *source = &work->source;
     struct error *error = &work->error;
-    struct backup_head head;
+    struct backup_head head = {0};
     char *bytes = NULL;
     size_t size_bytes = 0;
     if (file_read(source->backup, CODEC_BACKUP_SIZE_MAX, &bytes, &size_bytes, error) != ERROR_OK) {
@@ -264,7 +264,11 @@ int node_recover(struct noctuad *node, const struct recover_request *request) {
         return WEXITSTATUS(status);
     }
     const struct installation installation = {node->config_path, node->config, true};
-    status = install_check_and_start(&installation);
+    if (getenv("KUBERNETES_SERVICE_HOST") != NULL) {
+        (void)printf("To start the node, run `helm upgrade` without the value `stopped`.\n");
+    } else {
+        status = install_check_and_start(&installation);
+    }
     if (status == EXIT_SUCCESS) {
         (void)printf("Once it runs, take the services over: %s\n", ADVICE(adopt_all));
     }

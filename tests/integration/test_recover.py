@@ -1,22 +1,28 @@
 """`noctuad recover` and `noctuad restore`. test_adopt_all.py has what follows with old backups and old majorities.
-With NOCTUA_SWEEP=ext4 or xfs, the crashes include power cuts."""
+With NOCTUA_SWEEP=ext4 or xfs, every kind of crash follows every step, and not only each rename."""
 
 import contextlib
 import hashlib
+import json
 import os
 import pty
 import re
 import shutil
+import signal
 import subprocess
 
 import disks
+import manual
 import noctua
 import pytest
 import released
 from conftest import running_group, running_world, serve
 from noctua import wait_until
+from test_members import join, know, newcomer
 
 EAST, WEST, _ = noctua.REGIONS
+STOP_AND_RECOVER, _, ADOPT, RESUME, BACKUP, RESTORE = manual.examples(
+    manual.section(manual.read("operate.md"), "The quorum is lost for good"), "sh")
 SWEEP = os.environ.get("NOCTUA_SWEEP")
 
 
@@ -50,13 +56,15 @@ def by_number(group):
 
 
 def lose_all_but(group, survivor):
-    """The survivor has the whole log, and still runs."""
+    """The survivor has caught up, and still runs."""
     index = group.leaders_status()["applied_index"]
     wait_until(lambda: survivor.status()["applied_index"] >= index, 20, f"{survivor.name} has caught up")
-    group.check()
     for node in group.nodes.values():
         if node is not survivor:
             node.kill()
+            # The invariants compare the logs by index, and the new group may use later indexes again.
+            kept = [json.dumps(line) + "\n" for line in node.events() if line.get("index", 0) <= index]
+            (node.directory / "noctuad.log").write_text("".join(kept))
 
 
 def ends_as_old(node):
@@ -76,31 +84,76 @@ def own_group(tmp_path, world, **config):
     assert not complaints
 
 
+def type_in(node, block):
+    """Runs the manual's commands on the node's machine, says yes, and plays systemd. Returns what they said."""
+    said = ""
+    for program, *words in map(str.split, block.splitlines()):
+        words = [node.group.directory / word if word.endswith(".backup") else word for word in words]
+        if program == "systemctl":
+            assert words == ["stop", "noctuad"] and node.terminate() == 0
+        elif program == "noctuad":
+            said += succeeds(node, *words, "--yes")
+            wait_until(node.start().is_ready, 20, f"{node.name} leads")
+        else:
+            said += node.group.ctl(*words, *(["--yes"] if words[0] == "adopt" else []), nodes=[node.name]).stdout
+    return said
+
+
+@pytest.mark.slow
+@pytest.mark.sanitizers
+def test_the_page_leads_from_a_lone_survivor_to_automatic_failovers(bare_group, world):
+    group, (n1, n2, n3) = bare_group, bare_group.nodes.values()
+    lease = f"/services/nocturnal/regions/{EAST}/lease"
+    group.wait_for_level()
+    serve(group, extra="      lease: 2s\n")
+    lose_all_but(group, n2)
+    world.region(EAST, "refuse")
+
+    assert "adopt --all" in type_in(n2, STOP_AND_RECOVER)
+    assert n2.get(lease)[0] == n2.get(lease.replace("lease", "active"))[0] == 503
+    type_in(n2, ADOPT)
+    assert [step["phase"] for step in group.execution()["steps"] if step["name"] == "lease"] == ["done"]
+    wait_until(lambda: n2.get(lease)[0] == 200, 20, "the lease is granted")
+    assert json.loads(n2.get(lease)[1])["epoch"] == 1002
+    group.ctl("failover", "nocturnal", "--to", WEST, "--reason", "east is gone", "--yes", "--wait", "60")
+    assert world.dig() == [noctua.ADDRESSES[WEST]]
+    assert [move["epoch"] for move in group.ask("history")["moves"]] == [1003, 1002, 1]
+
+    world.region(EAST, "up")
+    n4 = newcomer(group, region=EAST)
+    know(group, n4)
+    ends_as_old(n1.start())
+    shutil.rmtree(n3.directory / "data")  # a wiped node may also keep its name
+    join(group, n4), join(group, n3)
+    assert "the group was recovered" in group.ctl("status").stdout
+    type_in(n2, RESUME)
+    group.ctl("switchover", "nocturnal", "--to", EAST, "--yes", "--wait", "60")
+    group.wait_for_health()
+    world.region(EAST, "refuse")
+    group.wait_for_active(WEST)
+    assert group.wait_for_end()["result"] == "done"
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("version", ["this", pytest.param("released", marks=pytest.mark.skipif(
     not SWEEP, reason="only with NOCTUA_SWEEP"))])
-def test_old_nodes_end_and_leave_the_new_group_alone(tmp_path, world, version):
-    """They have no snapshot, so they start without a state, and their logs are longer than the survivor's."""
+def test_old_nodes_end_and_leave_the_new_group_alone(tmp_path, world, lost, version):
+    """They have no snapshot, so they start without a state, and they know the new node with another disk."""
     with own_group(tmp_path, world) as group:
         first, survivor, last = by_number(group)
         for node in group.nodes.values():
             node.program = released.noctuad() if version == "released" else noctua.NOCTUAD
-        group.start().wait_for_everybody().apply_spec()
+        serve(group.start().wait_for_everybody())
         lose_all_but(group, survivor)
         survivor.kill()
         survivor.program = noctua.NOCTUAD
-        first.start(), last.start()
-        group.wait_for_leader()
-        for _ in range(5):
-            group.ctl("veto", "nocturnal", "--reason", "the survivor misses this")
-        for running, other in [(last, first), (first, last)]:
-            other.kill()
-            running.running() or running.start()
-            wait_until(running.status, 20, f"{running.name} runs")
+        for running in (first, last):
+            wait_until(running.start().status, 20, f"{running.name} runs")
             assert f"node {running.name} is running" in refusal(survivor, "recover", "--yes")
-        first.kill()
+            running.kill()
 
-        succeeds(survivor, "recover", "--yes")
+        shutil.rmtree(survivor.directory / "data")
+        succeeds(survivor, "restore", lost.backup, "--yes")
         survivor.start()
         group.wait_for_leader()
         roles = survivor.logged("raft_role")
@@ -115,7 +168,7 @@ def test_old_nodes_end_and_leave_the_new_group_alone(tmp_path, world, version):
             survivor.wait_for_log("peer_refuses_us", peer=last.name)
         group.ctl("pause", "nocturnal", "--reason", "it still works", nodes=[survivor.name])
         assert survivor.logged("raft_role") == roles
-        assert overrides(group, nodes=[survivor.name]) == ["pause"]
+        assert overrides(group, nodes=[survivor.name]) == ["pause", "veto"]
 
 
 # --- one node, without peers, so that no command waits for a roll call
@@ -131,11 +184,11 @@ def lost(tmp_path_factory):
         while not group.nodes["n2"].logged("snapshot_stored"):
             group.ctl("pause", "nocturnal", "--reason", "fills the log"), group.ctl("resume", "nocturnal")
         group.ctl("veto", "nocturnal", "--reason", "kept")
-        group.ctl("backup", folder / "backup")
+        type_in(group.nodes["n1"], BACKUP)
         group.ctl("pause", "nocturnal", "--reason", "later")
         lose_all_but(group, group.nodes["n2"])
         assert "n2 is running. Stop it first" in group.nodes["n2"].daemon("recover", "--yes").stderr
-    group.backup = folder / "backup"
+    group.backup = group.directory / "noctua.backup"
     return group
 
 
@@ -195,6 +248,29 @@ def test_recover_shows_and_asks_before_it_changes_anything(node):
     assert "the group was recovered" in node.group.ctl("status").stdout
 
 
+@pytest.mark.sanitizers
+@pytest.mark.parametrize("release", [released.FIRST, released.LAST], ids=lambda release: release.name)
+def test_a_survivor_of_an_earlier_release_is_recovered(own_network, release, tmp_path, world):
+    """Each has an older feature level, and a long life behind it."""
+    group = noctua.Group(tmp_path / "group", world, noctua.REGIONS[:1], cluster="test-group").make()
+    node, data = group.nodes["n1"], group.nodes["n1"].directory / "data"
+    shutil.rmtree(data / "raft")
+    shutil.copytree(release / "raft", data / "raft")
+    shutil.copy(release / "meta-n1", data / "meta")
+    shutil.copy(release / "high-water", data)
+    name = re.search(r"service +(\S+):", succeeds(node, "recover", "--yes"))[1]
+    try:
+        group.start()
+        assert group.ask("version")["feature_level"] == noctua.FEATURE_LEVEL
+        assert len(group.ask("history")["moves"]) > 5
+        for words in (["status"], ["status", name], ["explain", name], ["report"], ["nodes"], ["runs"]):
+            assert group.ctl(*words).stdout
+        assert node.get("/metrics")[0] == 200
+    finally:
+        complaints = group.end()
+    assert not complaints
+
+
 def test_a_damaged_survivor_is_refused(node, lost):
     for snapshot in (node.directory / "data/raft").glob("snapshot-*[0-9]"):
         os.truncate(snapshot, snapshot.stat().st_size // 2)
@@ -228,26 +304,28 @@ def test_restore_refuses_a_bad_backup_and_takes_a_good_one(node, lost, tmp_path)
     succeeds(node, "bootstrap")  # as the chart's nodes do on empty volumes
     wait_until(node.start().is_ready, 20, "the empty group works")
     node.kill()
-    succeeds(node, "restore", lost.backup, "--yes")
-    assert overrides_after_start(node) == ["veto"]
+    type_in(node, RESTORE)
+    assert overrides(node.group) == ["veto"]
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
-def test_root_works_as_the_owner_of_the_data(node, tmp_path):
-    with contextlib.ExitStack() as stack:
-        for folder in [tmp_path, *tmp_path.parents]:
-            mode = folder.stat().st_mode
-            if not mode & 1:
-                stack.callback(folder.chmod, mode)
-                folder.chmod(mode | 1)
-        subprocess.run(["chown", "-R", "nobody", node.directory], check=True)
-        succeeds(node, "recover", "--yes")
-    assert {path.owner() for path in (node.directory / "data").rglob("*")} == {"nobody"}
+def test_root_writes_as_the_owner_of_the_data_and_has_systemd_start_the_node(own_mounts, node, tmp_path):
+    """In a mount namespace, where the node's files are in /run and /etc, and a script stands for systemctl."""
+    systemctl = tmp_path / "systemctl"
+    systemctl.write_text('#!/bin/sh\necho "user $(id -u): $*" >&2; echo SubState=running\n')
+    systemctl.chmod(0o755)
+    script = f"""mount -t tmpfs none /run; mount -t tmpfs none /etc; mkdir -p /run/systemd/system /etc/noctua
+        cp -a {node.directory} /run/node; chown -R 4711:4711 /run/node; chmod 755 /run/node
+        sed s,{node.directory},/run/node, {node.config} >/etc/noctua/noctuad.yaml
+        PATH={tmp_path}:$PATH TMPDIR=/run "$0" recover --yes; find /run/node/data ! -uid 4711 -printf 'foreign %p'"""
+    done = subprocess.run(["unshare", "--mount", "sh", "-ec", script, noctua.NOCTUAD],
+                          capture_output=True, text=True, timeout=60 * noctua.PATIENCE, check=False)
+    assert done.returncode == 0 and "n2 runs." in done.stdout and "foreign" not in done.stdout, done
+    assert "user 0: start" in done.stderr
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("how", list(disks.CRASHES) if SWEEP else ["power"])
-@pytest.mark.parametrize("command", ["recover"])
+@pytest.mark.parametrize("command", ["recover", "restore"])
 def test_a_crash_after_any_step_loses_nothing(own_mounts, node, lost, tmp_path, command, how):
     words = [command, "--yes", *([lost.backup] if command == "restore" else [])]
     data, original = node.directory / "data", tmp_path / "original"
@@ -264,7 +342,7 @@ def test_a_crash_after_any_step_loses_nothing(own_mounts, node, lost, tmp_path, 
             disk.sync()
             process = noctua.Process(command, [noctua.NOCTUAD, "--config", node.config, *words], tmp_path / "log",
                                      stopper.environment)
-            stopper.arm(n)
+            stopper.arm(n, only="." if SWEEP else "rename")
             process.start()
             wait_until(lambda: stopper.has_stopped() or not process.running(), 60, "the command stops or ends")
             has_ended = not stopper.has_stopped()
@@ -284,5 +362,30 @@ def test_a_crash_after_any_step_loses_nothing(own_mounts, node, lost, tmp_path, 
             if has_ended:
                 break
             stops.append(stopper.steps()[n - 1])
-        print(stops)
+        print(f"{len(stops)} stops")
         assert has_ended and "rename ./raft" in stops
+
+
+def test_a_disk_that_fills_up_keeps_the_old_log(own_mounts, node, tmp_path):
+    data, original = node.directory / "data", tmp_path / "original"
+    data.rename(original)
+    with disks.Disk(tmp_path / "image", data, size_mib=64) as disk:
+        shutil.copytree(original, data, dirs_exist_ok=True)
+        stopper = disks.Stopper(tmp_path / "stopper", data)
+        process = noctua.Process("recover", [noctua.NOCTUAD, "--config", node.config, "recover", "--yes"],
+                                 tmp_path / "log", stopper.environment)
+        stopper.arm(1, ignored=r"[^1]$|[0-9]1$")  # it stops at metadata1, just before the snapshot
+        process.start()
+        try:
+            wait_until(stopper.has_stopped, 60, "the command stops")
+            for _ in range(3):  # a sync frees the room that the file system had reserved
+                with open(data / "filler", "ab", buffering=0) as filler, contextlib.suppress(OSError):
+                    while filler.write(bytes(1024)):
+                        pass
+                disk.sync()
+            os.kill(int(stopper.lines()[0][0]), signal.SIGCONT)
+            assert process.wait(60) == 1 and "the disk is full" in process.text(), process.text()
+        finally:
+            disks.crash("kill", [process], [])
+        (data / "filler").unlink()
+        assert not list(data.glob("raft-before-*")) and "n1, n2, n3" in succeeds(node, "recover", "--show")

@@ -5,7 +5,9 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
+from pathlib import Path
 
 import manual
 import noctua
@@ -78,6 +80,24 @@ def test_stray_values_are_refused(tmp_path):
                          ("networkPolicy: {httpFrom: [{podSelector: {app: shop}}]}", "app")]:
         said = render(tmp_path, values, status=1)
         assert "schema" in said and word in said
+
+
+def test_a_stopped_pod_runs_no_node_and_ends_at_a_signal(tmp_path):
+    def container(*more):
+        pod = objects(render(tmp_path, "{}", *more))["StatefulSet", "noctua"]["spec"]["template"]
+        return pod["spec"]["containers"][0]
+
+    usual, stopped = container(), container("--set", "stopped=true")
+    assert container("--set-string", "stopped=false") == usual
+    command = stopped.pop("command")
+    assert stopped == {key: value for key, value in usual.items() if not key.endswith("Probe")}
+    process = subprocess.Popen(command, start_new_session=True)
+    try:
+        noctua.wait_until(Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text, 20, "it waits")
+        process.terminate()
+        assert process.wait(20) == 0
+    finally:
+        os.killpg(process.pid, signal.SIGKILL)
 
 
 def test_a_number_is_a_tag(tmp_path):

@@ -14,6 +14,7 @@ import yaml
 
 CHART = "deploy/helm/noctua"
 CHART_LINE = manual.examples(manual.section(manual.read("operate.md"), "Upgrade"), "sh")[1]
+RECOVERY_LINES = manual.examples(manual.section(manual.read("operate.md"), "The quorum is lost for good"), "sh")[1]
 REGIONS = {"n1": "us-east-1", "n2": "us-west-2", "n3": "eu-west-1", "n4": "us-east-1"}
 FIRST = ["n1", "n2", "n3"]
 # The nodes' HTTP ports stand for the application.
@@ -185,6 +186,24 @@ def test_install_renewal_failover_and_lost_volume(group):
         renew(group)
         fail_over(group)
         lose_volume(group)
+
+
+@pytest.mark.parametrize("group", ["lost"], indirect=True)
+def test_the_documented_recovery(group):
+    group.start()
+    group.shell("noctuactl veto shop --reason kept; noctuactl backup noctua.backup")
+    for node in ("n2", "n3"):
+        group.shell("helm uninstall noctua -n noctua --wait", node)
+    group.members = ["n1"]
+    restore = "sh -c 'rm -r /var/lib/noctua/*; noctuad restore /tmp/noctua.backup --yes'"
+    copy = "kubectl -n noctua exec -i noctua-0 -- sh -c 'cat >/tmp/noctua.backup' <noctua.backup\n"
+    for lines in (RECOVERY_LINES.replace("noctuad recover", "noctuad recover --yes"),
+                  RECOVERY_LINES.replace("kubectl", copy + "kubectl").replace("noctuad recover", restore)):
+        assert "n1 is now a new group" in group.shell(lines, "n1")
+        group.wait_for_nodes()
+        group.shell("noctuactl adopt shop --to us-east-1 --yes --wait")
+        wait_until(lambda: group.routes_to("n1", "us-east-1"), "n1 names the active region")
+        assert [row["reason"] for row in group.ask("status shop")["overrides"]] == ["kept"]
 
 
 @pytest.mark.parametrize("group", ["old"], indirect=True)

@@ -67,6 +67,10 @@ resources:
   requests: {cpu: 100m, memory: 128Mi}
   limits: {memory: 512Mi}
 
+# With true, the pod runs without its node, so that you can run `noctuad recover` or `noctuad restore` in it:
+# docs/operate.md#the-quorum-is-lost-for-good.
+stopped: false
+
 podAnnotations: {}
 priorityClassName: ""
 nodeSelector: {}

@@ -93,6 +93,22 @@ TEST(test_a_request_in_flight_becomes_a_debt_of_the_old_incarnation, PLAY) {
     assert_false(service->half_moved);
 }
 
+TEST(test_a_persons_repair_leaves_a_debt_too_while_there_is_room, PLAY) {
+    for (uint32_t debts = DEBT_MAX - 1; debts <= DEBT_MAX; debts++) {
+        struct group *group = play_open(0);
+        assert_int_equal(group_move(group, "us-east-1", EXECUTION_REPAIR, 0), CORE_OK);
+        play_until_sent(group, STEP_DNS);
+        group_service(group)->debt_count = debts;
+        group_service(group)->half_moved = true;
+        recover(group);
+        assert_int_equal(group_service(group)->debt_count, DEBT_MAX);
+        assert_int_equal(play_step(group, STEP_DNS)->phase,
+                         debts < DEBT_MAX ? STEP_RELEASED : STEP_UNKNOWN);
+        assert_true(group_service(group)->before.was_half_moved);
+        assert_string_equal(group_service(group)->before.other, "");
+    }
+}
+
 TEST(test_a_move_that_has_not_begun_lapses, PLAY) {
     struct group *group = play_open(0);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);

@@ -43,10 +43,15 @@ spec:
             - {name: peer, containerPort: 7600}
             - {name: api, containerPort: 7601}
             - {name: http, containerPort: 7602}
+          {{- if eq (toString .Values.stopped) "true" }}
+          # The pod holds the node's volume and address for `noctuad recover` or `restore`.
+          command: [sh, -c, "trap 'exit 0' TERM; sleep infinity & wait"]
+          {{- else }}
           # At its first start the node serves no HTTP until every peer is installed, and that may take days.
           startupProbe: {httpGet: {path: /livez, port: http}, periodSeconds: 2, failureThreshold: 1000000}
           livenessProbe: {httpGet: {path: /livez, port: http}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 3}
           readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 5, timeoutSeconds: 3}
+          {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
