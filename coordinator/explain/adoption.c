@@ -183,15 +183,14 @@ static void find_doubt(const struct clues *clues, uint32_t remembered,
         concern_say(verdict->why, "its targets don't agree on a region");
     } else if (!users_are_found(clues) && !is_confirmed && !needs_no_clue) {
         concern_say(verdict->why, "nothing shows where its users go");
-    } else if (doubts_set(clues, verdict->why)) {
-        return;
-    } else if (spec->before_switch[0] != '\0' && s->before.other[0] != '\0') {
-        concern_say(verdict->why,
-                    "`before_switch` may have left stores writable in both %s and %s. Make one "
-                    "side read-only, and name the other",
-                    s->before.active, s->before.other);
-        return;
     } else {
+        if (!doubts_set(clues, verdict->why) && spec->before_switch[0] != '\0' &&
+            s->before.other[0] != '\0') {
+            concern_say(verdict->why,
+                        "`before_switch` may have left stores writable in both %s and %s. Make one "
+                        "side read-only, and name the other",
+                        s->before.active, s->before.other);
+        }
         return;
     }
     if (trouble != NULL) {
