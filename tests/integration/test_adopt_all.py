@@ -294,8 +294,8 @@ def with_set(tmp_path, world, version):
         yield group, replica_set
 
 
+@sweep
 @pytest.mark.slow
-@pytest.mark.real
 @pytest.mark.parametrize("version", ["world-4.4", *list(mongod.programs())[-1:]])
 def test_the_replica_set_has_no_primary(tmp_path, world, version):
     """Two regions are lost, with their nodes and members."""
