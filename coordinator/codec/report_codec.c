@@ -72,6 +72,7 @@ DEFINE_TABLE(report_head_table, struct report, report_head,
     ROW_COUNTED(struct report, program_faults, program_fault_count, report_program_fault_table),
     ROW_TEXT(struct report, certificate_trouble),
     ROW_BOOL(struct report, has_other_members),
+    ROW_PLACES_NUMBERS(struct report, login_faults, UINT8_MAX),
 );
 
 DEFINE_TABLE(report_window_table, struct report_window, observed_window,

@@ -56,6 +56,7 @@ struct mongo_link {
     /* The result of the last job if its login failed after the deadline, and otherwise OK. A login
      * that is refused slowly must not look like a member that hangs. */
     enum mongo_result late;
+    enum mongo_login_fault late_fault;
 };
 
 /* What the loop shares with the threads. The pool outlives the client while a thread hangs. */
@@ -134,6 +135,7 @@ static void finish_job(struct pool *pool, struct mongo_link *link, struct job *j
     bool is_late = job->stage == STAGE_ABANDONED;
     link->failed = result != MONGO_RESULT_OK && result != MONGO_RESULT_SERVER;
     link->late = is_late && mongo_result_is_login(result) ? result : MONGO_RESULT_OK;
+    link->late_fault = job->outcome.login_fault;
     if (is_late) {
         free_job(job);
         return;
@@ -270,9 +272,7 @@ static bool take_back(struct pool *pool, struct job *job) {
     return !is_running;
 }
 
-static void give_up(struct mongo_client *client, struct job *job, enum mongo_result result,
-                    const char *detail) {
-    struct mongo_reply reply = {.result = result, .detail = detail};
+static void give_up(struct mongo_client *client, struct job *job, struct mongo_reply reply) {
     mongo_reply_cb callback = job->callback;
     void *context = job->context;
     reply.took_ms = (uint32_t)(now_ms() - job->begin_ms);
@@ -302,6 +302,7 @@ static void deliver_done(struct mongo_client *client) {
             .took_ms = (uint32_t)(now_ms() - job->begin_ms),
             .document = job->outcome.document,
             .detail = job->outcome.detail,
+            .login_fault = job->outcome.login_fault,
             .is_anonymous = job->outcome.is_anonymous,
         };
         job->callback(job->context, &reply);
@@ -319,14 +320,19 @@ static void on_async(uv_async_t *async) {
 static void expire(struct mongo_client *client, struct job *job) {
     (void)pthread_mutex_lock(&client->pool->lock);
     bool starved = job->stage == STAGE_QUEUED && !job->link->busy;
-    enum mongo_result late = job->link->late;
+    struct mongo_reply late = {.result = job->link->late,
+                               .login_fault = job->link->late_fault,
+                               .detail = "the last login was refused, too late"};
     (void)pthread_mutex_unlock(&client->pool->lock);
     if (starved) {
-        give_up(client, job, MONGO_RESULT_BUSY, "no thread was free");
-    } else if (late != MONGO_RESULT_OK) {
-        give_up(client, job, late, "the last login was refused, too late");
+        give_up(client, job,
+                (struct mongo_reply){.result = MONGO_RESULT_BUSY, .detail = "no thread was free"});
+    } else if (late.result != MONGO_RESULT_OK) {
+        give_up(client, job, late);
     } else {
-        give_up(client, job, MONGO_RESULT_TIMEOUT, "no answer in time");
+        give_up(
+            client, job,
+            (struct mongo_reply){.result = MONGO_RESULT_TIMEOUT, .detail = "no answer in time"});
     }
 }
 
@@ -422,7 +428,9 @@ void mongo_link_destroy(struct mongo_link *link) {
     for (struct job *job = SLIST_FIRST(&client->unanswered); job != NULL;) {
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): give_up unlinks the job that it frees */
         if (job->link == link) {
-            give_up(client, job, MONGO_RESULT_CANCELLED, "the asker gave up");
+            give_up(client, job,
+                    (struct mongo_reply){.result = MONGO_RESULT_CANCELLED,
+                                         .detail = "the asker gave up"});
             job = SLIST_FIRST(&client->unanswered); /* the callback may have changed the list */
         } else {
             job = SLIST_NEXT(job, next_unanswered);

@@ -110,35 +110,42 @@ static bool read_key(const char *path, const char *password, struct error *error
     return good;
 }
 
-static bool set_certificate(mongoc_uri_t *uri, const struct mongo_uri *from,
-                            const struct mongo_target *target, struct error *error) {
+static enum mongo_login_fault set_certificate(mongoc_uri_t *uri, const struct mongo_uri *from,
+                                              const struct mongo_target *target,
+                                              struct error *error) {
     char path[PATH_SIZE];
     char password[SECRET_SIZE];
     bool has_password = from->key_password[0] != '\0';
     if (from->cert_file[0] == '\0') {
-        return true;
+        return LOGIN_FAULT_NONE;
     }
     if (!set_file(uri, target, MONGOC_URI_TLSCERTIFICATEKEYFILE, from->cert_file, path)) {
         (void)error_set(error, ERROR_LIMIT, "the path of tlsCertificateKeyFile is too long");
-        return false;
+        return LOGIN_FAULT_KEY_FILE;
     }
     if (has_password && secret_read(from->key_password, target->secrets, password, SECRET_SIZE,
                                     error) != ERROR_OK) {
         (void)error_prefix(error, "tlsCertificateKeyFilePassword");
-        return false;
+        return LOGIN_FAULT_PASSPHRASE_SECRET;
     }
     bool good = read_key(path, has_password ? password : NULL, error) &&
                 (!has_password || mongoc_uri_set_option_as_utf8(
                                       uri, MONGOC_URI_TLSCERTIFICATEKEYFILEPASSWORD, password));
     explicit_bzero(password, sizeof password);
-    return good;
+    return good                          ? LOGIN_FAULT_NONE
+           : error->code != ERROR_DENIED ? LOGIN_FAULT_KEY_FILE
+           : has_password                ? LOGIN_FAULT_WRONG_PASSPHRASE
+                                         : LOGIN_FAULT_NO_PASSPHRASE;
 }
 
 static bool set_files(mongoc_uri_t *uri, const struct mongo_uri *from,
                       const struct mongo_target *target, struct mongo_outcome *ret) {
     struct error error = {ERROR_OK, ""};
-    if (!from->tls || (set_authorities(uri, from, target, &error) &&
-                       set_certificate(uri, from, target, &error))) {
+    ret->login_fault = !from->tls ? LOGIN_FAULT_NONE
+                       : set_authorities(uri, from, target, &error)
+                           ? set_certificate(uri, from, target, &error)
+                           : LOGIN_FAULT_CA_FILE;
+    if (ret->login_fault == LOGIN_FAULT_NONE) {
         return true;
     }
     fail(ret, error.code == ERROR_DENIED ? MONGO_RESULT_KEY_ENCRYPTED : MONGO_RESULT_CREDENTIALS,
@@ -148,13 +155,14 @@ static bool set_files(mongoc_uri_t *uri, const struct mongo_uri *from,
 
 /* The secret is user:password; a password may have colons. */
 static bool set_credentials(mongoc_uri_t *uri, const struct mongo_target *target,
-                            struct error *error) {
+                            enum mongo_login_fault *ret_fault, struct error *error) {
     char secret[SECRET_SIZE];
     if (target->credentials[0] == '\0') {
         return true;
     }
     if (secret_read(target->credentials, target->secrets, secret, sizeof secret, error) !=
         ERROR_OK) {
+        *ret_fault = LOGIN_FAULT_SECRET;
         return false;
     }
     char *colon = strchr(secret, ':');
@@ -164,6 +172,7 @@ static bool set_credentials(mongoc_uri_t *uri, const struct mongo_target *target
         good = mongoc_uri_set_username(uri, secret) && mongoc_uri_set_password(uri, colon + 1);
     }
     if (!good) {
+        *ret_fault = LOGIN_FAULT_SECRET_FORM;
         (void)error_set(error, ERROR_INVALID, "%s isn't user:password", target->credentials);
     }
     explicit_bzero(secret, sizeof secret);
@@ -171,7 +180,8 @@ static bool set_credentials(mongoc_uri_t *uri, const struct mongo_target *target
 }
 
 static bool set_login(mongoc_uri_t *uri, const struct mongo_uri *from,
-                      const struct mongo_target *target, struct error *error) {
+                      const struct mongo_target *target, enum mongo_login_fault *ret_fault,
+                      struct error *error) {
     static const char *const mechanisms[] = {NULL, "SCRAM-SHA-1", "SCRAM-SHA-256", "MONGODB-X509"};
     const char *mechanism = mechanisms[from->login];
     const char *source = from->auth_source[0] != '\0'     ? from->auth_source
@@ -184,7 +194,8 @@ static bool set_login(mongoc_uri_t *uri, const struct mongo_uri *from,
         return false;
     }
     source = from->login == MONGO_LOGIN_X509 ? "$external" : source[0] != '\0' ? source : "admin";
-    return mongoc_uri_set_auth_source(uri, source) && set_credentials(uri, target, error);
+    return mongoc_uri_set_auth_source(uri, source) &&
+           set_credentials(uri, target, ret_fault, error);
 }
 
 /* Returns the URI for libmongoc, or NULL with the failure in `ret`. */
@@ -214,7 +225,7 @@ static mongoc_uri_t *make_uri(const struct mongo_lane *lane, uint32_t answer_ms,
         fail(ret, MONGO_RESULT_INTERNAL, "the connection's options can't be set");
     } else if (set_files(uri, &from, target, ret)) {
         struct error error = {ERROR_INVALID, "the login can't be set"};
-        if (lane->is_anonymous || set_login(uri, &from, target, &error)) {
+        if (lane->is_anonymous || set_login(uri, &from, target, &ret->login_fault, &error)) {
             return uri;
         }
         fail(ret, MONGO_RESULT_CREDENTIALS, error.message);
@@ -309,6 +320,17 @@ static const char *detail_of(enum mongo_result result, const bson_error_t *error
                : error->message;
 }
 
+/* Tells why the server has refused this node. */
+static enum mongo_login_fault fault_of_refusal(const struct mongo_lane *lane, int32_t server_code) {
+    if (server_code != CODE_UNAUTHORIZED) {
+        return LOGIN_FAULT_REFUSED;
+    }
+    const mongoc_uri_t *uri = mongoc_client_get_uri(lane->client);
+    bool has_login =
+        mongoc_uri_get_username(uri) != NULL || mongoc_uri_get_auth_mechanism(uri) != NULL;
+    return has_login ? LOGIN_FAULT_NO_RIGHT : LOGIN_FAULT_ANONYMOUS;
+}
+
 static void ask_once(struct mongo_lane *lane, const char *database, const bson_t *command,
                      struct mongo_outcome *ret) {
     bson_error_t error = {0};
@@ -323,6 +345,9 @@ static void ask_once(struct mongo_lane *lane, const char *database, const bson_t
     if (!good) {
         fail(ret, result, detail_of(result, &error));
         ret->server_code = error.domain == MONGOC_ERROR_SERVER ? (int32_t)error.code : 0;
+        if (result == MONGO_RESULT_AUTH) {
+            ret->login_fault = fault_of_refusal(lane, ret->server_code);
+        }
         if (result != MONGO_RESULT_SERVER ||
             mongo_code_is_state_change((uint64_t)ret->server_code)) {
             /* libmongoc would wait some seconds before it tries this member again, and would rely

@@ -18,6 +18,7 @@ struct mongo_outcome {
     bson_t *document; /* on the heap, because bson_t needs a special alignment; NULL: none */
     enum mongo_result result;
     int32_t server_code;
+    enum mongo_login_fault login_fault;
     bool is_anonymous;
     char detail[MONGO_DETAIL_SIZE];
 };

@@ -14,9 +14,12 @@
 
 bool request_take_text(struct operator_request *request, const char *what, const char *text,
                        char *to, size_t to_size) {
-    if (!text_is_utf8(text, strlen(text)) || !text_copy(to, to_size, text)) {
-        return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                            "%s is longer than %zu bytes, or isn't UTF-8", what, to_size - 1);
+    if (!text_is_utf8(text, strlen(text))) {
+        return request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s isn't UTF-8", what);
+    }
+    if (!text_copy(to, to_size, text)) {
+        return request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s is longer than %zu bytes",
+                            what, to_size - 1);
     }
     return true;
 }

@@ -245,7 +245,8 @@ static void settle_alarm(struct planned_alarm *alarm, const struct cloudwatch_al
                                   .start_index = call->start_index,
                                   .start_ms = call->start_ms,
                                   .finish_ms = now_ms,
-                                  .held_ms = alarm->held_ms};
+                                  .held_ms = alarm->held_ms,
+                                  .lacks_right = found->answer == CLOUDWATCH_DENIED};
     bool is_void = probe_result_kind(result.code) == PROBE_KIND_VOID;
     /* Fetching credentials may fail only after the check's timeout. Limit the duration, or the
      * result would be shown as a stall of this node. */

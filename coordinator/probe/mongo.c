@@ -195,6 +195,17 @@ bool probe_mongo_facts(const struct probe_mongo *watch, uint32_t service, struct
     return true;
 }
 
+enum mongo_login_fault probe_mongo_login_fault(const struct probe_mongo *watch, uint32_t service) {
+    const struct watched_set *set = find_set(watch, service);
+    for (const struct watched_link *link = set == NULL ? NULL : set->links; link != NULL;
+         link = link->next) {
+        if (link->login_fault != LOGIN_FAULT_NONE && mongo_trouble_is_login(link->trouble)) {
+            return link->login_fault;
+        }
+    }
+    return LOGIN_FAULT_NONE;
+}
+
 uint32_t probe_mongo_primary(const struct probe_mongo *watch, uint32_t service,
                              uint64_t *ret_until_ms) {
     const struct watched_set *set = find_set(watch, service);

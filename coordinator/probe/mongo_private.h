@@ -31,8 +31,9 @@ struct watched_link {
     bool is_legacy;       /* the server has no `hello`, only `isMaster` */
     bool is_pending;      /* this round still waits for the link */
     struct set_answer answer;
-    char trouble[MONGO_TROUBLE_SIZE]; /* as it was last logged */
-    char why[MONGO_DETAIL_SIZE];      /* of the last question that failed in this round */
+    char trouble[MONGO_TROUBLE_SIZE];   /* as it was last logged */
+    char why[MONGO_DETAIL_SIZE];        /* of the last question that failed in this round */
+    enum mongo_login_fault login_fault; /* of the last login that failed */
 };
 
 /* A link to the member that was the primary when the link was last used. */

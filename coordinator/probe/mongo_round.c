@@ -358,6 +358,13 @@ static bool knows_default_concern(const struct mongo_hello *hello) {
            mongo_version_of_wire(hello->wire_version) >= DEFAULT_CONCERN_FIRST_VERSION;
 }
 
+static void note_cause(struct watched_link *link, const struct mongo_reply *reply) {
+    (void)TEXT_COPY(link->why, reply->detail);
+    if (mongo_result_is_login(reply->result)) {
+        link->login_fault = reply->login_fault;
+    }
+}
+
 static void on_config(void *context, const struct mongo_reply *reply) {
     struct watched_link *link = context;
     if (reply->result == MONGO_RESULT_CANCELLED) {
@@ -371,6 +378,7 @@ static void on_config(void *context, const struct mongo_reply *reply) {
             !set_answer_config_is_ahead(&link->answer);
     } else if (reply->result == MONGO_RESULT_AUTH) {
         link->answer.status_result = MONGO_RESULT_AUTH; /* this node's user lacks a privilege */
+        note_cause(link, reply);
     }
     if (link->answer.has_config && knows_default_concern(&link->answer.hello)) {
         send_admin_command(link, "getDefaultRWConcern", on_default_concern);
@@ -392,7 +400,7 @@ static void on_status(void *context, const struct mongo_reply *reply) {
     if (reply->result == MONGO_RESULT_CANCELLED) {
         return;
     }
-    (void)TEXT_COPY(link->why, reply->detail);
+    note_cause(link, reply);
     answer->status_result = reply->result;
     answer->status_code = reply->server_code;
     if (reply->result != MONGO_RESULT_OK) {
@@ -423,7 +431,7 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
         return;
     }
     answer->result = reply->result;
-    (void)TEXT_COPY(link->why, reply->detail);
+    note_cause(link, reply);
     if (reply->result != MONGO_RESULT_OK) {
         link->is_legacy = false; /* the server may come back as a newer version */
         finish_member(link);

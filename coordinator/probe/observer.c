@@ -60,6 +60,7 @@ void observer_report_sets(const struct observer *observer, struct report *report
             memset(&report->mongo[s], 0, sizeof report->mongo[s]);
         }
         /* An older leader would refuse a report with these fields. */
+        report->login_faults[s] = level < 4 ? 0 : probe_mongo_login_fault(observer->sets, s);
         for (uint32_t i = 0; level < 3 && i < report->mongo[s].member_count; i++) {
             report->mongo[s].members[i].unheard = 0;
         }

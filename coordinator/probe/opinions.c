@@ -165,7 +165,7 @@ static void fill_opinion(struct observer *observer, uint32_t service, uint32_t r
 }
 
 /* Returns why a source (Prometheus or CloudWatch) gives no result, or SILENCE_NONE. */
-static enum source_silence silence_of(const struct probe_debounce *source) {
+static enum source_silence silence_of(const struct probe_debounce *source, uint32_t level) {
     static const enum source_silence silences[PROBE_RESULT_COUNT] = {
         [PROBE_NO_DATA] = SILENCE_NO_DATA,
         [PROBE_NO_ANSWER] = SILENCE_NO_ANSWER,
@@ -181,6 +181,12 @@ static enum source_silence silence_of(const struct probe_debounce *source) {
     if (source->state != PROBE_UNKNOWN || probe_result_kind(code) != PROBE_KIND_VOID) {
         return SILENCE_NONE;
     }
+    if (level >= 4 && code == PROBE_BAD_QUERY && source->last.http_status == 200) {
+        return SILENCE_NO_NUMBER;
+    }
+    if (level >= 4 && code == PROBE_AUTH && source->last.lacks_right) {
+        return SILENCE_NO_RIGHT;
+    }
     /* The void codes that the table lacks are this node's own problems. */
     return silences[code] != SILENCE_NONE ? silences[code] : SILENCE_OWN;
 }
@@ -188,6 +194,7 @@ static enum source_silence silence_of(const struct probe_debounce *source) {
 struct check_notes {
     const struct spec *spec;
     struct report *report;
+    uint32_t feature_level;
 };
 
 /* Notes a source that is silent, and the certificate that expires first. */
@@ -203,7 +210,7 @@ static void note_check(void *context, const struct probe_check_view *check) {
     uint32_t check_index = spec_find_check(&notes->spec->services[target->service], target->check);
     struct report_checks *checks = &notes->report->opinions[target->service][target->region].checks;
     if (target->is_source) {
-        checks->silences[check_index] = (uint8_t)silence_of(check->debounce);
+        checks->silences[check_index] = (uint8_t)silence_of(check->debounce, notes->feature_level);
     }
     if (ends && (checks->certificate_end_wall_ms == 0 ||
                  certificate->end_wall_ms < checks->certificate_end_wall_ms)) {
@@ -233,7 +240,7 @@ void observer_report(struct observer *observer, struct report *report) {
     }
     if (state->feature_level >= 3 && observer_has_current_spec(observer)) {
         probe_engine_each(observer->engine, note_check,
-                          &(struct check_notes){&state->spec, report});
+                          &(struct check_notes){&state->spec, report, state->feature_level});
     }
 }
 

@@ -3,6 +3,7 @@
 #include "program_private.h"
 
 #include <fcntl.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +42,9 @@ static const char *find_obstacle(const char *name) {
     struct stat status;
     (void)snprintf(path, sizeof path, "/%s", name);
     if (stat(path, &status) != 0) {
-        return "is missing, or hidden from the node: install it, or correct the first line";
+        return errno == EACCES
+                   ? "is in a directory that the node's user may not enter"
+                   : "is missing, as the node sees it: install it, or correct the first line";
     }
     if (!S_ISREG(status.st_mode)) {
         return "is no file: correct the first line";

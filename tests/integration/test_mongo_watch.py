@@ -168,6 +168,13 @@ def test_a_hung_member_delays_nobody(bare_group, tmp_path, version):
         noctua.wait_until(lambda: member(bare_group, hung)["trouble"] is None, 20, "it is back")
 
 
+def wait_for_cause(group, cause):
+    def is_named():
+        rows = group.ask("ready", "nocturnal", check=False)["rows"]
+        return any(row["what"] == "mongo login" and f"n1, n2, n3: {cause}" in row["value"] for row in rows)
+    noctua.wait_until(is_named, 20, cause)
+
+
 @pytest.mark.parametrize("version", mongod.VERSIONS)
 @pytest.mark.real
 def test_credentials(bare_group, tmp_path, version):
@@ -185,8 +192,14 @@ def test_credentials(bare_group, tmp_path, version):
             secret.write_text(f"noctua:{WRONG}\n")
         watch(bare_group, replica_set, "      credentials: file:mongo\n")
         noctua.wait_until(lambda: member(bare_group, first)["trouble"] == "auth", 20, "it is told")
-        ready = bare_group.ctl("ready", "nocturnal", check=False).stdout
-        assert "the server refuses the credentials" in ready
+        wait_for_cause(bare_group, "the server refuses the login")
+        replica_set.add_user("idle", PASSWORD, "read", login=replica_set.login)
+        for text, cause in [("noctua", "the secret in `credentials` isn't user:password"),
+                            ("", "the secret in `credentials` can't be read"),
+                            (f"idle:{PASSWORD}", "the login works, but the user lacks a right")]:
+            for secret in secrets:
+                secret.write_text(text)
+            wait_for_cause(bare_group, cause)
         # Our own trouble is no evidence against a region.
         assert bare_group.votes(EAST)["verdict"] == "unknown"
         for secret in secrets:
@@ -301,6 +314,7 @@ def test_certificates(bare_group, tmp_path, version):
         watch(bare_group, replica_set, options=options + "&authMechanism=MONGODB-X509")
         noctua.wait_until(lambda: member(bare_group, first)["trouble"] == "credentials", 20,
                           "files that aren't there yet")
+        wait_for_cause(bare_group, "the URI's tlsCAFile can't be used")
         for node in bare_group.nodes.values():
             for name in ("ca.pem", "client.pem"):
                 (node.directory / "secrets" / name).write_text((tls / name).read_text())

@@ -169,7 +169,7 @@ def failures(zone, target=None, reads=True, replies=("REFUSED",)):
 def test_each_refusal_names_its_cause(zone, kind):
     good = zone.server.key
     # PowerDNS answers a wrong secret and a wrong name alike.
-    vague = kind == "powerdns" and "the secret, the algorithm or the key's name is wrong"
+    vague = kind == "powerdns" and "and doesn't say why: compare its secret"
     for key, words in [(Key(), vague or "another secret for the key noctua"),
                        (Key("other", secret=good.secret), vague or "knows no hmac-sha256 key named other"),
                        (Key(algorithm="hmac-sha512", secret=good.secret), vague or "knows no hmac-sha512 key")]:
@@ -178,8 +178,8 @@ def test_each_refusal_names_its_cause(zone, kind):
             assert words in message and key.secret not in message
     zone.use_key(IDLE_KEY)
     for message in failures(zone, reads=False, replies=["UNKNOWN" if kind == "knot" else "REFUSED"]):
-        assert f"the key idle lacks the right to change these records of zone {ZONE}" in message
-        assert ("takes no updates from this node" in message) == (kind == "powerdns")
+        assert ("refuses an update, and doesn't say why" if kind == "powerdns" else
+                f"the key idle lacks the right to change these records of zone {ZONE}") in message
     zone.use_key(good)
     elsewhere = {**zone.target(), "zone": "other.test", "fence_name": "_noctua.other.test", "records": []}
     for target in [elsewhere, zone.target(zone=f"www.{ZONE}", fence_name=f"_noctua.www.{ZONE}")]:
@@ -255,13 +255,13 @@ def test_a_secondary_gives_no_old_reading(zone, kind, tmp_path):
                          primary=(primary.address, primary.port)) as secondary:
         target = zone.target(server=secondary.endpoint)
         if kind == "bind":
-            assert all("or is a secondary" in message for message in failures(zone, target))
+            assert all("must be the primary" in message for message in failures(zone, target))
             return
         zone.adopt(target)
         assert primary.query(FENCE_NAME, "TXT") == [f'"{fence(1)}"']
         assert is_stale(zone.tool.send(None, fence(2), target=target))
         reading = zone.ask("read", target)
-        assert reading.get("fence") == fence(1) or "or is a secondary" in reading.get("message", ""), reading
+        assert reading.get("fence") == fence(1) or "must be the primary" in reading.get("message", ""), reading
 
 
 def test_a_killed_server_keeps_what_it_accepted(zone):

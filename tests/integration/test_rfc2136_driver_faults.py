@@ -76,7 +76,7 @@ def test_an_unsigned_refusal_proves_nothing(zone):
         with Relay(zone.server, change) as relay:
             reply = zone.tool.send(fence(1) if number > 1 else None, fence(number),
                                    target=zone.target(server=relay.endpoint))
-        assert "takes no updates from this node" in reply["message"]
+        assert "refuses an update, and doesn't say why" in reply["message"]
         assert (reply["reply"], reply["for_good"]) == ("UNKNOWN", False)
         assert zone.shows() == shown(number, EAST)
 
@@ -115,7 +115,19 @@ def test_a_change_between_query_and_confirmation_is_read_again(zone):
         target = zone.target(server=relay.endpoint)
         assert zone.read(target)["summary"].endswith(WEST)
         edits += [f"10.0.0.{i}" for i in range(20)]
-        assert "out of date 5 times" in zone.ask("read", target)["message"]
+        assert zone.ask("read", target)["message"].endswith("keeps changing: 5 readings in a row were out of date")
+
+
+def test_answers_from_a_cache_are_not_called_changes(zone):
+    """The record has the same value at each query, and another one at each confirmation."""
+    def flip(replies):
+        confirms = len(replies) == 1
+        zone.server.edit("delete www A", f"add www 10 A {EAST if confirms else WEST}")
+        return b"".join(map(framed, replies))
+
+    with Relay(zone.server, flip) as relay:
+        message = zone.ask("read", zone.target(server=relay.endpoint))["message"]
+    assert "doesn't confirm its own answers" in message and "keeps changing" not in message
 
 
 def test_a_silent_server(zone):

@@ -89,21 +89,23 @@ def test_a_query_moves_the_service_to_an_idle_standby(bare_group, prometheus):
     group.wait_for_level()
     share = 'failed{region="$region"} / (requests{region=~"$region|a+b&c"} + 0)'
     serve(group, text=with_checks(group, query_check("errors", prometheus, share),
-                                  query_check("typo", prometheus, "sum($region")))
-    refused = "n1, n2, n3: Prometheus refuses the query, or its result is no number"
-    wait_for_warnings(group, "sources", f"typo of {EAST} is left out on {refused}", refused)
+                                  query_check("typo", prometheus, "sum($region"),
+                                  query_check("range", prometheus, 'up{region!="$region"}[1m]')))
+    refused = "n1, n2, n3: Prometheus refuses the query"
+    no_number = "n1, n2, n3: the query's result is no number"
+    wait_for_warnings(group, "sources", f"typo of {EAST} is left out on {refused}", no_number, refused, no_number)
     assert group.service()["active"] == EAST
 
     prometheus.counts[EAST] = (40, 100)
     group.wait_for_active(WEST)
     group.wait_for_end()
     assert group.votes(EAST)["worst"]["code"] == "threshold"
-    wait_for_warnings(group, "sources", refused, f"errors of {WEST} is left out on n1, n2, n3: the query has no data",
-                      refused)
+    wait_for_warnings(group, "sources", refused, no_number,
+                      f"errors of {WEST} is left out on n1, n2, n3: the query has no data", refused, no_number)
 
     # What a dead Prometheus said last neither keeps a region down nor up.
     prometheus.kill()
-    wait_for_warnings(group, "sources", *["n1, n2, n3: Prometheus doesn't answer"] * 4)
+    wait_for_warnings(group, "sources", *["n1, n2, n3: Prometheus doesn't answer"] * 6)
     group.wait_for_health()
     group.world.region(WEST, "refuse")
     group.wait_for_active(EAST)

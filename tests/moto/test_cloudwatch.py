@@ -57,5 +57,5 @@ def test_an_alarm_moves_the_service_to_an_idle_standby(moto, nodes):
     wait_for_silence(nodes, (WEST,), "the alarm has insufficient data")
 
     moto.enforce(True)  # moto doesn't know the nodes' keys
-    wait_for_silence(nodes, (EAST, WEST), "CloudWatch refuses the credentials, or they lack cloudwatch:DescribeAlarms")
+    wait_for_silence(nodes, (EAST, WEST), "CloudWatch refuses the credentials")
     nodes.wait_for_health()

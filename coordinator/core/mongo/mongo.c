@@ -4,6 +4,7 @@
 #include "core/mongo.h"
 
 #include "base/text.h"
+#include "core/mongo_login.h"
 
 const char *mongo_state_text(enum mongo_state state) {
     static const char *const texts[] = {"UNKNOWN",    "STARTUP",  "PRIMARY",    "SECONDARY",
@@ -11,6 +12,11 @@ const char *mongo_state_text(enum mongo_state state) {
                                         "ROLLBACK",   "REMOVED",  "UNINITIATED"};
     _Static_assert(sizeof texts / sizeof texts[0] == MONGO_STATE_COUNT, "one text a state");
     return (unsigned)state < MONGO_STATE_COUNT ? texts[state] : "?";
+}
+
+bool mongo_trouble_is_login(const char *trouble) {
+    return text_equal(trouble, "auth") || text_equal(trouble, "credentials") ||
+           text_equal(trouble, "key_encrypted");
 }
 
 const char *mongo_non_member_text(const char *trouble) {

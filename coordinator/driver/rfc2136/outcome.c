@@ -63,27 +63,34 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
     }
     if (reply->signature_error == BADKEY && !probe->is_signed) {
         error_set(error, ERROR_NO_CREDENTIALS,
-                  "it knows no %s key named %.64s, or no ACL of zone %s names the key (BADKEY)",
+                  "it knows no %s key named %.64s for zone %s (BADKEY). Knot knows a key only for "
+                  "the zones whose ACL names it",
                   key->algorithm, key->name, zone);
         return RFC2136_BAD_KEY;
     }
     if (probe->code == LDNS_RCODE_NOTAUTH && !probe->is_signed) {
-        error_set(error, ERROR_NO_CREDENTIALS,
-                  "it rejects the key %.64s: the secret, the algorithm or the key's name is "
-                  "wrong",
-                  key->name);
+        error_set(
+            error, ERROR_NO_CREDENTIALS,
+            "it rejects the key %.64s, and doesn't say why: compare its secret, algorithm and "
+            "name with the server's",
+            key->name);
         return RFC2136_BAD_KEY;
     }
     const struct rfc2136_reply *harmless = probe_reply(batch, RFC2136_PROBE_UPDATE);
     if (is_update && (reply->code == LDNS_RCODE_REFUSED || reply->signature_error == BADKEY)) {
         bool is_certain = reply->signature_error == BADKEY ||
                           (harmless->is_signed && harmless->code == LDNS_RCODE_NOERROR);
-        error_set(
-            error, ERROR_NO_CREDENTIALS,
-            "it refuses the update: the key %.64s lacks the right to change these records "
-            "of zone %s%s",
-            key->name, zone,
-            is_certain ? "" : ", or the server takes no updates from this node, or is a secondary");
+        if (is_certain) {
+            error_set(error, ERROR_NO_CREDENTIALS,
+                      "it refuses the update: the key %.64s lacks the right to change these "
+                      "records of zone %s",
+                      key->name, zone);
+        } else {
+            error_set(error, ERROR_NO_CREDENTIALS,
+                      "it refuses an update, and doesn't say why: see its log. It must be the "
+                      "primary of zone %s, and allow updates with the key %.64s from this node",
+                      zone, key->name);
+        }
         return RFC2136_NO_RIGHT;
     }
     /* A query for an unknown zone is REFUSED like a forbidden one, but an update gets NOTAUTH. */

@@ -25,7 +25,7 @@ struct rfc2136_reader {
     uint32_t needed_count;  /* the batch's later messages are only for advice and for the listing */
     ldns_pkt *confirmation; /* the update that is to be sent next, or NULL */
     bool is_confirming;
-    struct driver_reading reading;
+    struct driver_reading reading, earlier; /* of this pass, and of the pass before */
     struct zone_listing listing;
 };
 
@@ -287,6 +287,7 @@ static enum error_code take_answers(struct rfc2136_reader *reader,
             return error->code;
         }
     }
+    reader->earlier = reader->reading;
     /* The primary answers with a change as soon as it has accepted it. */
     reader->reading = (struct driver_reading){.sync = DRIVER_SYNC_INSYNC};
     reader->confirmation = rfc2136_update_create(reader->zone);
@@ -298,6 +299,28 @@ static enum error_code take_answers(struct rfc2136_reader *reader,
         take_listing(reader, batch);
     }
     return code;
+}
+
+/* Says why no pass was confirmed. If the last two passes agree, the server's queries and updates
+ * see different records, and its replies don't tell whether it is a secondary or has a cache. */
+static enum error_code give_up(const struct rfc2136_reader *reader, struct error *error) {
+    const struct driver_reading *last = &reader->reading, *earlier = &reader->earlier;
+    const char *zone = reader->target->spec.id;
+    if (!text_equal(last->fence, earlier->fence) ||
+        last->state.size_bytes != earlier->state.size_bytes ||
+        memcmp(last->state.bytes, earlier->state.bytes, last->state.size_bytes) != 0) {
+        return error_set(error, ERROR_UNAVAILABLE,
+                         "zone %s keeps changing: %d readings in a row were out of date", zone,
+                         RFC2136_PASS_MAX);
+    }
+    bool has_ipv6 = false;
+    for (uint32_t i = 0; i < reader->wanted_count; i++) {
+        has_ipv6 = has_ipv6 || reader->wanted[i].type == LDNS_RR_TYPE_AAAA;
+    }
+    return error_set(error, ERROR_UNAVAILABLE,
+                     "it doesn't confirm its own answers, and doesn't say why. It must be the "
+                     "primary of zone %s, and answer without a cache%s",
+                     zone, has_ipv6 ? ". PowerDNS must store 2001:db8::1, not 2001:0db8::1" : "");
 }
 
 enum error_code rfc2136_reader_take(struct rfc2136_reader *reader,
@@ -318,13 +341,7 @@ enum error_code rfc2136_reader_take(struct rfc2136_reader *reader,
     if (outcome != RFC2136_MISMATCH) {
         return error->code;
     }
-    return ++reader->failed_passes < RFC2136_PASS_MAX
-               ? ERROR_OK
-               : error_set(error, ERROR_UNAVAILABLE,
-                           "its answers were out of date %d times: zone %s keeps changing, or the "
-                           "server has a cache, or is a secondary, or is PowerDNS with a value in "
-                           "an unusual spelling such as 2001:0db8::1",
-                           RFC2136_PASS_MAX, zone);
+    return ++reader->failed_passes < RFC2136_PASS_MAX ? ERROR_OK : give_up(reader, error);
 }
 
 /* --- the zone's name servers --- */

@@ -150,7 +150,8 @@ static void on_get_reply(void *context, const struct aws_reply *reply) {
     }
     if (!buffer_append(&call->body, reply->http->body, reply->http->body_size_bytes) ||
         call->body.data == NULL) {
-        error_set(&error, ERROR_UNAVAILABLE, "Route 53: a reply that is empty, or too long");
+        error_set(&error, ERROR_UNAVAILABLE, "Route 53: a reply that is %s",
+                  reply->http->body_size_bytes == 0 ? "empty" : "too long");
     }
     route53_call_end(call, &error);
 }

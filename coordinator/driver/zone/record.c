@@ -255,7 +255,9 @@ enum error_code zone_record_read(const struct xml_document *document, const stru
         code = error_set(error, ERROR_PROTOCOL, "a record set without name or type");
     }
     if (code == ERROR_OK && (record.value_count > 0) == (record.alias_zone[0] != '\0')) {
-        code = error_set(error, ERROR_UNSUPPORTED, "neither values nor an alias, or both");
+        code = error_set(error, ERROR_UNSUPPORTED,
+                         record.value_count > 0 ? "both values and an alias"
+                                                : "neither values nor an alias");
     }
     if (code == ERROR_OK) {
         *ret_record = record;

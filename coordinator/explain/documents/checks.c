@@ -8,7 +8,6 @@
 
 #include "base/text.h"
 #include "concerns/rows.h"
-#include "yaml/mongo_uri.h"
 #include "yaml/control.h"
 
 /* For this long after a new spec was committed, a node may have no opinions for a harmless reason:
@@ -36,9 +35,9 @@ static const struct reason {
     {"compressed",
      "the answer is compressed though `identity` was asked for, so `match` and `json` "
      "can't read it: let the server send it plain"},
-    {"credentials", "the node can't read its credentials, or a file that the URI names: event "
-                    "mongo_member in its log says why"},
-    {"auth", "the server refuses the credentials, or they lack rights"},
+    /* Only a replica set's check has these two, and documents/mongo.c explains them. */
+    {"credentials", ""},
+    {"auth", ""},
 };
 
 static const struct reason *find_reason_by_code(const char *code) {
@@ -184,12 +183,7 @@ void document_append_unmade_checks(const struct facts *facts, uint32_t service, 
         append_unmade_sentences(facts, service, &spec->checks[c], sentences);
     }
     if (with_set && spec->mongo.used) {
-        struct spec_check set = {.name = MONGO_CHECK_NAME};
-        struct mongo_uri uri;
-        if (mongo_uri_parse(spec->mongo.uri, &uri) == NULL) {
-            (void)TEXT_COPY(set.key_file, uri.cert_file);
-        }
-        append_unmade_sentences(facts, service, &set, sentences);
+        document_append_login_troubles(facts, service, "check " MONGO_CHECK_NAME " on ", sentences);
     }
 }
 

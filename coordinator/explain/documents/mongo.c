@@ -6,7 +6,9 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "core/mongo_login.h"
 #include "core/mongo_count.h"
+#include "yaml/mongo_uri.h"
 
 void document_view_set(const struct facts *facts, uint32_t service, struct mongo_view *ret) {
     struct policy_input own;
@@ -40,27 +42,65 @@ bool document_set_stalls_without(const struct mongo_facts *facts, uint32_t lost)
     return count.data_alive < count.data_need;
 }
 
-/* Whether `trouble`, the code for why a query to a member failed (see mongo/result.h), means that
- * the node can't log in to that member. */
-static bool is_login_trouble(const char *trouble) {
-    return text_equal(trouble, "auth") || text_equal(trouble, "credentials") ||
-           text_equal(trouble, "key_encrypted");
-}
+#define SEE_LOG ": event mongo_member in the node's log says why"
 
-const char *document_set_login_trouble(const struct facts *facts, uint32_t service) {
-    for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report *report = document_current_report(facts, n);
-        if (report == NULL) {
-            continue;
-        }
-        const struct mongo_facts *set = &report->mongo[service];
-        for (uint32_t i = 0; i < set->member_count && i < MONGO_MEMBER_MAX; i++) {
-            if (is_login_trouble(set->members[i].trouble)) {
-                return set->members[i].trouble;
+static const char *const login_faults[LOGIN_FAULT_COUNT] = {
+    [LOGIN_FAULT_NONE] = "the login fails" SEE_LOG,
+    [LOGIN_FAULT_REFUSED] = "the server refuses the login, and tells only its own log why",
+    [LOGIN_FAULT_NO_RIGHT] = "the login works, but the user lacks a right: grant replSetGetStatus "
+                             "and replSetGetConfig",
+    [LOGIN_FAULT_ANONYMOUS] = "the server demands a login: add `credentials` to the spec",
+    [LOGIN_FAULT_SECRET] = "the secret in `credentials` can't be read" SEE_LOG,
+    [LOGIN_FAULT_SECRET_FORM] = "the secret in `credentials` isn't user:password",
+    [LOGIN_FAULT_CA_FILE] = "the URI's tlsCAFile can't be used" SEE_LOG,
+    [LOGIN_FAULT_KEY_FILE] = "the URI's tlsCertificateKeyFile can't be used" SEE_LOG,
+    [LOGIN_FAULT_PASSPHRASE_SECRET] =
+        "the URI's tlsCertificateKeyFilePassword can't be read" SEE_LOG,
+    [LOGIN_FAULT_NO_PASSPHRASE] = "is encrypted: write it without a passphrase",
+    [LOGIN_FAULT_WRONG_PASSPHRASE] = "the URI's tlsCertificateKeyFilePassword doesn't open the key",
+};
+
+/* Returns the element of login_faults for the node, or NULL if its login works. */
+static const char *find_login_trouble(const struct facts *facts, uint32_t node, uint32_t service) {
+    const struct report *report = document_current_report(facts, node);
+    for (uint32_t i = 0; report != NULL && i < report->mongo[service].member_count; i++) {
+        const char *trouble = report->mongo[service].members[i].trouble;
+        if (mongo_trouble_is_login(trouble)) {
+            uint32_t fault = report->login_faults[service];
+            if (fault == LOGIN_FAULT_NONE && text_equal(trouble, "key_encrypted")) {
+                fault = LOGIN_FAULT_NO_PASSPHRASE; /* below feature level 4 */
             }
+            return login_faults[fault < LOGIN_FAULT_COUNT ? fault : LOGIN_FAULT_NONE];
         }
     }
-    return "";
+    return NULL;
+}
+
+static void append_key_file(const struct spec_mongo *mongo, struct buffer *line) {
+    struct mongo_uri uri;
+    buffer_append_format(line, "%s ",
+                         mongo_uri_parse(mongo->uri, &uri) == NULL ? uri.cert_file : "the key");
+}
+
+void document_append_login_troubles(const struct facts *facts, uint32_t service, const char *prefix,
+                                    json_t *sentences) {
+    for (uint32_t fault = 0; fault < LOGIN_FAULT_COUNT; fault++) {
+        uint32_t nodes = 0;
+        for (uint32_t n = 0; n < facts->state->node_count; n++) {
+            nodes |= (uint32_t)(find_login_trouble(facts, n, service) == login_faults[fault]) << n;
+        }
+        if (nodes != 0) {
+            struct buffer line = {0};
+            buffer_append_text(&line, prefix);
+            document_list_nodes(facts->state, nodes, &line);
+            buffer_append_text(&line, ": ");
+            if (fault == LOGIN_FAULT_NO_PASSPHRASE) {
+                append_key_file(&facts->state->spec.services[service].mongo, &line);
+            }
+            buffer_append_text(&line, login_faults[fault]);
+            document_append(sentences, document_take_line(&line));
+        }
+    }
 }
 
 bool document_is_left_out(const struct mongo_facts *set, const char *host) {

@@ -14,19 +14,20 @@ static const struct {
     [SILENCE_NO_ANSWER] = {"Prometheus doesn't answer", "CloudWatch doesn't answer"},
     [SILENCE_BAD_ANSWER] = {"the answer is not one of Prometheus, or is over 64 KiB",
                             "the answer is not one of CloudWatch"},
-    [SILENCE_BAD_QUESTION] = {"Prometheus refuses the query, or its result is no number",
+    [SILENCE_BAD_QUESTION] = {"Prometheus refuses the query",
                               "CloudWatch has no alarm of that name"},
     [SILENCE_TLS] = {"the TLS handshake with Prometheus fails",
                      "the TLS handshake with CloudWatch fails"},
-    [SILENCE_DENIED] =
-        {"Prometheus refuses the credentials in `headers`",
-         "CloudWatch refuses the credentials, or they lack cloudwatch:DescribeAlarms"},
+    [SILENCE_DENIED] = {"Prometheus refuses the credentials in `headers`",
+                        "CloudWatch refuses the credentials"},
     [SILENCE_OWN] =
         {"the node can't ask; event probe_file in its log names a file or a secret that it lacks",
          "the node has no AWS credentials, or can't assume the role"},
     [SILENCE_OTHER_ACCOUNT] = {"the answer is about another account",
                                "the credentials belong to another account than the alarm's ARN; "
                                "set `role` to a role in the alarm's account"},
+    [SILENCE_NO_NUMBER] = {"the query's result is no number", ""},
+    [SILENCE_NO_RIGHT] = {"", "the credentials lack the right cloudwatch:DescribeAlarms"},
 };
 
 /* Returns what the node reports of the service's checks in the region, or NULL if the node has not

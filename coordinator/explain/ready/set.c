@@ -279,6 +279,16 @@ static void add_set_config(struct ready *ready, const struct mongo_facts *set) {
     ready->unprobed += set->member_total == 0 && ready->is_probing;
 }
 
+static void add_logins(struct ready *ready) {
+    json_t *troubles = json_array();
+    document_append_login_troubles(ready->facts, ready->service, "on ", troubles);
+    for (size_t i = 0; i < json_array_size(troubles); i++) {
+        ready_add(ready, "mongo login", json_incref(json_array_get(troubles, i)), "every node",
+                  READY_FAIL);
+    }
+    json_decref(troubles);
+}
+
 void ready_add_set(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct spec_mongo *mongo = &facts->state->spec.services[ready->service].mongo;
@@ -287,17 +297,8 @@ void ready_add_set(struct ready *ready) {
         return;
     }
     document_view_set(facts, ready->service, &view);
-    const char *login = document_set_login_trouble(facts, ready->service);
     add_set_config(ready, &view.facts);
-    if (login[0] != '\0') {
-        ready_add(ready, "mongo login",
-                  document_text(text_equal(login, "auth")
-                                    ? "the server refuses the credentials, or they lack rights"
-                                : text_equal(login, "key_encrypted")
-                                    ? "the client key is encrypted: write it without a passphrase"
-                                    : "a node can't read the credentials"),
-                  "every node", READY_FAIL);
-    }
+    add_logins(ready);
     if (view.facts.member_total > 0) {
         add_member_layout(ready, &view.facts);
         if (spec_writes_config(mongo)) {

@@ -1,6 +1,7 @@
 /* Votes and majority writes, and what follows from them at feature level 3: delayed voters, the w:1
  * write, the old side. Real servers judge the same counts in
  * tests/integration/test_mongo_counts.py. */
+#include "core/mongo_login.h"
 #include "core/mongo_count.h"
 #include "mongo_test.h"
 
@@ -191,5 +192,7 @@ TEST(test_strangers) {
     assert_non_null(strstr(mongo_non_member_text(MONGO_TROUBLE_STANDALONE), "--replSet"));
     assert_non_null(strstr(mongo_non_member_text(MONGO_TROUBLE_MONGOS), "mongos"));
     assert_non_null(strstr(mongo_non_member_text(MONGO_TROUBLE_OTHER_SET), "replicaSet"));
+    assert_true(mongo_trouble_is_login("auth") && mongo_trouble_is_login("credentials") &&
+                mongo_trouble_is_login("key_encrypted") && !mongo_trouble_is_login("timeout"));
     assert_null(mongo_non_member_text("timeout"));
 }

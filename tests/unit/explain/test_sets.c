@@ -6,6 +6,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "core/mongo_login.h"
 #include "shown.h"
 
 /* --- service --- */
@@ -188,7 +189,13 @@ TEST(test_ready_with_a_set, SHOWN) {
     (void)TEXT_COPY(set.members[E2].trouble, "credentials");
     (void)TEXT_COPY(group.state->spec.services[0].mongo.write_check, "n.c");
     tell();
-    assert_string_equal(ready_row("mongo login", "FAIL"), "a node can't read the credentials");
+    assert_string_equal(
+        ready_row("mongo login", "FAIL"),
+        "on n1, n2, n3: the login fails: event mongo_member in the node's log says why");
+    for (uint32_t n = 0; n < 3; n++) {
+        group.reports[n]->login_faults[0] = n == 0 ? LOGIN_FAULT_ANONYMOUS : LOGIN_FAULT_SECRET;
+    }
+    assert_non_null(strstr(ready_row("mongo login", "FAIL"), "on n1: the server demands a login"));
     assert_non_null(strstr(ready_row("mongo write_check", "pass"), "ago"));
     set.write_age_ms = MONGO_AGE_NEVER;
     (void)TEXT_COPY(set.write_trouble, "wtimeout");

@@ -24,6 +24,7 @@ static bool client_closed;
 struct answer {
     uint32_t count;
     enum mongo_result result;
+    enum mongo_login_fault fault;
     uint32_t took_ms;
     char detail[MONGO_DETAIL_SIZE];
 };
@@ -58,6 +59,7 @@ static void on_reply(void *context, const struct mongo_reply *reply) {
     struct answer *answer = context;
     answer->count++;
     answer->result = reply->result;
+    answer->fault = reply->login_fault;
     answer->took_ms = reply->took_ms;
     (void)TEXT_COPY(answer->detail, reply->detail);
     assert_true(reply->document == NULL || reply->result == MONGO_RESULT_OK);
@@ -372,14 +374,18 @@ TEST(a_passphrase_is_named_or_missing, setup, teardown) {
     static const struct {
         const char *options, *words; /* "": the member is asked, and hangs */
         enum mongo_result result;
+        enum mongo_login_fault fault;
     } rows[] = {
-        {"", "client.pem is encrypted: write it without a passphrase", MONGO_RESULT_KEY_ENCRYPTED},
-        {PASSWORD "right", "", MONGO_RESULT_TIMEOUT},
-        {PASSWORD "wrong", "client.pem: the passphrase doesn't open it",
-         MONGO_RESULT_KEY_ENCRYPTED},
-        {PASSWORD "empty", "/empty is empty", MONGO_RESULT_CREDENTIALS},
-        {PASSWORD "none", "/none", MONGO_RESULT_CREDENTIALS},
-        {"&tlsCAFile=right", "right: no certificate in it", MONGO_RESULT_CREDENTIALS},
+        {"", "client.pem is encrypted: write it without a passphrase", MONGO_RESULT_KEY_ENCRYPTED,
+         LOGIN_FAULT_NO_PASSPHRASE},
+        {PASSWORD "right", "", MONGO_RESULT_TIMEOUT, LOGIN_FAULT_NONE},
+        {PASSWORD "wrong", "client.pem: the passphrase doesn't open it", MONGO_RESULT_KEY_ENCRYPTED,
+         LOGIN_FAULT_WRONG_PASSPHRASE},
+        {PASSWORD "empty", "/empty is empty", MONGO_RESULT_CREDENTIALS,
+         LOGIN_FAULT_PASSPHRASE_SECRET},
+        {PASSWORD "none", "/none", MONGO_RESULT_CREDENTIALS, LOGIN_FAULT_PASSPHRASE_SECRET},
+        {"&tlsCAFile=right", "right: no certificate in it", MONGO_RESULT_CREDENTIALS,
+         LOGIN_FAULT_CA_FILE},
     };
     char directory[] = "/tmp/noctua-mongo-XXXXXX";
     struct mongo_target target = {.timeout_ms = TIMEOUT_MS};
@@ -398,7 +404,8 @@ TEST(a_passphrase_is_named_or_missing, setup, teardown) {
         struct mongo_link *link = mongo_link_create(client, &target);
         ask(link, 20000, &told);
         wait_for(&told);
-        if (told.result != rows[i].result || strstr(told.detail, rows[i].words) == NULL) {
+        if (told.result != rows[i].result || told.fault != rows[i].fault ||
+            strstr(told.detail, rows[i].words) == NULL) {
             fail_msg("%s: %s, %s", rows[i].options, mongo_result_text(told.result), told.detail);
         }
         mongo_link_destroy(link);

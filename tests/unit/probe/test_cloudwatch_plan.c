@@ -214,6 +214,7 @@ TEST(test_a_denied_alarm_is_singled_out_and_returns, NULL, end) {
     run_for(5 * INTERVAL_MS);
     assert_int_equal(scene.requests, 10);
     assert_int_equal(scene.last[0].code, PROBE_AUTH);
+    assert_true(scene.last[0].lacks_right);
     assert_all_fire(1, 5);
 
     scene.denied = NULL;

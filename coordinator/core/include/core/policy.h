@@ -34,6 +34,9 @@ enum source_silence {
     SILENCE_DENIED,
     SILENCE_OWN, /* the node can't send the query, because it lacks credentials or a file */
     SILENCE_OTHER_ACCOUNT, /* the alarm that the node finds isn't in the account of the ARN */
+    /* Below feature level 4, these two are reported as BAD_QUESTION and DENIED. */
+    SILENCE_NO_NUMBER,
+    SILENCE_NO_RIGHT,
     SOURCE_SILENCE_COUNT
 };
 
@@ -155,6 +158,8 @@ struct report {
     /* True if the node was bootstrapped with other members than the group has. From feature level 4
      * on. */
     bool has_other_members;
+    /* For each service, an enum mongo_login_fault. From feature level 4 on. */
+    uint32_t login_faults[SERVICE_MAX];
     /* True if the report says which nodes and outside systems the node can reach (core/reach.h).
      * Reports do so from feature level 3 on. If it is false, the next five fields are empty. */
     bool tells_reach;

@@ -81,9 +81,10 @@ bool document_set_depends_on(const struct mongo_facts *facts, uint32_t lost);
  * still had a primary. */
 bool document_set_stalls_without(const struct mongo_facts *facts, uint32_t lost);
 
-/* If some node can't log in to the replica set, returns that node's error code. Otherwise returns
- * "". */
-const char *document_set_login_trouble(const struct facts *facts, uint32_t service);
+/* Appends a sentence for each cause for which nodes can't use their login at the replica set. A
+ * sentence is `prefix`, the nodes, and the cause. */
+void document_append_login_troubles(const struct facts *facts, uint32_t service, const char *prefix,
+                                    json_t *sentences);
 
 struct failing_writes {
     /* The number of nodes whose last test write (`write_check` in the spec) failed. */

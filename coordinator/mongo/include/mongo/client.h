@@ -26,6 +26,7 @@
 
 #include "base/error.h"
 #include "core/limits.h"
+#include "core/mongo_login.h"
 #include "mongo/result.h"
 
 #define MONGO_THREAD_MAX 256
@@ -54,6 +55,7 @@ struct mongo_reply {
     /* With OK or SERVER: the server's reply, valid during the callback; else NULL. */
     const bson_t *document;
     const char *detail; /* the reason of a failure, printable and without secrets; "" with OK */
+    enum mongo_login_fault login_fault; /* if mongo_result_is_login(result) */
     /* Hello was answered without a login; the server answers no other command. */
     bool is_anonymous;
 };

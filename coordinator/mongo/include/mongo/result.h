@@ -16,8 +16,8 @@
     X(SHUTTING_DOWN, "shutting_down", "the server is shutting down, and takes no new work")        \
     X(DNS, "dns", "the name has no address")                                                       \
     X(TLS, "tls", "the TLS handshake failed, or the certificate was not accepted")                 \
-    X(AUTH, "auth", "the server refused the credentials, or what they may do")                     \
-    X(CREDENTIALS, "credentials", "this node can't read its credentials, or a file of the URI's")  \
+    X(AUTH, "auth", "the server refused this node (core/mongo_login.h has the causes)")            \
+    X(CREDENTIALS, "credentials", "this node can't prepare its login (likewise)")                  \
     X(KEY_ENCRYPTED, "key_encrypted", "this node's client key has a passphrase that isn't known")  \
     X(PROTOCOL, "protocol", "not an answer of a MongoDB server that is known here")                \
     X(BUSY, "busy", "this node had no thread free for it in time")                                 \

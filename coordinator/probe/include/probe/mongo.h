@@ -39,6 +39,7 @@
 
 #include "base/clock.h"
 #include "base/entropy.h"
+#include "core/mongo_login.h"
 #include "core/mongo.h"
 #include "core/spec.h"
 #include "probe/result.h"
@@ -104,6 +105,8 @@ bool probe_mongo_has_members(const struct probe_mongo *watch, uint32_t service, 
 
 /* False, `ret` untouched: the service has no set. */
 bool probe_mongo_facts(const struct probe_mongo *watch, uint32_t service, struct mongo_facts *ret);
+/* Returns why the login fails at the first member at which it does. */
+enum mongo_login_fault probe_mongo_login_fault(const struct probe_mongo *watch, uint32_t service);
 
 /* Returns the region of the writable primary, or NONE_INDEX if there is no primary, if it was not
  * seen lately, or if it is in no region of the spec. `ret_until_ms` (CLOCK_BOOTTIME) tells until

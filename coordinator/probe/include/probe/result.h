@@ -78,6 +78,7 @@ struct probe_result {
     uint64_t start_ms, finish_ms;         /* CLOCK_BOOTTIME */
     struct probe_certificate certificate; /* of the check's last successful connection */
     uint32_t held_ms; /* how long a quota kept the probe from starting when it was due */
+    bool lacks_right; /* with AUTH: CloudWatch knows the credentials, but denies the request */
 };
 
 const char *probe_result_text(enum probe_result_code code); /* "timeout_connect"; < 24 characters */

@@ -1,0 +1,26 @@
+/* Why a node can't use its login at a replica set. The words `auth` and `credentials` in a member's
+ * `trouble` each cover several of these causes. Reports carry the numbers, so never change one. */
+#ifndef CORE_MONGO_LOGIN_H
+#define CORE_MONGO_LOGIN_H
+
+#include <stdbool.h>
+
+enum mongo_login_fault {
+    LOGIN_FAULT_NONE, /* or the node doesn't tell */
+    LOGIN_FAULT_REFUSED,
+    LOGIN_FAULT_NO_RIGHT,
+    LOGIN_FAULT_ANONYMOUS, /* the server demands a login, and the spec has none */
+    LOGIN_FAULT_SECRET,    /* the secret in `credentials` can't be read */
+    LOGIN_FAULT_SECRET_FORM,
+    LOGIN_FAULT_CA_FILE,
+    LOGIN_FAULT_KEY_FILE,
+    LOGIN_FAULT_PASSPHRASE_SECRET,
+    LOGIN_FAULT_NO_PASSPHRASE,
+    LOGIN_FAULT_WRONG_PASSPHRASE,
+    LOGIN_FAULT_COUNT
+};
+
+/* Whether a member's `trouble` (mongo/result.h) means that the node can't use its login there. */
+bool mongo_trouble_is_login(const char *trouble);
+
+#endif
