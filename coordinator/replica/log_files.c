@@ -24,10 +24,12 @@
 
 #include "base/directory.h"
 #include "base/text.h"
-#include "storage.h"
+#include "replica_private.h"
 
 #define BLAME "load closed segment " /* begins libraft's text about a damaged segment */
-#define BATCH_HEAD_BYTES 16          /* the checksums and the number of entries */
+/* A full segment, and the longest head of a batch that libraft tries to read: half a segment, and
+ * 16 bytes. */
+#define OPEN_SEGMENT_BYTES (SEGMENT_KIB * 1024 / 2 * 3 + 16)
 
 /* The files of raft/ in the order of their names. That sorts closed segments by their first index,
  * and a shorter copy before its original. */
@@ -188,21 +190,13 @@ static bool has_open_entries(const struct listing *listing) {
     return has_entries;
 }
 
-/* libraft finds the end of an open segment by reading the head of one more batch, and fails if a
- * nearly full segment has no room for that head. */
+/* libraft must never read past the end of an open segment: it then fails, and frees memory twice.
+ * That happens if the segment is nearly full or cut short, or if a batch's number of entries is
+ * damaged. With zeros behind the entries, libraft finds a wrong checksum instead. */
 static bool make_room_at_end(const char *path) {
-    static const char zeros[BATCH_HEAD_BYTES];
-    char end[BATCH_HEAD_BYTES];
-    int fd = open(path, O_RDWR | O_CLOEXEC);
-    if (fd < 0) {
-        return false;
-    }
-    off_t size = lseek(fd, 0, SEEK_END);
-    bool has_room = (pread(fd, end, sizeof end, size - BATCH_HEAD_BYTES) == BATCH_HEAD_BYTES &&
-                     memcmp(end, zeros, sizeof end) == 0) ||
-                    ftruncate(fd, size + BATCH_HEAD_BYTES) == 0;
-    (void)close(fd);
-    return has_room;
+    struct stat status;
+    return stat(path, &status) == 0 &&
+           (status.st_size >= OPEN_SEGMENT_BYTES || truncate(path, OPEN_SEGMENT_BYTES) == 0);
 }
 
 /* libraft refuses a segment without a beginning unless all of it is zeros. But a loss of power can

@@ -149,17 +149,32 @@ static void assert_works_with(struct group *group, uint64_t least_index) {
     group_finish(group);
 }
 
-TEST(an_open_segment_that_is_nearly_full_is_loaded) {
+/* Turns the last segment into an open one, whose file is so many bytes longer than its entries. */
+static void reopen_segment(const struct group *group, off_t more_bytes) {
     char closed[PATH_MAX], open[PATH_MAX] = "";
     struct stat status;
-    uint64_t last = 0;
-    struct group *group = make_node(&last);
     find_file(group, "0*", true, closed);
     (void)TEXT_APPEND(open, "%s/raft/open-1", group->nodes[0].directory);
     assert_int_equal(stat(closed, &status), 0);
     assert_int_equal(rename(closed, open), 0);
-    assert_int_equal(truncate(open, status.st_size + 8), 0);
+    assert_int_equal(truncate(open, status.st_size + more_bytes), 0);
+}
+
+TEST(an_open_segment_that_is_nearly_full_is_loaded) {
+    uint64_t last = 0;
+    struct group *group = make_node(&last);
+    reopen_segment(group, 8);
     assert_works_with(group, last);
+}
+
+TEST(an_open_segment_that_is_cut_short_is_refused) {
+    struct error error;
+    uint64_t last = 0;
+    struct group *group = make_node(&last);
+    reopen_segment(group, -24);
+    assert_int_equal(group_start_node(group, 0, &error), ERROR_CORRUPT);
+    assert_says(error.message, "but this node acknowledged");
+    group_finish(group);
 }
 
 TEST(a_torn_first_write_is_dropped) {
