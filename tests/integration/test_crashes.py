@@ -10,9 +10,11 @@ kind of crash, on that file system; `-s` shows the steps.
 
 import contextlib
 import itertools
+import json
 import os
 import re
 import shutil
+import signal
 import time
 
 import disks
@@ -209,19 +211,13 @@ def test_first_start(machine, tmp_path, world):
 @pytest.mark.parametrize("victim", ["n1", "n2"])
 def test_change_of_members(machine, tmp_path, world, victim):
     """n2 joins a group of one, with `first_start: join`. Neither node can do without the other afterwards."""
-    def add():
+    def is_added(group):
         group.ctl("nodes", "add", "n2", "--timeout", "1s", check=False, nodes=["n1"])
-
-    def has_vote():
-        rows = group.ask("nodes", nodes=["n1"])["nodes"]
+        done = group.ctl("nodes", "-o", "json", "--timeout", "1s", check=False, nodes=["n1"])
+        rows = json.loads(done.stdout).get("nodes", []) if done.stdout else []
         return any(row["name"] == "n2" and row["role"] in ("follower", "leader") for row in rows)
 
-    def is_added():
-        add()
-        return machine.stopper.has_stopped() or group.ctl("nodes", check=False).returncode == 0 and has_vote()
-
     def play():
-        nonlocal group
         with new_group(tmp_path / "group", world, machine, noctua.REGIONS[:1]) as group:
             n1, n2 = group.nodes["n1"], newcomer(group, "n2")
             node = move_in(group.nodes[victim], machine, keeps_data=victim == "n1")
@@ -230,13 +226,12 @@ def test_change_of_members(machine, tmp_path, world, victim):
             wait_until(n1.start().is_ready, 20, "n1 leads")
             machine.arm()
             n2.start()
-            machine.crash_at_stop(node.process, lambda: is_added() and (node is n1 or has_caught_up(n2)))
+            machine.crash_at_stop(node.process, lambda: is_added(group) and has_caught_up(n2))
             restart_thrice(node, machine, works=noctua.Node.status)
-            wait_until(lambda: runs(n1) and runs(n2) and is_added(), 60, "n2 has its vote")
+            wait_until(lambda: runs(n1) and runs(n2) and is_added(group), 60, "n2 has its vote")
             write(group)
             wait_until(lambda: has_caught_up(n1) and has_caught_up(n2), 60, "both nodes have the log")
 
-    group = None
     machine.sweep(play, "append")
 
 
@@ -335,7 +330,7 @@ def test_start(machine, node):
 def test_stop(machine, node):
     def play():
         machine.arm()
-        node.process.signal(15)
+        node.process.signal(signal.SIGTERM)
         machine.crash_at_stop(node.process, lambda: not node.running())
         restart_thrice(node, machine)
 
@@ -345,12 +340,13 @@ def test_stop(machine, node):
 @crashes()
 @pytest.mark.parametrize("candidate", ["n2", "n3"])
 def test_vote(machine, node, candidate):
+    """With the sync of the copy in `vote`."""
     def act():
         lead(node.group, "n1")
         machine.arm()
         node.group.ctl("transfer-leader", candidate, "--timeout", "2s", check=False, nodes=["n1"])
 
-    sweep_node(node, machine, act, "metadata")
+    sweep_node(node, machine, act, "metadata", ignored="high-water|peer-marks|routes|incidents")
 
 
 @crashes()
@@ -390,7 +386,7 @@ def test_truncation(machine, node, has_snapshot):
         node.resume()
 
     sweep_node(node, machine, act, "raft/tmp-", only="rename ./data/raft/0", at=2,
-               ignored="peer-marks|routes|incidents")
+               ignored="peer-marks|vote|routes|incidents")
 
 
 @crashes()
@@ -465,4 +461,4 @@ def test_routes(machine, node):
         restart_thrice(node, machine)
         node.wait_to_route_to(region)
 
-    machine.sweep(play, "routes", ignored="append|high-water|peer-marks|incidents")
+    machine.sweep(play, "routes", ignored="append|high-water|peer-marks|vote|incidents")

@@ -158,7 +158,7 @@ class Stopper:
     """Stops a process that has `environment` after its n-th step on the disk below `watched` (stopper.c)."""
 
     # These files are written all the time, and would make the same number mean another step in each run.
-    PERIODIC = r"/(high-water|peer-marks|routes|incidents)"
+    PERIODIC = r"/(high-water|peer-marks|vote|routes|incidents)"
 
     def __init__(self, folder, watched):
         self.folder, self.watched, self.last = Path(folder), Path(watched).resolve(), 0
