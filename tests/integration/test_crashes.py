@@ -419,7 +419,8 @@ def test_installing_a_snapshot(machine, node):
         machine.arm()
         node.start()
 
-    sweep_node(node, machine, act, "^link", only="^link", at=2)
+    of_start = r"append|/data$|/lock|/meta|probe|open-"  # test_start has these
+    sweep_node(node, machine, act, "^link", only="^link", at=2, ignored=f"{of_start}|{disks.Stopper.PERIODIC}")
 
 
 @crashes()
