@@ -1,8 +1,8 @@
 /* Writes, checks and reads the bytes of a snapshot (see snapshot.h). */
 #include "snapshot.h"
 
-#include <openssl/evp.h>
-#include <stdlib.h>
+#define OPENSSL_SUPPRESS_DEPRECATED /* the newer functions allocate, and so may fail */
+#include <openssl/sha.h>
 #include <string.h>
 
 #include "codec/state_codec.h"
@@ -13,9 +13,10 @@
 #define TAG_CHECKSUM 0x7a /* field 15, which noctua.proto reserves */
 
 void snapshot_hash(const void *bytes, size_t size_bytes, uint8_t hash[SNAPSHOT_HASH_BYTES]) {
-    if (EVP_Digest(bytes, size_bytes, hash, NULL, EVP_sha256(), NULL) != 1) {
-        abort(); /* memory is short, and a wrong hash would condemn a good snapshot */
-    }
+    SHA256_CTX context;
+    (void)SHA256_Init(&context);
+    (void)SHA256_Update(&context, bytes, size_bytes);
+    (void)SHA256_Final(hash, &context);
 }
 
 static void make_head(const uint8_t *snapshot, size_t size_bytes,

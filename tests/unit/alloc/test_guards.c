@@ -135,7 +135,7 @@ TEST(test_snapshot_waits) {
                                                               .last_term = TERM,
                                                               .conf_index = 1,
                                                               .conf = members,
-                                                              .data = {"snapshot", 8}};
+                                                              .data = {"\x08\x01.state", 8}};
     say(&message, PEERS_MESSAGE_SNAPSHOT);
     assert_true(check_scenario("snapshots while one is written", snapshot_waits) > 5);
 }
