@@ -443,7 +443,7 @@ def test_records_of_programs(machine, node):
         assert len(began(group)) == 1 if run["phase"] == "done" else len(began(group)) <= 1
         if run["phase"] == "asks":
             assert any("programs/" in step for step in machine.stopper.steps()), "the node has no record, yet asks"
-            group.ctl("runs", "abort", run["number"], "--reason", "a test", "--yes")
+            group.ctl("runs", "abort", run["number"], "--reason", "a test")
 
     machine.sweep(play, "fsync ./data/programs/")
 
