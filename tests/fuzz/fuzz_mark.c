@@ -1,15 +1,15 @@
 /* The high-water mark's file: damage is told, and a mark that is read can be raised. */
 #include <assert.h>
 
-#include "directory.h"
+#include "scratch.h"
 #include "fuzz.h"
 #include "mark.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static struct mark mark;
     struct error error;
-    directory_write("high-water", data, size);
-    enum error_code code = mark_open(&mark, directory_path(), &error);
+    scratch_write("high-water", data, size);
+    enum error_code code = mark_open(&mark, scratch_path(), &error);
     if (code != ERROR_OK) {
         assert(code == ERROR_CORRUPT);
         return 0;
@@ -18,7 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     uint64_t next = mark.index < UINT64_MAX ? mark.index + 1 : mark.index;
     assert(mark_raise(&mark, next));
     mark_close(&mark);
-    assert(mark_open(&mark, directory_path(), &error) == ERROR_OK);
+    assert(mark_open(&mark, scratch_path(), &error) == ERROR_OK);
     assert(mark.index == next);
     mark_close(&mark);
     return 0;

@@ -22,7 +22,7 @@ fuzz_private = include_directories(
   '../unit/core',
 )
 fuzz_deps = [base_dep, core_dep, codec_dep, yaml_dep, net_dep, notify_dep, aws_dep, driver_dep]
-fuzz_support = static_library('fuzz_support', 'fuzz.c', 'directory.c', dependencies: base_dep)
+fuzz_support = static_library('fuzz_support', 'fuzz.c', 'scratch.c', dependencies: base_dep)
 fuzz_replay = static_library('fuzz_replay', 'replay.c')
 fuzz_midlife = static_library(
   'fuzz_midlife',

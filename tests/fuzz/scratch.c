@@ -1,4 +1,4 @@
-#include "directory.h"
+#include "scratch.h"
 
 #include <assert.h>
 #include <fcntl.h>
@@ -18,7 +18,7 @@ static void remove_directory(void) {
     (void)rmdir(path);
 }
 
-const char *directory_path(void) {
+const char *scratch_path(void) {
     if (path[0] == '\0') {
         const char *below = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
         (void)snprintf(path, sizeof path, "%s/noctua-fuzz.XXXXXX", below);
@@ -29,9 +29,9 @@ const char *directory_path(void) {
     return path;
 }
 
-void directory_write(const char *name, const uint8_t *data, size_t size_bytes) {
+void scratch_write(const char *name, const uint8_t *data, size_t size_bytes) {
     char file[sizeof path + 16];
-    int length = snprintf(file, sizeof file, "%s/%s", directory_path(), name);
+    int length = snprintf(file, sizeof file, "%s/%s", scratch_path(), name);
     assert(length > 0 && (size_t)length < sizeof file);
     int fd = open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     assert(fd >= 0);
