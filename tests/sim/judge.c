@@ -169,9 +169,20 @@ void judge_own_snapshot(struct sim_node *node, const void *bytes, size_t size_by
     if (state == NULL) {
         return; /* it reads its log */
     }
+    /* The write may have waited for the disk while the node applied further entries. */
+    const struct replica *replica = node_replica(node);
+    struct state *earlier = NULL;
+    if (replica->changed_log_index > replica->put.index) {
+        struct error error;
+        state = earlier = calloc(1, sizeof *earlier);
+        if (earlier == NULL || snapshot_decode(bytes, size_bytes, earlier, &error) != ERROR_OK) {
+            abort();
+        }
+    }
     size_t head_bytes = state->feature_level >= SNAPSHOT_CHECKSUM_LEVEL ? SNAPSHOT_HEAD_BYTES : 0;
     snapshot_hash((const char *)bytes + head_bytes, size_bytes - head_bytes, digest);
     compare_digests(node, state, digest);
+    free(earlier);
 }
 
 void judge_restored(struct sim_node *node) {
