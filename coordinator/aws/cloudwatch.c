@@ -22,14 +22,12 @@ static enum cloudwatch_answer read_refusal(long status, const char *body, size_t
     struct aws_error refusal;
     aws_error_read(status, body, size_bytes, &refusal);
     enum error_code code = aws_error_code(refusal.class);
-    if (refusal.class == AWS_ERROR_CREDENTIALS) {
-        return CLOUDWATCH_KEYS_REFUSED;
-    }
     if (code == ERROR_UNAVAILABLE) {
         return CLOUDWATCH_NO_ANSWER;
     }
     if (code == ERROR_DENIED || status == 403) {
-        return CLOUDWATCH_DENIED;
+        return text_starts_with(refusal.code, "AccessDenied") ? CLOUDWATCH_DENIED
+                                                              : CLOUDWATCH_KEYS_REFUSED;
     }
     return refusal.class == AWS_ERROR_INVALID ? CLOUDWATCH_INVALID : CLOUDWATCH_BAD_ANSWER;
 }

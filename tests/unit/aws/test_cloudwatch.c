@@ -46,7 +46,8 @@ TEST(test_replies) {
         {400, REFUSAL("Throttling"), CLOUDWATCH_NO_ANSWER},
         {503, "", CLOUDWATCH_NO_ANSWER},
         {403, REFUSAL("AccessDenied"), CLOUDWATCH_DENIED},
-        {403, "", CLOUDWATCH_DENIED},
+        {403, "", CLOUDWATCH_KEYS_REFUSED},
+        {403, REFUSAL("SignatureDoesNotMatch"), CLOUDWATCH_KEYS_REFUSED},
         {404, "", CLOUDWATCH_BAD_ANSWER},
         {403, REFUSAL("ExpiredToken"), CLOUDWATCH_KEYS_REFUSED},
     };

@@ -22,7 +22,7 @@ enum cloudwatch_answer {
     CLOUDWATCH_BAD_ANSWER,
     CLOUDWATCH_NO_CREDENTIALS,
     CLOUDWATCH_KEYS_REFUSED,
-    CLOUDWATCH_DENIED,
+    CLOUDWATCH_DENIED,  /* the keys are known, but lack the right */
     CLOUDWATCH_INVALID, /* a parameter of the request was refused */
     CLOUDWATCH_ANSWER_COUNT
 };
