@@ -170,9 +170,9 @@ void judge_own_snapshot(struct sim_node *node, const void *bytes, size_t size_by
         return; /* it reads its log */
     }
     /* The write may have waited for the disk while the node applied further entries. */
-    const struct replica *replica = node_replica(node);
+    struct replica *replica = node_replica(node);
     struct state *earlier = NULL;
-    if (replica->changed_log_index > replica->put.index) {
+    if (raft_last_applied(&replica->raft) > replica->put.index) {
         struct error error;
         state = earlier = calloc(1, sizeof *earlier);
         if (earlier == NULL || snapshot_decode(bytes, size_bytes, earlier, &error) != ERROR_OK) {
