@@ -358,6 +358,12 @@ static const struct column history_columns[] = {
 
 void view_history(const json_t *document, FILE *out) {
     table_show(table_of(history_columns, document, "moves"), out);
+    const json_t *damage = json_object_get(document, "damage");
+    for (size_t i = 0; i < json_array_size(damage); i++) {
+        const json_t *event = json_array_get(damage, i);
+        const char *at = field_text(event, "at");
+        (void)fprintf(out, "%.10s %.5s  %s\n", at, time_of_day(at), field_text(event, "text"));
+    }
 }
 
 void view_history_of_move(const json_t *document, FILE *out) {

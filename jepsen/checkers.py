@@ -311,7 +311,8 @@ def nodes(history):
                 f"{end.value['node']} ended with status {end.value['status']}: {end.value['said']}")
     for admitted in select(history, "admitted"):
         raise Violation(f"{admitted.value} kept running on a wiped or restored directory")
-    require(not [event for event, _ in final(history, "final-events") if event["kind"] == "halt"], "states differed")
+    kinds = {event["kind"] for event, _ in final(history, "final-events")}
+    require(not kinds & {"halt", "damaged"}, "states differed")
     return f"no crash; {len(select(history, 'exit'))} ended as they should"
 
 

@@ -59,7 +59,7 @@ void codec_state_digest(const struct state *state, uint8_t digest[32]) {
 
 /* Zeroes the state by returning its pages to the kernel, which supplies zeroed pages when they
  * are next used. memset would make all pages resident, although most are never used. */
-static void zero_state(struct state *state) {
+void codec_zero_state(struct state *state) {
     uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
     uintptr_t begin = (uintptr_t)state, end = begin + sizeof *state;
     uintptr_t first = (begin + page - 1) / page * page, behind = end / page * page;
@@ -129,7 +129,7 @@ static enum error_code decode_into(const void *bytes, size_t size_bytes, struct 
         code = check_envelope((const Noctua__Snapshot *)wire, error);
     }
     if (code == ERROR_OK) {
-        zero_state(into);
+        codec_zero_state(into);
         code = bind_from_wire(&state_table, &((const Noctua__Snapshot *)wire)->state->base, into,
                               error);
     }

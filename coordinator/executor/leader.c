@@ -217,6 +217,15 @@ void leader_on_report(struct leader *leader, const struct report *report) {
     leader_poke(leader);
 }
 
+void leader_forget_report(struct leader *leader, uint64_t node_id) {
+    uint32_t slot = find_report(leader, node_id);
+    if (slot != NONE_INDEX) {
+        free(leader->kept[slot].report);
+        leader->kept[slot] = (struct kept_report){0};
+        leader_poke(leader);
+    }
+}
+
 uint64_t leader_tick_proposed_ms(const struct leader *leader) {
     return leader->tick_proposed_ms;
 }

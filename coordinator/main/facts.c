@@ -227,7 +227,8 @@ static void gather_facts(struct noctuad *node, const struct state *state, struct
     ret->leader_id = status.leader_id;
     ret->term = status.term;
     ret->caught_up = status.caught_up;
-    node->was_caught_up = node->was_caught_up || status.caught_up;
+    ret->is_damaged = status.is_damaged;
+    node->was_caught_up = !status.is_damaged && (node->was_caught_up || status.caught_up);
     ret->was_caught_up = node->was_caught_up;
     ret->repeats_routes = restart_repeats_routes(node->publisher.restart);
     ret->quorum_contact_ms = status.quorum_contact_ms;

@@ -63,11 +63,10 @@ static void begin_report(struct noctuad *node, const struct replica_status *stat
     report->node_id = status->id;
     report->boot = status->boot;
     report->sequence = sequence;
-    /* The digest is a hash of the state, with which the leader checks that the nodes' states are
-     * equal. Computing it takes milliseconds for a large state, so add it only if no log entry was
-     * applied since the last report. Little is lost by that: the leader can only compare digests of
-     * the same log index, and those are rare while entries follow each other quickly. */
-    if (report->applied_index == state->applied_index) {
+    /* Older versions compare the nodes' states by this hash, and not by audits (replica/audit.c).
+     * Computing it takes milliseconds for a large state, so add it only if no log entry was applied
+     * since the last report. */
+    if (state->feature_level < 4 && report->applied_index == state->applied_index) {
         replica_digest(node->replica, &report->digest_index, report->digest);
     }
     report->applied_index = state->applied_index;

@@ -130,7 +130,12 @@ void node_lead(struct noctuad *node, bool leads, uint64_t term) {
 static void on_report_timer(uv_timer_t *timer);
 
 static void act_and_report(struct noctuad *node) {
+    struct replica_status status;
     if (node->stopping) {
+        return;
+    }
+    replica_read_status(node->replica, &status);
+    if (status.is_damaged) {
         return;
     }
     /* 1. Start the runbook programs that the log assigns to this node, and stop those whose steps
@@ -297,6 +302,8 @@ void node_on_restored(void *context) {
     if (node->observer.engine != NULL && !node->stopping) {
         observer_note_rejoining(&node->observer, NULL, node->report.node_id);
         update_observer(node);
+        /* The leader may have no report from this node, if its state was damaged. */
+        node_report_soon(node);
         /* The restored snapshot may contain a move that the HTTP port doesn't show yet. */
         node_publish_soon(node);
     }

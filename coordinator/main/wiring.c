@@ -35,6 +35,8 @@ static void add_inspections(void *context, struct policy_input *input) {
     inspector_fence_epochs(node->inspector, input->fence_epochs);
     finder_raise_epochs(node->finder, input->fence_epochs);
     inspector_stray_zones(node->inspector, input->stray_zones);
+    input->states_differ =
+        replica_find_difference(node->replica, &input->difference_index, &input->differing_node_id);
 }
 
 static uint64_t own_boot(void *context) {
@@ -170,6 +172,13 @@ static void on_link_lost(void *context, uint64_t id) {
     }
 }
 
+static void on_peer_damaged(void *context, uint64_t id) {
+    struct noctuad *node = context;
+    if (!node->stopping) {
+        leader_forget_report(node->leader, id);
+    }
+}
+
 static void on_failed(void *context, const struct error *error) {
     node_log_and_page_failure(context, error);
     log_flush();
@@ -275,9 +284,17 @@ static enum error_code start_replica(struct noctuad *node, struct error *error) 
     }
     node_replica_options(node, &options);
     if (!node->is_trial) { /* a trial must not act on the entries that it loads */
-        options.callbacks = (struct replica_callbacks){
-            node,      node_on_applied, node_on_leadership, node_on_report, node_on_lease,
-            on_passed, on_link_lost,    node_on_restored,   on_failed,      node_on_leader_report};
+        options.callbacks = (struct replica_callbacks){node,
+                                                       node_on_applied,
+                                                       node_on_leadership,
+                                                       node_on_report,
+                                                       node_on_lease,
+                                                       on_passed,
+                                                       on_link_lost,
+                                                       node_on_restored,
+                                                       on_failed,
+                                                       node_on_leader_report,
+                                                       on_peer_damaged};
     }
     if (replica_create(&options, &node->replica, error) != ERROR_OK) {
         return error->code;

@@ -32,7 +32,7 @@ enum connection_state {
     (FRAME_SET(FRAME_PING) | FRAME_SET(FRAME_PONG) | FRAME_SET(FRAME_RAFT) |                       \
      FRAME_SET(FRAME_SNAPSHOT) | FRAME_SET(FRAME_REPORT) | FRAME_SET(FRAME_NOTE) |                 \
      FRAME_SET(FRAME_LEASE) | FRAME_SET(FRAME_PASSED) | FRAME_SET(FRAME_ANSWERED) |                \
-     FRAME_SET(FRAME_INCIDENTS))
+     FRAME_SET(FRAME_INCIDENTS) | FRAME_SET(FRAME_AUDIT) | FRAME_SET(FRAME_STATE))
 
 struct waiting_report {
     bool present;
@@ -466,6 +466,8 @@ static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_b
     case FRAME_PASSED:
     case FRAME_ANSWERED:
     case FRAME_INCIDENTS:
+    case FRAME_AUDIT:
+    case FRAME_STATE:
         peers->callbacks.on_message(connection->link->numeric_id, (enum peers_message)type, payload,
                                     size_bytes, peers->context);
         break;

@@ -15,7 +15,8 @@
 
 /* A node can judge these alarms without a quorum, and before it has caught up. */
 #define OWN_ALARMS                                                                                 \
-    (ALARM_BIT(ALARM_NO_QUORUM) | ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_CERTIFICATE))
+    (ALARM_BIT(ALARM_NO_QUORUM) | ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_CERTIFICATE) |           \
+     ALARM_BIT(ALARM_STATE_DAMAGED))
 /* Before feature level 3, each of these alarms had a single incident for all services. */
 #define OLD_ALARMS (ALARM_BIT(ALARM_DOWN) - 1)
 

@@ -335,6 +335,13 @@ static void answer_now(struct operator_request *request, bool stale) {
     if (is_old) {
         note_age(request, &facts);
     }
+    /* Queries show the damage. People would keep or act on any other answer, such as a spec. */
+    if (facts.is_damaged && request->message->body_case != NOCTUA__REQUEST__BODY_HELLO &&
+        request->message->body_case != NOCTUA__REQUEST__BODY_QUERY) {
+        request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
+                     "the state of %s is damaged: ask another node", facts.node);
+        return;
+    }
     switch (request->message->body_case) {
     case NOCTUA__REQUEST__BODY_HELLO:
         answer_version(request, &facts);

@@ -109,6 +109,14 @@ static bool is_another(const uint8_t known[STORAGE_UUID_BYTES],
     return !is_zero(known) && memcmp(known, storage, STORAGE_UUID_BYTES) != 0;
 }
 
+/* A damaged node may have lost the committed UUIDs with its state. It compares the UUID that the
+ * peer has shown last, so that a wiped node can't elect it. */
+static bool has_unknown_disk(struct replica *replica, const struct peer_hello *hello) {
+    const struct peer *peer = replica_find_peer(replica, hello->numeric_id);
+    return replica->trust == TRUST_DAMAGED && peer != NULL &&
+           is_another(peer->mark.storage, hello->storage_uuid);
+}
+
 void replica_check_own_storage(struct replica *replica) {
     uint32_t place = state_find_node(replica->state, replica->id);
     if (place != NONE_INDEX &&
@@ -141,6 +149,13 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
                         "lost: it must join under a new name",
                         hello->node);
         return PEERS_REFUSAL_STORAGE;
+    }
+    if (has_unknown_disk(replica, hello)) {
+        (void)error_set(reason, ERROR_REFUSED,
+                        "node %s had another disk, and this node's state is damaged, so it can't "
+                        "tell whether the group has accepted the new disk",
+                        hello->node);
+        return PEERS_REFUSAL_OTHER;
     }
     if (replica_has_gone_back(replica, hello, reason)) {
         return PEERS_REFUSAL_STORAGE;

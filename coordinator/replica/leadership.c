@@ -4,7 +4,8 @@
  * A new leader first applies a barrier entry of its own term, so that it knows everything that
  * was committed before (Raft dissertation, 6.4 and 8). If the group is new, it then commits the
  * command NODES. Next it commits the command LEADER; only commands after that one count. Once
- * LEADER is applied, the leadership is announced to the replica's owner.
+ * LEADER is applied, and an audit has found no fault with this node's state (audit.c), the
+ * leadership is announced to the replica's owner.
  *
  * If the link to the leader breaks, the leader is probably dead. So each follower starts an
  * election without waiting for the election timeout. The followers do so one after another, in
@@ -29,6 +30,7 @@ static void end_leadership(struct replica *replica) {
     struct leadership *leadership = &replica->leadership;
     bool announced = leadership->phase == LEADERSHIP_ANNOUNCED;
     leadership->phase = LEADERSHIP_NONE;
+    replica_reset_audit(replica);
     replica_cancel_queued(replica);
     if (announced && replica->callbacks.on_leadership != NULL) {
         replica->callbacks.on_leadership(replica->callbacks.context, false, leadership->term);
@@ -50,7 +52,8 @@ static void log_role(struct replica *replica) {
 void replica_observe(struct replica *replica) {
     struct leadership *leadership = &replica->leadership;
     if (leadership->phase != LEADERSHIP_NONE &&
-        (replica_is_mute(replica) || raft_state(&replica->raft) != RAFT_LEADER ||
+        (replica_is_mute(replica) || replica->trust == TRUST_DAMAGED ||
+         raft_state(&replica->raft) != RAFT_LEADER ||
          raft_current_term(&replica->raft) != leadership->term)) {
         end_leadership(replica);
     }
@@ -147,6 +150,7 @@ static void begin_leadership(struct replica *replica) {
         return; /* a majority lacks disk space, or memory is short; the next turn tries again */
     }
     replica->own_barrier_active = true;
+    replica_reset_audit(replica);
     replica->leadership = (struct leadership){
         .phase = LEADERSHIP_BARRIER,
         .term = raft_current_term(&replica->raft),
@@ -170,14 +174,20 @@ void replica_lead(struct replica *replica) {
         return;
     }
     log_role(replica);
+    replica_run_audit(replica);
     if (leadership->phase == LEADERSHIP_NONE && raft_state(&replica->raft) == RAFT_LEADER) {
-        begin_leadership(replica);
+        if (replica->trust == TRUST_DAMAGED) {
+            replica_give_up_lead(replica, 0);
+        } else {
+            begin_leadership(replica);
+        }
     }
     if (leadership->phase == LEADERSHIP_PROPOSE &&
         clock_boottime_ms(replica->clock) >= leadership->retry_ms) {
         propose_leader(replica);
     }
-    if (leadership->phase == LEADERSHIP_APPLIED) {
+    if (leadership->phase == LEADERSHIP_APPLIED && replica->audit.has_passed &&
+        replica->transfer_phase == TRANSFER_NONE) {
         leadership->phase = LEADERSHIP_ANNOUNCED;
         if (replica->callbacks.on_leadership != NULL) {
             replica->callbacks.on_leadership(replica->callbacks.context, true, leadership->term);
@@ -230,8 +240,11 @@ void replica_on_link(uint64_t id, bool up, const struct peer_hello *hello, void 
         return;
     }
     peer->up = up;
+    replica_forget_answer(replica, peer);
     if (up) {
         peer->feature_level = hello->feature_level;
+        peer->takes_audits =
+            hello->feature_level >= PEERS_AUDITS_LEVEL && replica_knows_audits(replica);
         replica_greet(replica, peer, hello);
     } else if (!replica_is_mute(replica) && replica->callbacks.on_link_lost != NULL) {
         replica->callbacks.on_link_lost(replica->callbacks.context, id);

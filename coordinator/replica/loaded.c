@@ -65,6 +65,9 @@ static void apply_to(void *context, const struct command *command) {
 enum error_code replica_read_loaded(struct replica *replica, struct state **ret_state,
                                     struct error *error) {
     const struct buffer *kept = &replica->loaded;
+    if (replica->trust == TRUST_DAMAGED) {
+        return error_set(error, ERROR_CORRUPT, "this node's snapshot or state is damaged");
+    }
     if (!replica->started || replica->stop == STOP_CLOSING || is_outdated(replica)) {
         *ret_state = NULL;
         return ERROR_OK;

@@ -4,6 +4,7 @@
  * a failed restore. Instead the replica fails, and from then on sends and applies nothing. */
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/allocate.h"
@@ -147,6 +148,12 @@ static int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *entry, 
     }
     /* The leadership may have ended since the last check. */
     replica_observe(replica);
+    replica_take_replacement(replica);
+    replica_answer_audit(replica);
+    replica->changed_log_index = raft_last_applied(&replica->raft) + 1;
+    if (replica->trust == TRUST_DAMAGED || replica->failed) {
+        return 0;
+    }
     if (apply_entry(replica, entry, &error) != ERROR_OK) {
         fail_entry(replica, &error);
     }
@@ -165,6 +172,12 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
     /* After a failed snapshot, wait until snapshot_retry_index. libraft would otherwise ask
      * again after each step. */
     if (replica_is_mute(replica) || log_index < replica->snapshot_retry_index) {
+        return RAFT_BUSY;
+    }
+    /* A checksum would make an unproven state look sound. */
+    if (replica->trust == TRUST_DAMAGED ||
+        (replica->trust == TRUST_UNPROVEN &&
+         replica->state->feature_level >= SNAPSHOT_CHECKSUM_LEVEL)) {
         return RAFT_BUSY;
     }
     /* libraft 0.22.1 marks an applied change of the members as committed only one step later
@@ -195,38 +208,53 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
     return 0;
 }
 
+static void fail_snapshot(struct replica *replica, const struct error *error) {
+    if (error->code == ERROR_UNSUPPORTED) {
+        replica_fail(replica, ERROR_UNSUPPORTED,
+                     "the snapshot was written by a newer version (%s): upgrade this node",
+                     error->message);
+    } else if (error->code == ERROR_NO_MEMORY) {
+        replica_fail(replica, ERROR_NO_MEMORY,
+                     "the snapshot can't be read, because memory is short: start this node "
+                     "again with more memory");
+    } else if (replica->is_alone && !replica->started) {
+        replica_fail(replica, ERROR_CORRUPT, "the snapshot can't be read (%s)", error->message);
+    } else {
+        char why[ERROR_MESSAGE_MAX + 32];
+        (void)snprintf(why, sizeof why, "the snapshot can't be read (%s)", error->message);
+        codec_zero_state(replica->state);
+        state_init(replica->state);
+        replica_distrust_state(replica, why);
+    }
+}
+
+bool replica_restore_state(struct replica *replica, const void *bytes, size_t size_bytes) {
+    struct error error;
+    if (snapshot_decode(bytes, size_bytes, replica->state, &error) != ERROR_OK) {
+        fail_snapshot(replica, &error);
+    } else {
+        replica->has_digest = false;
+        replica->has_unchecked_snapshot = snapshot_check(bytes, size_bytes) == SNAPSHOT_UNCHECKED;
+        replica->trust = replica->has_unchecked_snapshot ? TRUST_UNPROVEN : TRUST_PROVEN;
+        LOG_EVENT(SNAPSHOT_RESTORED, LOG_U64("index", replica->state->applied_index),
+                  LOG_U64("size_bytes", size_bytes));
+        replica_check_own_storage(replica);
+    }
+    if (!replica->failed && replica->callbacks.on_restored != NULL) {
+        replica->callbacks.on_restored(replica->callbacks.context);
+    }
+    return !replica->failed && replica->trust != TRUST_DAMAGED;
+}
+
 /* Called at the start, and whenever the leader sends a snapshot because this node's log is too
  * far behind. */
 static int machine_restore(struct raft_fsm *fsm, struct raft_buffer *snapshot) {
     struct replica *replica = of_machine(fsm);
-    struct error error;
-    if (replica_is_mute(replica)) {
-        raft_free(snapshot->base);
-        return 0;
-    }
-    replica_observe(replica);
-    if (snapshot_decode(snapshot->base, snapshot->len, replica->state, &error) != ERROR_OK) {
-        if (error.code == ERROR_UNSUPPORTED) {
-            replica_fail(replica, ERROR_UNSUPPORTED,
-                         "the snapshot was written by a newer version (%s): upgrade this node",
-                         error.message);
-        } else if (error.code == ERROR_NO_MEMORY) {
-            replica_fail(replica, ERROR_NO_MEMORY,
-                         "the snapshot can't be read, because memory is short: start this node "
-                         "again with more memory");
-        } else {
-            replica_fail(replica, ERROR_CORRUPT, "the snapshot can't be read (%s)", error.message);
-        }
-    } else {
-        replica->has_digest = false;
-        replica->has_unchecked_snapshot =
-            snapshot_check(snapshot->base, snapshot->len) == SNAPSHOT_UNCHECKED;
-        LOG_EVENT(SNAPSHOT_RESTORED, LOG_U64("index", replica->state->applied_index),
-                  LOG_U64("size_bytes", snapshot->len));
-        replica_check_own_storage(replica);
-        if (replica->callbacks.on_restored != NULL) {
-            replica->callbacks.on_restored(replica->callbacks.context);
-        }
+    if (!replica_is_mute(replica)) {
+        replica_observe(replica);
+        replica->changed_log_index = replica->stored[0].log_index;
+        buffer_finish(&replica->replacement);
+        (void)replica_restore_state(replica, snapshot->base, snapshot->len);
     }
     raft_free(snapshot->base);
     return 0;

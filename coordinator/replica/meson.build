@@ -1,6 +1,7 @@
 replica_dep = declare_dependency(
   link_with: static_library(
     'replica',
+    'audit.c',
     'background_file.c',
     'bootstrap.c',
     'entry.c',
@@ -20,6 +21,7 @@ replica_dep = declare_dependency(
     'raft_io.c',
     'receive.c',
     'recovery.c',
+    'repair.c',
     'replica.c',
     'roll_call.c',
     'rollback.c',

@@ -240,7 +240,7 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
  * then corrects the index in its message, but not the term. The follower would get a wrong term
  * for its last entry, and compare votes and logs against that term. So this function stores the
  * right term, and io_send, which libraft calls from the callback, corrects the message. io_send
- * also drops a snapshot that went bad, as if its link had broken. */
+ * also drops a snapshot that went bad or is in doubt, as if its link had broken. */
 static void on_snapshot_got(struct raft_io_snapshot_get *request, struct raft_snapshot *snapshot,
                             int status) {
     struct snapshot_get *get = CONTAINER_OF(request, struct snapshot_get, request);
@@ -252,7 +252,7 @@ static void on_snapshot_got(struct raft_io_snapshot_get *request, struct raft_sn
     } else {
         replica->read_snapshot_index = snapshot->index;
         replica->read_snapshot_term = snapshot->term;
-        replica->withholds_snapshot = !replica_check_stored_snapshot(replica, snapshot);
+        replica->read_snapshot_is_bad = !replica_check_stored_snapshot(replica, snapshot);
         get->callback(get->outer, snapshot, 0);
         replica->read_snapshot_index = 0;
     }
@@ -412,7 +412,8 @@ static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
         }
     }
     replica->loaded_log_index = *start_index + *count - 1;
-    if (*term > 0 && is_sole_voter(replica->id, *snapshot, *entries, *count)) {
+    replica->is_alone = is_sole_voter(replica->id, *snapshot, *entries, *count);
+    if (*term > 0 && replica->is_alone) {
         /* libraft elects a sole voter without beginning a new term. But a term may have only one
          * LEADER entry, even across a restart. Beginning the next term here is safe, because no
          * other node votes. */
@@ -566,9 +567,11 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
     tell_term(replica, &corrected);
     if (message->type == RAFT_INSTALL_SNAPSHOT && peer != NULL) {
         outgoing->snapshot_to = message->server_id;
+        peer->needs_snapshot = true;
         peer->snapshot_sent_ms = clock_boottime_ms(replica->clock);
     }
-    if (outgoing->snapshot_to != 0 && replica->withholds_snapshot) {
+    if (outgoing->snapshot_to != 0 &&
+        (replica->read_snapshot_is_bad || !replica_may_send_snapshot(replica))) {
         outgoing->status = RAFT_NOCONNECTION;
         peer->snapshot_lost = true;
     }

@@ -115,6 +115,30 @@ static void receive_note(struct replica *replica, struct peer *peer, const uint8
     }
 }
 
+static void receive_audit(struct replica *replica, struct peer *peer, const uint8_t *payload,
+                          size_t size_bytes) {
+    struct wire_audit audit;
+    struct error error;
+    if (wire_decode_audit(payload, size_bytes, &audit, &error) != ERROR_OK) {
+        complain(replica, peer, error.message);
+    } else {
+        replica_receive_audit(replica, peer, &audit);
+    }
+}
+
+static void receive_state(struct replica *replica, struct peer *peer, const uint8_t *payload,
+                          size_t size_bytes) {
+    struct wire_state state;
+    struct error error;
+    if (wire_decode_state(payload, size_bytes, &state, &error) != ERROR_OK) {
+        complain(replica, peer, error.message);
+    } else if (snapshot_check(state.snapshot, state.size_bytes) == SNAPSHOT_DAMAGED) {
+        complain(replica, peer, "a state with a wrong checksum");
+    } else {
+        replica_receive_state(replica, &state);
+    }
+}
+
 static void receive_report(struct replica *replica, struct peer *peer, const uint8_t *payload,
                            size_t size_bytes) {
     struct error error;
@@ -122,7 +146,7 @@ static void receive_report(struct replica *replica, struct peer *peer, const uin
         replica->leadership.phase == LEADERSHIP_ANNOUNCED  ? replica->callbacks.on_report
         : replica_known_leader(replica) == peer->config.id ? replica->callbacks.on_leader_report
                                                            : NULL;
-    if (on_report == NULL) {
+    if (on_report == NULL && replica->leadership.phase == LEADERSHIP_NONE) {
         return;
     }
     if (replica->received_report == NULL) {
@@ -133,7 +157,10 @@ static void receive_report(struct replica *replica, struct peer *peer, const uin
     } else if (replica->received_report->node_id != peer->config.id) {
         complain(replica, peer, "reports for another node");
     } else {
-        on_report(replica->callbacks.context, replica->received_report);
+        replica_note_reported_digest(replica, peer, replica->received_report);
+        if (on_report != NULL && !peer->is_damaged) {
+            on_report(replica->callbacks.context, replica->received_report);
+        }
     }
 }
 
@@ -185,6 +212,12 @@ void replica_on_message(uint64_t id, enum peers_message type, const uint8_t *pay
     case PEERS_MESSAGE_NOTE:
         receive_note(replica, peer, payload, size_bytes);
         break;
+    case PEERS_MESSAGE_AUDIT:
+        receive_audit(replica, peer, payload, size_bytes);
+        break;
+    case PEERS_MESSAGE_STATE:
+        receive_state(replica, peer, payload, size_bytes);
+        break;
     case PEERS_MESSAGE_LEASE:
         receive_lease(replica, peer, payload, size_bytes);
         break;
@@ -219,7 +252,7 @@ static void send_report(struct replica *replica, uint64_t id, const struct repor
 }
 
 void replica_send_report(struct replica *replica, const struct report *report) {
-    if (replica_is_mute(replica) || !replica->started) {
+    if (replica_is_mute(replica) || !replica->started || !replica_trusts_state(replica)) {
         return;
     }
     uint64_t leader = replica_known_leader(replica);

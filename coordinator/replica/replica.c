@@ -132,6 +132,10 @@ static void begin_closing(struct replica *replica);
 static void take_turn(struct replica *replica) {
     (void)uv_idle_stop(&replica->idle);
     if (replica->started) {
+        if (!replica_is_mute(replica)) {
+            replica_take_replacement(replica);
+            replica_answer_audit(replica);
+        }
         replica_lead(replica);
         replica_deliver_held(replica);
         replica_deliver_own_report(replica);
@@ -175,6 +179,7 @@ static void free_replica(struct replica *replica) {
     links_destroy(replica->own_transport);
     buffer_finish(&replica->part.head);
     buffer_finish(&replica->loaded);
+    buffer_finish(&replica->replacement);
     free(replica->own_report);
     free(replica->received_report);
     free(replica->state);

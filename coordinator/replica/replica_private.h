@@ -7,6 +7,8 @@
  *   guards.c       corrections of messages that libraft would handle wrongly
  *   heap.c         libraft's allocator
  *   machine.c      libraft's access to the state: apply, snapshot, restore
+ *   audit.c        comparing the nodes' states
+ *   repair.c       replacing a damaged state with the leader's
  *   stored_snapshots.c  snapshots that go bad on this node's disk
  *   vote.c         the check of the stored term and vote
  *   proposals.c    the queues of proposals and barriers
@@ -202,6 +204,31 @@ struct peer {
     bool went_back;        /* it was refused for lost data, and hasn't been accepted since */
     bool takes_notes;      /* both versions know PEERS_MESSAGE_NOTE */
     struct wire_note told; /* the last note sent to it over the present link */
+
+    /* What the leader knows of the peer's state (audit.c, repair.c). */
+    bool takes_audits; /* both versions know PEERS_MESSAGE_AUDIT; false for this node itself */
+    bool is_asked, is_damaged;
+    bool needs_snapshot; /* libraft has tried to send it one, over this link and in this term */
+    struct wire_audit answer;
+    uint64_t repaired_ms, recorded_ms; /* the last state sent, and the last DAMAGE; 0: none */
+    uint64_t unrecorded_index;         /* for the DAMAGE that is due; 0: none */
+};
+
+/* How far a node trusts its own state. */
+enum trust {
+    TRUST_PROVEN,   /* it comes from data with checksums, or other nodes have the same */
+    TRUST_UNPROVEN, /* it comes from a snapshot without a checksum */
+    TRUST_DAMAGED
+};
+
+/* The leader's comparison of the nodes' states. */
+struct audit {
+    struct wire_audit question; /* the newest of this term */
+    uint64_t index;             /* core's, at that entry */
+    uint64_t began_ms;
+    uint64_t next_ms; /* unless an answer comes, nothing needs doing before this time */
+    bool has_passed;  /* an audit of this term has allowed the leader to act */
+    bool is_disputed; /* states differ, and no majority agrees */
 };
 
 enum leadership_phase {
@@ -266,7 +293,7 @@ struct replica {
     uint64_t next_index; /* of the next entry to append */
     /* The last index and term of the snapshot that is being sent. The index is 0 otherwise. */
     uint64_t read_snapshot_index, read_snapshot_term;
-    bool withholds_snapshot; /* that snapshot must not leave this node */
+    bool read_snapshot_is_bad; /* that snapshot isn't what this node has written */
     uint64_t truncations; /* counts truncations; an append from before one doesn't raise the mark */
     uint64_t pool_empty_since_ms, measure_at_ms;
     bool lacked_room;            /* the disk has been full since raft_uv began to need a segment */
@@ -312,6 +339,7 @@ struct replica {
     enum transfer_phase transfer_phase;
     uint64_t transfer_end_ms;
     bool transfer_done;
+    uint64_t gave_up_ms; /* when replica_give_up_lead last began a transfer; 0: never */
     /* The leader's own report, kept for its callback on_report. NULL before the first. */
     struct report *own_report;
     bool has_own_report;
@@ -334,6 +362,17 @@ struct replica {
     uint8_t digest[32];
     uint64_t snapshot_retry_index;
     bool has_unchecked_snapshot; /* the newest snapshot has no checksum */
+
+    uint64_t changed_log_index; /* of the last entry with commands, or of the restored snapshot */
+    bool is_alone;              /* at the start, this node was the only voter */
+
+    /* audit.c, repair.c */
+    enum trust trust;
+    struct audit audit;
+    struct wire_audit question; /* from a leader */
+    uint64_t asked_by;          /* 0: no question is open */
+    struct buffer replacement;  /* the leader's state, until the log here has reached its entry */
+    uint64_t replacement_log_index;
 
     struct stored_snapshot stored[2]; /* the newest first (stored_snapshots.c) */
 
@@ -444,7 +483,46 @@ enum error_code replica_each_command(const struct raft_buffer *entry,
                                      void (*visit)(void *context, const struct command *command),
                                      void *context, struct error *error);
 
+/* Replaces the state with a snapshot's. Returns false if the snapshot can't be read. The replica
+ * has then failed, or its state is damaged. */
+bool replica_restore_state(struct replica *replica, const void *bytes, size_t size_bytes);
+
+/* audit.c */
+/* False only in tests that play an older version. */
+static inline bool replica_knows_audits(const struct replica *replica) {
+    return replica->feature_level >= PEERS_AUDITS_LEVEL;
+}
+/* Returns whether this node may report to the leader, and show its state as the group's. */
+bool replica_trusts_state(struct replica *replica);
+/* Answers the leader's question if the log has reached its entry. Call this before the state
+ * changes. */
+void replica_answer_audit(struct replica *replica);
+/* On the leader: draws the conclusions from the answers, and asks again when that is due. */
+void replica_run_audit(struct replica *replica);
+void replica_reset_audit(struct replica *replica); /* a term as leader begins or ends */
+void replica_forget_answer(struct replica *replica, struct peer *peer);
+bool replica_may_send_snapshot(struct replica *replica);
+void replica_receive_audit(struct replica *replica, struct peer *peer,
+                           const struct wire_audit *audit);
+void replica_note_reported_digest(struct replica *replica, struct peer *peer,
+                                  const struct report *report);
+
+/* repair.c */
+void replica_distrust_state(struct replica *replica, const char *why);
+void replica_receive_state(struct replica *replica, const struct wire_state *state);
+/* Takes the leader's state if the log has reached its entry. Call this before the next entry is
+ * applied. */
+void replica_take_replacement(struct replica *replica);
+/* On the leader: the peer's state is damaged, so its reports don't count. */
+void replica_note_damaged_peer(struct replica *replica, struct peer *peer);
+/* Sends the leader's state to a damaged peer. Call this until the peer has the right state. */
+void replica_repair_peer(struct replica *replica, struct peer *peer);
+/* Proposes DAMAGE for the peer's last repair, as soon as the group's feature level allows. */
+void replica_record_repair(struct replica *replica, struct peer *peer);
+
 /* stored_snapshots.c */
+/* The stored snapshots hold a damaged state: never sends them, and renews the newest. */
+void replica_discard_snapshots(struct replica *replica);
 void replica_remember_snapshot(struct replica *replica, const struct raft_snapshot *snapshot);
 /* Has libraft take a snapshot as soon as an entry follows the last one. */
 void replica_renew_snapshot(struct replica *replica);
@@ -485,6 +563,9 @@ enum replica_member replica_member_of(const struct replica *replica, uint64_t id
 void replica_note_answer(struct replica *replica, struct peer *peer);
 
 /* transfer.c */
+/* Hands the leadership to node `id`, or to any linked voter if `id` is 0, although it isn't
+ * announced. Call this in each turn until it has worked. */
+void replica_give_up_lead(struct replica *replica, uint64_t id);
 void replica_pass_on(struct replica *replica);
 void replica_complete_transfer(struct replica *replica);
 void replica_abandon_transfer(struct replica *replica);

@@ -88,6 +88,7 @@ void replica_read_status(struct replica *replica, struct replica_status *ret_sta
     status->boot = replica->storage.meta.boot;
     memcpy(status->storage, replica->storage.meta.uuid, sizeof status->storage);
     status->applied_index = replica->state->applied_index;
+    status->is_damaged = replica->trust == TRUST_DAMAGED;
     status->pending_count = replica->pending_count;
     if (replica->started && replica->stop != STOP_CLOSING) {
         status->leader_id = replica_known_leader(replica);
@@ -101,7 +102,9 @@ void replica_read_status(struct replica *replica, struct replica_status *ret_sta
         status->quorum_contact_ms =
             status->role == REPLICA_LEADER ? majority_contact_ms(replica) : replica->heard_ms;
         status->caught_up =
-            status->role == REPLICA_LEADER ? status->leads : follower_is_caught_up(replica, status);
+            status->role == REPLICA_LEADER
+                ? status->leads
+                : follower_is_caught_up(replica, status) && replica_trusts_state(replica);
     }
     read_peers(replica, status);
 }

@@ -25,6 +25,11 @@ void replica_renew_snapshot(struct replica *replica) {
     raft_set_snapshot_threshold(&replica->raft, 1); /* machine_snapshot sets it back */
 }
 
+void replica_discard_snapshots(struct replica *replica) {
+    memset(replica->stored, 0, sizeof replica->stored);
+    replica_renew_snapshot(replica);
+}
+
 static void on_barrier(void *context, enum error_code code) {
     (void)context;
     (void)code;

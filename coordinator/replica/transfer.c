@@ -10,6 +10,7 @@
 #include "replica_private.h"
 
 #define LEVEL_MAX_MS 1000
+#define GIVE_UP_EVERY_MS 1000 /* the heir may be as unfit, and hand the leadership back */
 
 static raft_index match_of(struct replica *replica, uint64_t id) {
     raft_index match = 0;
@@ -79,6 +80,33 @@ void replica_transfer(struct replica *replica, uint64_t id, replica_transfer_cb 
     replica->transfer_phase = TRANSFER_LEVEL;
     replica->transfer_end_ms = clock_boottime_ms(replica->clock) + LEVEL_MAX_MS;
     replica_wake(replica);
+}
+
+/* Chooses at random, because some voters may be unfit to lead. Returns 0 if none is linked. */
+static uint64_t draw_heir(struct replica *replica) {
+    uint64_t ids[NODE_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        const struct peer *peer = &replica->peers[i];
+        if (peer->up && replica_member_of(replica, peer->config.id) == REPLICA_VOTER) {
+            ids[count++] = peer->config.id;
+        }
+    }
+    return count == 0 ? 0 : ids[entropy_between(replica->entropy, 0, count - 1)];
+}
+
+void replica_give_up_lead(struct replica *replica, uint64_t id) {
+    uint64_t now_ms = clock_boottime_ms(replica->clock);
+    if (replica->transfer_phase != TRANSFER_NONE ||
+        (replica->gave_up_ms != 0 && now_ms - replica->gave_up_ms < GIVE_UP_EVERY_MS)) {
+        return;
+    }
+    replica->gave_up_ms = now_ms;
+    replica->heir = id != 0 ? id : draw_heir(replica);
+    if (replica->heir != 0) {
+        replica->transfer_phase = TRANSFER_LEVEL;
+        replica->transfer_end_ms = now_ms + LEVEL_MAX_MS;
+    }
 }
 
 /* Gives a waiting caller the result ERROR_UNKNOWN. libraft would keep the request until it is

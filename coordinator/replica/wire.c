@@ -10,6 +10,8 @@
  *                 the configuration as the library encodes it; the data
  *   timeout now   term, last_index, last_term: u64 each
  *   note          no head; format u8 (1), term u64, held u64
+ *   audit         no head; format u8 (1), kind u8, log index u64, digest (32)
+ *   state         no head; format u8 (1), term u64, log index u64; a snapshot (snapshot.h)
  *
  * The whole size must be exact. `version` is the library's own of that message. */
 #include "wire.h"
@@ -440,12 +442,16 @@ enum error_code wire_decode(const uint8_t *bytes, size_t size_bytes,
     return ERROR_OK;
 }
 
+static void store_number(uint8_t bytes[8], uint64_t value) {
+    for (unsigned i = 0; i < 8; i++) {
+        bytes[i] = (uint8_t)(value >> (56 - 8 * i));
+    }
+}
+
 void wire_encode_note(const struct wire_note *note, uint8_t bytes[WIRE_NOTE_BYTES]) {
     bytes[0] = WIRE_FORMAT;
-    for (unsigned i = 0; i < 8; i++) {
-        bytes[1 + i] = (uint8_t)(note->term >> (56 - 8 * i));
-        bytes[9 + i] = (uint8_t)(note->held >> (56 - 8 * i));
-    }
+    store_number(bytes + 1, note->term);
+    store_number(bytes + 9, note->held);
 }
 
 enum error_code wire_decode_note(const uint8_t *bytes, size_t size_bytes,
@@ -459,6 +465,50 @@ enum error_code wire_decode_note(const uint8_t *bytes, size_t size_bytes,
         return error_set(error, ERROR_PROTOCOL, "a note of %zu bytes is malformed", size_bytes);
     }
     *ret_note = note;
+    return ERROR_OK;
+}
+
+void wire_encode_audit(const struct wire_audit *audit, uint8_t bytes[WIRE_AUDIT_BYTES]) {
+    bytes[0] = WIRE_FORMAT;
+    bytes[1] = (uint8_t)audit->kind;
+    store_number(bytes + 2, audit->log_index);
+    memcpy(bytes + 10, audit->digest, sizeof audit->digest);
+}
+
+enum error_code wire_decode_audit(const uint8_t *bytes, size_t size_bytes,
+                                  struct wire_audit *ret_audit, struct error *error) {
+    struct field_reader reader = {bytes, size_bytes, false};
+    uint64_t format = field_take_number(&reader, 1);
+    uint64_t kind = field_take_number(&reader, 1);
+    raft_index log_index = take_count(&reader);
+    const uint8_t *digest = field_take(&reader, sizeof ret_audit->digest);
+    if (format != WIRE_FORMAT || kind < WIRE_AUDIT_QUESTION || kind > WIRE_AUDIT_DAMAGED ||
+        reader.failed || reader.left_bytes != 0) {
+        return error_set(error, ERROR_PROTOCOL, "an audit of %zu bytes is malformed", size_bytes);
+    }
+    ret_audit->kind = (enum wire_audit_kind)kind;
+    ret_audit->log_index = log_index;
+    memcpy(ret_audit->digest, digest, sizeof ret_audit->digest);
+    return ERROR_OK;
+}
+
+void wire_encode_state_head(raft_term term, raft_index log_index,
+                            uint8_t bytes[WIRE_STATE_HEAD_BYTES]) {
+    bytes[0] = WIRE_FORMAT;
+    store_number(bytes + 1, term);
+    store_number(bytes + 9, log_index);
+}
+
+enum error_code wire_decode_state(const uint8_t *bytes, size_t size_bytes,
+                                  struct wire_state *ret_state, struct error *error) {
+    struct field_reader reader = {bytes, size_bytes, false};
+    uint64_t format = field_take_number(&reader, 1);
+    raft_term term = take_count(&reader);
+    raft_index log_index = take_count(&reader);
+    if (format != WIRE_FORMAT || reader.failed || reader.left_bytes == 0) {
+        return error_set(error, ERROR_PROTOCOL, "a state of %zu bytes is malformed", size_bytes);
+    }
+    *ret_state = (struct wire_state){term, log_index, reader.at, reader.left_bytes};
     return ERROR_OK;
 }
 

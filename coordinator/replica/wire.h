@@ -56,6 +56,45 @@ void wire_encode_note(const struct wire_note *note, uint8_t bytes[WIRE_NOTE_BYTE
 enum error_code wire_decode_note(const uint8_t *bytes, size_t size_bytes,
                                  struct wire_note *ret_note, struct error *error);
 
+enum wire_audit_kind {
+    WIRE_AUDIT_NONE,     /* never sent */
+    WIRE_AUDIT_QUESTION, /* with the leader's digest */
+    WIRE_AUDIT_PROVEN,   /* the three answers say how far the sender trusts its state */
+    WIRE_AUDIT_UNPROVEN,
+    WIRE_AUDIT_DAMAGED /* has no digest */
+};
+
+/* The digest of the sender's state after a log entry (PEERS_MESSAGE_AUDIT). */
+struct wire_audit {
+    enum wire_audit_kind kind;
+    raft_index log_index;
+    uint8_t digest[32];
+};
+
+#define WIRE_AUDIT_BYTES 42
+
+void wire_encode_audit(const struct wire_audit *audit, uint8_t bytes[WIRE_AUDIT_BYTES]);
+/* Untouched on failure: ERROR_PROTOCOL. */
+enum error_code wire_decode_audit(const uint8_t *bytes, size_t size_bytes,
+                                  struct wire_audit *ret_audit, struct error *error);
+
+/* The leader's state after a log entry (PEERS_MESSAGE_STATE). */
+struct wire_state {
+    raft_term term;
+    raft_index log_index;
+    const uint8_t *snapshot; /* points into the message */
+    size_t size_bytes;
+};
+
+#define WIRE_STATE_HEAD_BYTES 17
+
+/* The bytes of the snapshot follow this head. */
+void wire_encode_state_head(raft_term term, raft_index log_index,
+                            uint8_t bytes[WIRE_STATE_HEAD_BYTES]);
+/* Untouched on failure: ERROR_PROTOCOL. */
+enum error_code wire_decode_state(const uint8_t *bytes, size_t size_bytes,
+                                  struct wire_state *ret_state, struct error *error);
+
 /* Whether a configuration, as the library encodes it, is whole and within our limits. The library's
  * own decoder reads beyond the end of a bad one. */
 bool wire_configuration_is_valid(const uint8_t *bytes, size_t size_bytes);

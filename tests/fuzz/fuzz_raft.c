@@ -1,4 +1,5 @@
-/* Raft's messages, and notes: what is accepted, written again, gives the bytes that came. */
+/* Raft's messages, notes, audits and states: what is accepted, written again, gives the bytes that
+ * came. */
 #include <assert.h>
 #include <string.h>
 
@@ -25,11 +26,29 @@ static void check_note(const uint8_t *data, size_t size) {
     }
 }
 
+static void check_audit_and_state(const uint8_t *data, size_t size) {
+    struct wire_audit audit;
+    struct wire_state state;
+    struct error error;
+    uint8_t bytes[WIRE_AUDIT_BYTES];
+    if (wire_decode_audit(data, size, &audit, &error) == ERROR_OK) {
+        wire_encode_audit(&audit, bytes);
+        assert(size == sizeof bytes && memcmp(bytes, data, size) == 0);
+    }
+    if (wire_decode_state(data, size, &state, &error) == ERROR_OK) {
+        wire_encode_state_head(state.term, state.log_index, bytes);
+        assert(memcmp(bytes, data, WIRE_STATE_HEAD_BYTES) == 0);
+        assert(state.snapshot == data + WIRE_STATE_HEAD_BYTES &&
+               state.size_bytes == size - WIRE_STATE_HEAD_BYTES);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static struct wire_part part;
     struct raft_message message;
     struct error error;
     check_note(data, size);
+    check_audit_and_state(data, size);
     fuzz_taint(&message, sizeof message);
     if (wire_decode(data, size, &message, &error) != ERROR_OK) {
         assert(fuzz_is_tainted(&message, sizeof message));

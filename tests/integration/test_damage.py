@@ -198,6 +198,9 @@ def test_damage(node, kind):
                 # A higher term is harmless: any node may begin one at any time.
                 assert loaded[0] == node.whole[0] and loaded[1] >= node.whole[1], (loaded, node.whole)
                 assert checked.returncode == 0, checked.stderr
+                # Instead of a missing or empty snapshot, the node takes the older one.
+                is_wrong = kind == "newest snapshot" and name not in ("missing", "cut to 0 bytes")
+                assert bool(node.logged("state_damaged")) == is_wrong
                 if SWEEP and random.Random(name).random() < 0.15:
                     assert_catches_up(node)
             else:

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "damage.h"
 #include "replica_private.h"
 
 /* --- the log --- */
@@ -249,6 +250,7 @@ void judge_ran(struct sim_node *node) {
     if (replica == NULL) {
         return;
     }
+    damage_judge(node);
     judge_restored(node);
     judge_counted(node, replica);
     if (raft_state(&replica->raft) == RAFT_LEADER) {

@@ -6,6 +6,7 @@ sim_sources = files(
   'asking.c',
   'chance.c',
   'clusters.c',
+  'damage.c',
   'disk.c',
   'disk_copy.c',
   'disk_io.c',

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "damage.h"
 #include "month.h"
 #include "main/node.h"
 #include "parts.h"
@@ -240,5 +241,5 @@ struct replica *node_replica(const struct sim_node *node) {
 
 const struct state *node_state(const struct sim_node *node) {
     const struct replica *replica = node_replica(node);
-    return replica == NULL ? NULL : replica->state;
+    return replica == NULL || damage_has_hit(node, replica->state) ? NULL : replica->state;
 }

@@ -67,6 +67,7 @@ void node_run_now(struct sim_node *node);
 void node_wait(struct sim_node *node, uint64_t until_us);
 /* NULL: it doesn't run, or begins, or ends. */
 struct replica *node_replica(const struct sim_node *node);
-const struct state *node_state(const struct sim_node *node); /* NULL: it doesn't run */
+/* NULL: it doesn't run, or the world has damaged its state. */
+const struct state *node_state(const struct sim_node *node);
 
 #endif

@@ -138,6 +138,7 @@ void sim_at_node(struct sim_node *node, uint64_t time_us, sim_function function,
     X(PROGRAM_FAILS, "program-fails")                                                              \
     X(PROGRAM_HANGS, "program-hangs")                                                              \
     X(PROGRAM_LOST, "program-lost")                                                                \
+    X(STATE_DAMAGED, "state-damaged")                                                              \
     X(LONG_OUTAGE, "long-outage")
 
 enum sim_fault {
@@ -186,6 +187,7 @@ void sim_count(struct sim *sim, enum sim_fault fault);
     X(SLOW_STANDBY, "slow-standby")                                                                \
     X(LONG_LEASE, "long-lease")                                                                    \
     X(STUCK_RECORDS, "stuck-records")                                                              \
+    X(DAMAGED_STATES, "damaged-states")                                                            \
     X(LAGGARDS, "laggards")
 
 enum sim_staging {

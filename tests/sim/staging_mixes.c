@@ -2,6 +2,7 @@
  * draws such a mix too seldom for the mutants that need it.
  * stagings.c has turned all other faults off, and the worlds have no features but those of --with.
  */
+#include "damage.h"
 #include "set.h"
 #include "world.h"
 
@@ -48,6 +49,8 @@ static const struct mix {
     [STAGING_LONG_LEASE] = {0, {{SIM_REGION_DOWN, 30000}}},
     [STAGING_STUCK_RECORDS] = {WISH(RELEASE_STEP) | WISH(REPAIR),
                                {{SIM_REGION_DOWN, 15000}, {SIM_TRANSFER, 30000}}},
+    [STAGING_DAMAGED_STATES] = {WISH(VETO) | WISH(END) | WISH(SWITCHOVER),
+                                {{SIM_OPERATOR, 400}, {SIM_REGION_DOWN, 30000}}},
     [STAGING_LAGGARDS] = {WISH(VETO) | WISH(END),
                           {{SIM_OPERATOR, 200},
                            {SIM_DISK_SLOW, 5000},
@@ -143,6 +146,8 @@ void staging_draw_mix(struct sim *sim) {
     } else if (staging == STAGING_LONG_LEASE) {
         sim->setback_course = SETBACKS_SICKEN;
         sim->lease_ms = 60000; /* longer than the window of `errors` */
+    } else if (staging == STAGING_DAMAGED_STATES) {
+        damage_begin(sim);
     } else if (staging == STAGING_LAGGARDS) {
         sim->snapshot_threshold = 4;
     } else if (staging == STAGING_NEW_MEMBERS) {

@@ -161,6 +161,8 @@ def check_group(group, world, wait_until):
     check_agreement(nodes, wait_until)
     events = committed_events(nodes)
     assert not [e for e, _ in events if e["kind"] == "halt"], "digests differed"
+    for node in nodes:
+        assert node.has_damage or not node.logged("state_damaged"), f"the state of {node.name} differed"
     check_epochs(events)
     if world is not None:
         check_ledger(world)

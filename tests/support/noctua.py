@@ -157,6 +157,7 @@ class Node:
         self.stopped = False
         self.cut_off = False  # from the others, by links.Network
         self.clock_is_true = True
+        self.has_damage = False  # the test has damaged its state
 
     @property
     def api(self):

@@ -29,6 +29,7 @@ enum core_error apply_tick(struct apply *a);
 enum core_error apply_suspect(struct apply *a);
 enum core_error apply_note(struct apply *a);
 enum core_error apply_halt(struct apply *a);
+enum core_error apply_damage(struct apply *a);
 enum core_error apply_roster(struct apply *a);
 /* Stops automation for all services. Automatic moves that are decided but have not begun end as
  * lapsed (dropped before anything was sent). Does nothing if automation is stopped already, unless

@@ -1,6 +1,7 @@
 /* Applies the entries that record facts about the group and the regions: NODES, LEADER, FEATURE,
- * OPINION, EXPIRE, TICK, SUSPECT, NOTE, HALT and ROSTER. No entry says that a suspicion has ended.
- * Instead, this file ends a suspicion while it applies the entry that removes the grounds for it.
+ * OPINION, EXPIRE, TICK, SUSPECT, NOTE, HALT, DAMAGE and ROSTER. No entry says that a suspicion has
+ * ended. Instead, this file ends a suspicion while it applies the entry that removes the grounds
+ * for it.
  *
  * See "From a failure to a move" in docs/internals/protocol.md, and tests/model/decide.pml. */
 #include <assert.h>
@@ -552,6 +553,20 @@ void automation_halt(struct apply *a) {
             lapse(a, s, WORDS_STOPPED);
         }
     }
+}
+
+enum core_error apply_damage(struct apply *a) {
+    uint32_t n = state_find_node(a->state, a->command->halt.node_id);
+    if (a->state->feature_level < 4) {
+        return CORE_NOT_SUPPORTED;
+    }
+    if (n == NONE_INDEX) {
+        return CORE_NO_NODE;
+    }
+    struct event *event = event_add(a, EVENT_DAMAGED);
+    event->value = a->command->halt.index;
+    memcpy(event->subject, a->state->nodes[n].name, sizeof event->subject);
+    return CORE_OK;
 }
 
 enum core_error apply_halt(struct apply *a) {

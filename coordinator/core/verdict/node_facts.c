@@ -62,28 +62,14 @@ static void propose_feature(struct policy_round *r) {
     }
 }
 
-/* Proposes a HALT entry, which stops automation, if two nodes report different digests of their
- * state after the same log entry. Such a difference means corruption or a bug. */
+/* Proposes a HALT entry, which stops automation, if the nodes' states differ and the leader can't
+ * mend that (replica/audit.c). Such a difference means corruption or a bug. */
 static void propose_halt(struct policy_round *r) {
-    if (r->state->halted) {
-        return;
-    }
-    for (uint32_t i = 0; i < r->state->node_count; i++) {
-        for (uint32_t j = 0; j < i; j++) {
-            const struct report *a = r->input->reports[i];
-            const struct report *b = r->input->reports[j];
-            if (a == NULL || b == NULL || a->digest_index == 0 ||
-                a->digest_index != b->digest_index ||
-                memcmp(a->digest, b->digest, sizeof a->digest) == 0) {
-                continue;
-            }
-            struct command *command = add_proposal(r, COMMAND_HALT);
-            if (command != NULL) {
-                command->halt.index = a->digest_index;
-                command->halt.node_id = a->node_id;
-            }
-            return;
-        }
+    bool is_due = r->input->states_differ && !r->state->halted;
+    struct command *command = is_due ? add_proposal(r, COMMAND_HALT) : NULL;
+    if (command != NULL) {
+        command->halt.index = r->input->difference_index;
+        command->halt.node_id = r->input->differing_node_id;
     }
 }
 

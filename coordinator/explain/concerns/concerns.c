@@ -43,8 +43,7 @@ static const struct row rows[] = {
         "Services await adoption after a recovery.",
         "{adopt_all}"),
     ROW("AUTOMATION HALTED",   GROUP,    NOW,  DIGESTS_DIFFER,    halted,            NULL,
-        "Two nodes hold different states, because of damaged data or a bug. Nothing moves "
-        "automatically.", NULL),
+        "Nodes hold different states, and the leader can't mend that. Nothing moves automatically.", NULL),
     ROW("AUTOMATION HALTED",   GROUP,    NOW,  RECOVERED,         recovered,         NULL,
         "Also shown after a recovery.", NULL),
     ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           blocked,           NULL,
@@ -121,6 +120,8 @@ static const struct row rows[] = {
     ROW("CERTIFICATE",         NODE,     NOW,  CERTIFICATE,       certificate,       NULL,
         "A node's certificate or revocation list expires within 7 days. After that, the "
         "node can't connect to the others.", NULL),
+    ROW("STATE DAMAGED",       GROUP,    NOW,  STATE_DAMAGED,     state_damaged,     NULL,
+        "A node's state [is damaged](../operate.md#damaged-data), or was within 5 minutes.", NULL),
     ROW("PAUSE FORGOTTEN",     OVERRIDE, NOW,  PAUSE_FORGOTTEN,   pause_forgotten,   NULL,
         "A pause is older than `alarm.pause_forgotten_after`.", NULL),
     ROW("NO PRIMARY",          SERVICE,  SOON, NO_PRIMARY,        no_primary,        "has a replica set without a primary, and moving won't help",

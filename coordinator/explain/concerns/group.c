@@ -12,6 +12,7 @@
 #include "explain/outage.h"
 
 #define CERTIFICATE_DAYS 7
+#define DAMAGE_TOLD_MS 300000
 /* An alarm about clocks is only sent once the problem has lasted this long. The wait is needed
  * because a node's report that arrives late makes that node's clock look wrong for a second. */
 #define CLOCKS_STEADY_MS 2000
@@ -84,9 +85,21 @@ bool concern_halted(const struct facts *facts, uint32_t group, struct concern *c
     if (!facts->state->halted || facts->state->recovery.is_halting) {
         return false;
     }
-    concern_say(concern->text, "nodes hold different states: %s shows which%s", ADVICE(history),
-                document_is_cut_off(facts) ? ". First start the silent nodes"
-                                           : "; replace the wrong node, then");
+    const struct policy_input *policy = facts->policy; /* only the leader compares the states */
+    bool differ = policy != NULL && policy->states_differ;
+    uint32_t node = differ ? state_find_node(facts->state, policy->differing_node_id) : NONE_INDEX;
+    if (node != NONE_INDEX) {
+        concern_say(concern->text,
+                    "the state of %s differs from the majority's. Upgrade or replace that node, "
+                    "then",
+                    facts->state->nodes[node].name);
+    } else if (differ) {
+        concern_say(concern->text, "nodes hold different states, and no majority agrees. Start the "
+                                   "silent nodes; when they agree");
+    } else {
+        concern_say(concern->text, "nodes' states have differed: see %s%s", ADVICE(history),
+                    document_is_cut_off(facts) ? ". First start the silent nodes" : ", then");
+    }
     concern_advise(concern, ADVICE(resume_automation));
     concern_say(concern->sentence, "Nothing moves by itself: nodes hold different states.");
     return true;
@@ -108,6 +121,31 @@ bool concern_recovered(const struct facts *facts, uint32_t group, struct concern
                 "Nothing moves by itself: the group was recovered. Check its spec and vetoes%s",
                 adds);
     concern_offer(concern, "Then", concern->command);
+    return true;
+}
+
+/* Whether this node's state is damaged, or the leader has recently replaced a node's state. */
+bool concern_state_damaged(const struct facts *facts, uint32_t group, struct concern *concern) {
+    char names[CONCERN_TEXT_SIZE];
+    (void)group;
+    if (facts->is_damaged) {
+        concern_say(concern->text,
+                    "on %s, which acts on nothing until a leader replaces its state. Start the "
+                    "other nodes, and finish any upgrade. If no node is sound, restore a backup",
+                    facts->node);
+        concern_say(concern->sentence, "The state of %s is damaged: ask another node.",
+                    facts->node);
+        return true;
+    }
+    const struct event *newest = document_damaged_nodes(facts, DAMAGE_TOLD_MS, names, sizeof names);
+    if (newest == NULL) {
+        return false;
+    }
+    concern->news = newest->index;
+    concern->since_wall_ms = newest->wall_ms;
+    concern_say(concern->text, "on %s; the leader has replaced it. Check the disk and memory there",
+                names);
+    concern_say(concern->sentence, "The state of %s was damaged, and has been replaced.", names);
     return true;
 }
 

@@ -28,10 +28,10 @@ concern_test concern_standby_raised;
 /* errors.c */
 concern_test concern_errors, concern_standby_errors;
 /* group.c */
-concern_test concern_no_quorum, concern_halted, concern_recovered, concern_clocks_differ,
-    concern_clock_wrong, concern_certificate, concern_misconfigured, concern_few_observers,
-    concern_pause_forgotten, concern_veto, concern_pause, concern_maintenance,
-    concern_certificate_files;
+concern_test concern_no_quorum, concern_halted, concern_recovered, concern_state_damaged,
+    concern_clocks_differ, concern_clock_wrong, concern_certificate, concern_misconfigured,
+    concern_few_observers, concern_pause_forgotten, concern_veto, concern_pause,
+    concern_maintenance, concern_certificate_files;
 /* moves.c */
 concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving,
     concern_capacity;

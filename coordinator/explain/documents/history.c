@@ -11,6 +11,8 @@
 #include "explain/ending.h"
 #include "withheld.h"
 
+#define DAMAGE_SHOWN_MAX 10
+
 const struct event *document_find_event(const struct state *state, uint64_t number) {
     bool kept =
         number > 0 && number <= state->event_count && state->event_count - number < EVENT_MAX;
@@ -102,7 +104,13 @@ static json_t *group_sentence(const struct event *event) {
     case EVENT_EXPIRE:
         return document_format("%s fell silent", event->subject);
     case EVENT_HALT:
-        return document_format("digests differ at %" PRIu64 ", seen from %s", event->value,
+        if (event->detail[0] != '\0') { /* only this cause has a detail */
+            return document_text("a target has the fence of a newer incarnation of the group");
+        }
+        /* The subject isn't shown, because an older leader may have named a sound node. */
+        return document_format("the nodes' states differ at entry %" PRIu64, event->value);
+    case EVENT_DAMAGED:
+        return document_format("the state of %s was damaged, and is replaced with the leader's",
                                event->subject);
     default:
         return document_format("by %s%s%s", event->actor[0] == '\0' ? "nobody" : event->actor,
@@ -367,7 +375,48 @@ static json_t *history_events(const struct state *state, const struct history_qu
     return rows;
 }
 
+/* Returns the newest events about wrong states of nodes, oldest first. */
+static json_t *history_damage(const struct state *state) {
+    json_t *rows = json_array();
+    const struct event *event;
+    for (uint64_t number = state->event_count;
+         (event = document_find_event(state, number)) != NULL &&
+         json_array_size(rows) < DAMAGE_SHOWN_MAX;
+         number--) {
+        if (event->kind == EVENT_DAMAGED ||
+            (event->kind == EVENT_HALT && event->detail[0] == '\0')) {
+            (void)json_array_insert_new(rows, 0, document_timed_event(state, number));
+        }
+    }
+    return rows;
+}
+
+const struct event *document_damaged_nodes(const struct facts *facts, uint64_t within_ms,
+                                           char *names, size_t size) {
+    const struct state *state = facts->state;
+    const struct event *event, *newest = NULL;
+    uint32_t named = 0;
+    (void)text_copy(names, size, "");
+    for (uint64_t number = state->event_count; (event = document_find_event(state, number)) != NULL;
+         number--) {
+        if (event->kind != EVENT_DAMAGED || event->wall_ms + within_ms <= facts->wall_ms ||
+            facts->wall_ms + within_ms <= event->wall_ms) {
+            continue;
+        }
+        for (uint32_t n = 0; n < state->node_count; n++) {
+            if ((named >> n & 1) == 0 && text_equal(state->nodes[n].name, event->subject)) {
+                (void)text_append(names, size, "%s%s", named == 0 ? "" : ", ", event->subject);
+                named |= UINT32_C(1) << n;
+                newest = newest != NULL ? newest : event;
+            }
+        }
+    }
+    return newest;
+}
+
 json_t *document_history(const struct facts *facts, const struct history_query *query) {
     json_t *events = query->with_events ? history_events(facts->state, query) : json_array();
-    return json_pack("{s:o, s:o}", "moves", history_moves(facts->state, query), "events", events);
+    return json_pack("{s:o, s:o, s:o}", "moves", history_moves(facts->state, query), "events",
+                     events, "damage",
+                     query->epoch == 0 ? history_damage(facts->state) : json_array());
 }

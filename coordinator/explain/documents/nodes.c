@@ -10,6 +10,8 @@
 #include "explain/outage.h"
 #include "explain/reach.h"
 
+#define DAMAGE_SHOWN_MS (UINT64_C(24) * 3600 * 1000)
+
 /* --- the nodes' clocks, which only the leader can compare --- */
 
 /* Formats how far a node's clock is off, such as "12s", "90m", "1h" or "3h25m". The offset isn't
@@ -209,6 +211,16 @@ static void warn_of_link(const struct facts *facts, const char *peer, const char
 static json_t *node_warnings(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *warnings = json_array();
+    char names[NODE_MAX * (NAME_SIZE + 2)];
+    if (facts->is_damaged) {
+        document_append(warnings, document_format("the state of %s is damaged", facts->node));
+    } else if (document_damaged_nodes(facts, DAMAGE_SHOWN_MS, names, sizeof names) != NULL) {
+        document_append(
+            warnings,
+            document_format(
+                "the state of %s was damaged within the last day: check the disk and memory there",
+                names));
+    }
     for (uint32_t n = 0; n < state->node_count; n++) {
         struct node_file_trouble trouble;
         warn_of_link(facts, state->nodes[n].name, facts->link_errors[n], warnings);

@@ -59,6 +59,7 @@ static const char *shown_detail(const struct state *state, const struct event *e
     case EVENT_OVERRIDE_END:
     case EVENT_HALT:
     case EVENT_HALT_END:
+    case EVENT_DAMAGED:
     case EVENT_RUN:
     case EVENT_RUN_MISSED:
     case EVENT_RAISING:

@@ -54,12 +54,9 @@ TEST(test_raises_no_unknown_feature, ADOPTED) {
 TEST(test_different_digests_halt, ADOPTED) {
     struct group *group = *state;
     group_report(group, EVERYBODY, all_up);
-    for (int n = 0; n < 3; n++) {
-        group->reports[n]->digest_index = n == 0 ? 5 : 7;
-        group->reports[n]->digest[0] = n == 0 ? 1 : 2;
-    }
-    assert_null(proposed(group, COMMAND_HALT)); /* of other entries */
-    group->reports[EU]->digest[31] = 1;
+    assert_null(proposed(group, COMMAND_HALT));
+    group->input.states_differ = true;
+    group->input.difference_index = 7;
     const struct command *halt = proposed(group, COMMAND_HALT);
     assert_non_null(halt);
     assert_int_equal(halt->halt.index, 7);
@@ -67,6 +64,19 @@ TEST(test_different_digests_halt, ADOPTED) {
     assert_true(group->state->halted);
     assert_null(proposed(group, COMMAND_HALT));
     assert_int_equal(group_do(group, group_new(COMMAND_HALT)), CORE_OK); /* again: nothing */
+}
+
+TEST(test_damage_is_recorded_and_halts_nothing, ADOPTED) {
+    struct group *group = *state;
+    assert_int_equal(group_do(group, group_new(COMMAND_DAMAGE)), CORE_NO_NODE);
+    for (uint32_t level = 3; level <= 4; level++) {
+        struct command *command = group_new(COMMAND_DAMAGE);
+        command->halt.node_id = group->state->nodes[EU].id;
+        group->state->feature_level = level;
+        assert_int_equal(group_do(group, command), level == 4 ? CORE_OK : CORE_NOT_SUPPORTED);
+        assert_int_equal(group_saw(group, EVENT_DAMAGED), level == 4);
+    }
+    assert_false(group->state->halted);
 }
 
 TEST(test_expires_silent_nodes_once, ADOPTED) {

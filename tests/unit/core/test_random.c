@@ -160,6 +160,7 @@ static void any_fact(struct world *w, struct command *c) {
         c->slot.choice = (enum slot_choice)below(w, SLOT_CHOICE_COUNT + 1);
         break;
     case COMMAND_HALT:
+    case COMMAND_DAMAGE:
         c->halt.node_id = near(w, node->id);
         break;
     default:

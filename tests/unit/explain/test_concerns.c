@@ -591,9 +591,32 @@ TEST(test_without_a_quorum_no_command_is_offered_that_needs_one, SHOWN) {
     assert_int_equal(json_array_size(at("runs.0.choices")), 0);
     group.state->halted = true;
     keep(document_status(&facts));
-    expect_text("concerns.1.text", "nodes hold different states: noctuactl history shows which. "
+    expect_text("concerns.1.text", "nodes' states have differed: see noctuactl history. "
                                    "First start the silent nodes");
     expect_text("concerns.1.command", "noctuactl nodes");
+}
+
+TEST(test_a_halt_names_only_a_node_that_is_outvoted, SHOWN) {
+    group.state->halted = group.input.states_differ = true;
+    show_status(LEADER_PLACE);
+    expect_text("concerns.0.text", "nodes hold different states, and no majority agrees. "
+                                   "Start the silent nodes; when they agree");
+    group.input.differing_node_id = group.state->nodes[1].id;
+    show_status(LEADER_PLACE);
+    expect_text("concerns.0.text",
+                "the state of n2 differs from the majority's. Upgrade or replace that node, then");
+}
+
+TEST(test_a_damaged_state_is_told_for_five_minutes, SHOWN) {
+    group.state->events[group.state->event_count++ % EVENT_MAX] =
+        (struct event){.kind = EVENT_DAMAGED, .subject = "n2", .wall_ms = group.wall_ms};
+    show_status(0);
+    EXPECT_CONCERNS({"STATE DAMAGED", "",
+                     "on n2; the leader has replaced it. Check the disk and memory there", ""});
+    expect_text("concerns.0.alarm", "state_damaged");
+    group.wall_ms += 300000;
+    show_status(0);
+    expect_concerns(NULL, 0);
 }
 
 /* The leader shows it, and only the node itself pages. */

@@ -165,6 +165,15 @@ TEST(only_a_confirmed_leader_gives_a_backup) {
     end();
 }
 
+TEST(a_state_in_doubt_gives_no_backup) {
+    begin();
+    node.group.input.states_differ = true;
+    expect(ask_part(1, 0, false), 3, "STATES_DIFFER");
+    node.group.input.differing_node_id = node.group.state->nodes[1].id; /* the majority agrees */
+    expect(ask_part(1, 0, false), 0, "");
+    end();
+}
+
 TEST(the_leader_keeps_two_backups_at_most) {
     begin();
     enlarge(20);

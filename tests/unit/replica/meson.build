@@ -19,6 +19,7 @@ foreach name : [
   'proposals',
   'snapshot',
   'checksums',
+  'audit',
   'guards',
   'votes',
   'rollback',

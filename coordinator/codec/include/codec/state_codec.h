@@ -34,4 +34,7 @@ enum error_code codec_decode_state(const void *bytes, size_t size_bytes, struct 
 /* SHA-256 of the bytes that codec_encode_state would write. */
 void codec_state_digest(const struct state *state, uint8_t digest[32]);
 
+/* Zeroes a state without making its memory resident. */
+void codec_zero_state(struct state *state);
+
 #endif

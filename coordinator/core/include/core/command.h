@@ -349,8 +349,8 @@ struct command {
         struct {
             /* The log index at which the states of two nodes were found to differ. */
             uint64_t index;
-            uint64_t node_id;
-        } halt;
+            uint64_t node_id; /* whose state is wrong; 0: no majority agrees */
+        } halt;               /* HALT and DAMAGE */
         struct command_spec spec;
         struct command_move move;
         struct command_override override;

@@ -124,7 +124,8 @@ struct report {
     uint64_t applied_index, spec_index;
     uint64_t wall_ms;
     /* The field `digest` is a hash of the node's state just after the node applied the log entry
-     * `digest_index`. If there is no hash yet, `digest_index` is 0. */
+     * `digest_index`. If there is no hash yet, `digest_index` is 0. Only groups below feature
+     * level 4 need it (replica/audit.c). */
     uint64_t digest_index;
     uint8_t digest[32];
     uint32_t feature_level; /* the highest level that the node supports */
@@ -217,6 +218,10 @@ struct policy_input {
      * expired. It is 0, except when the module `explain` works out in advance what would happen
      * after a failure. */
     uint32_t absent_nodes;
+    /* If `states_differ`, the nodes' states differed after the entry `difference_index`, and the
+     * leader can't replace the wrong one. `differing_node_id` is 0 if no majority agrees. */
+    bool states_differ;
+    uint64_t difference_index, differing_node_id;
 };
 
 #define POLICY_COMMAND_MAX 32

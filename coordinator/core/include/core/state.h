@@ -62,6 +62,7 @@
  *      RAISE: `prepare: suspected`
  *      NODES may correct a node's region; reports say how `peers` differs from the group
  *      RECOVER: a new group from a survivor's data or a backup
+ *      DAMAGE; checksums in snapshots
  *   5  only in the tests' build that plays the next version: a minimum length for reasons */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -388,7 +389,8 @@ enum event_kind {
     X(RUN_ENDED, "run-ended", "a run of a runbook ended")                                          \
     X(RUN_MISSED, "run-missed", "a runbook wasn't started at its time")                            \
     X(RAISING, "raising", "a standby is asked for its copies ahead of a failover")                 \
-    X(RECOVERED, "recovered", "a new group was made from a survivor's data or a backup")
+    X(RECOVERED, "recovered", "a new group was made from a survivor's data or a backup")           \
+    X(DAMAGED, "damaged", "a node's state was damaged; the leader replaces it")
 #define X(name, text, doc) EVENT_##name,
     EVENT_TABLE(X)
 #undef X

@@ -32,6 +32,8 @@ void leader_lead(struct leader *leader, bool leads, uint64_t term);
 /* Stores a copy of a node's report, which may be this node's own. Does nothing unless this node is
  * the leader. */
 void leader_on_report(struct leader *leader, const struct report *report);
+/* Drops the node's last report, so that the node counts as silent until it reports again. */
+void leader_forget_report(struct leader *leader, uint64_t node_id);
 /* Call this after an entry was applied, so that the policy runs again soon. */
 void leader_poke(struct leader *leader);
 /* Fills *ret with the current input for the policy. The nodes' reports in *ret are pointers to

@@ -85,7 +85,9 @@
  * findings  {file, findings [{severity, line, column, message}], errors, warnings, left_out,
  *           services {added [], removed [], changed []}}
  * history   {moves [{epoch, at, service, from, to, kind, by, took_ms, case, lost, lost_ms,
- *           lost_writes, result, reason, index, gates [..], plan}], events [event]}
+ *           lost_writes, result, reason, index, gates [..], plan}], events [event],
+ *           damage [event]}
+ *           damage: the last events about wrong states of nodes.
  *           case: the kind of promotion: there, handover, election or forced. If nothing
  *           was promoted, case is null, and lost, lost_ms and lost_writes mean nothing.
  *           lost: in words, which writes that a majority had acknowledged may be gone, as
@@ -192,6 +194,11 @@ json_t *document_event(const struct event *event, uint64_t number);
 json_t *document_timed_event(const struct state *state, uint64_t number);
 /* Returns the event with this number, or NULL if the state doesn't keep it. */
 const struct event *document_find_event(const struct state *state, uint64_t number);
+
+/* Writes the names of the group's nodes whose states were found damaged in the last `within_ms`.
+ * Returns the newest such event, or NULL if there is none. */
+const struct event *document_damaged_nodes(const struct facts *facts, uint64_t within_ms,
+                                           char *names, size_t size);
 
 /* Returns true if the service's replica set is known to have lost its majority. In that case it
  * writes a sentence about the loss to `text`. It also writes to `command` the failover command that

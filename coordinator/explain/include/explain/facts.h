@@ -268,6 +268,8 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
      * node is still replaying its log, and its state may be old. During that time the HTTP
      * endpoints about services answer 503, or repeat stored answers (see `repeats_routes`). */
     bool was_caught_up;
+    /* True while this node's own state is damaged. `was_caught_up` is then false again. */
+    bool is_damaged;
     /* When this node was last in contact with a quorum, on CLOCK_BOOTTIME. For a follower, any
      * contact with the leader is enough. It is 0 if there was no such contact since the start. */
     uint64_t quorum_contact_ms;

@@ -79,6 +79,7 @@ const char *peers_refusal_text(enum peers_refusal refusal);
 /* The least feature_level in a hello of a node that knows PASSED and ANSWERED. */
 #define PEERS_PASSES_LEVEL 2
 #define PEERS_INCIDENTS_LEVEL 3 /* the same for INCIDENTS */
+#define PEERS_AUDITS_LEVEL 4    /* the same for AUDIT and STATE */
 
 /* The messages that owners exchange; values are of enum frame_type. Limits: net/frame.h. */
 enum peers_message {
@@ -91,7 +92,9 @@ enum peers_message {
      * would close the link. */
     PEERS_MESSAGE_PASSED = 21,
     PEERS_MESSAGE_ANSWERED = 22,
-    PEERS_MESSAGE_INCIDENTS = 23 /* likewise, PEERS_INCIDENTS_LEVEL */
+    PEERS_MESSAGE_INCIDENTS = 23, /* likewise, PEERS_INCIDENTS_LEVEL */
+    PEERS_MESSAGE_AUDIT = 24,     /* likewise, PEERS_AUDITS_LEVEL */
+    PEERS_MESSAGE_STATE = 25
 };
 
 struct peers_callbacks {

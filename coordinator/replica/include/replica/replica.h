@@ -7,6 +7,9 @@
  * applied_index`, event.index, every index in a command), counts commands given to state_apply and
  * is what people see. Both are the same on every node.
  *
+ * A replica whose state is damaged goes on, but applies nothing, sends no report and doesn't lead,
+ * until the leader has replaced that state (audit.c, repair.c).
+ *
  * A replica that can't trust its disk, its log or its place in the group doesn't go on: it falls
  * mute (sends nothing, applies nothing, completes everything) and calls on_failed once, from the
  * loop. The daemon then exits non-zero with that line as its last. */
@@ -80,6 +83,8 @@ struct replica_callbacks {
     void (*on_failed)(void *context, const struct error *error);
     /* The report of the node that this one follows. May be NULL. Valid during the call. */
     void (*on_leader_report)(void *context, const struct report *report);
+    /* On the leader: that node's state is damaged, so its last report is worthless. May be NULL. */
+    void (*on_peer_damaged)(void *context, uint64_t id);
 };
 
 struct replica_options {
@@ -183,13 +188,19 @@ const struct state *replica_state(const struct replica *replica);
 
 /* Builds the state after all entries that the log had at the start, committed or not. That state
  * may be shown, but never acted on. The caller frees it. *ret_state is NULL if replica_state is
- * at least as new, or if a leader has replaced some of those entries. */
+ * at least as new, or if a leader has replaced some of those entries. ERROR_CORRUPT: the state
+ * is damaged. */
 enum error_code replica_read_loaded(struct replica *replica, struct state **ret_state,
                                     struct error *error);
 
 /* SHA-256 of the canonical encoding of the state right after command `*ret_index` (0: none yet).
  * Cached until the state changes. */
 void replica_digest(struct replica *replica, uint64_t *ret_index, uint8_t digest[32]);
+
+/* On the leader: returns true if the nodes' states differed after command *ret_index, and the
+ * replica can't mend that. *ret_node_id is a node of an older version that differs from the
+ * majority, or 0 if no majority agrees. */
+bool replica_find_difference(struct replica *replica, uint64_t *ret_index, uint64_t *ret_node_id);
 
 /* Uses a renewed certificate or revocation list for new links. Closes the links whose peers
  * aren't valid under the new identity. */
@@ -211,8 +222,9 @@ struct replica_peer_status {
 struct replica_status {
     enum replica_role role; /* Raft's; acting needs `leads` */
     bool leads;
-    bool caught_up; /* a leader is known, and everything that it told us to be committed is applied
-                     */
+    bool caught_up;  /* a leader is known, and everything that it told us to be committed is applied
+                      */
+    bool is_damaged; /* the state must not be used; it is empty or wrong */
     uint64_t id, term, leader_id; /* leader_id 0: not known */
     uint64_t boot;
     uint8_t storage[16];

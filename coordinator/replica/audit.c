@@ -1,0 +1,352 @@
+/* Compares the nodes' states, so that damage stays with the damaged node (invariant 47).
+ *
+ * In an audit, the leader asks each member for the digest of its state after one log entry, the
+ * last that the leader has applied. The question reaches a member before the news of any later
+ * commit, because a link keeps its order. So every member passes that entry afterwards, however
+ * busy the log is. The digest that a majority of the voters has is the right one:
+ *
+ *   - A follower with another digest gets the leader's state (repair.c).
+ *   - A leader with another digest is damaged itself, and hands the leadership over.
+ *   - If digests differ and none has a majority, the states are disputed, and the leader's policy
+ *     halts automation.
+ *
+ * A new leader acts only after its first audit. That costs no time, because the answers travel with
+ * the acknowledgements of the entry LEADER.
+ *
+ * Older versions know no audits, but their reports carry a digest whenever the log has rested for a
+ * second. Those digests count as answers. A leader waits for them only if its state is unproven. */
+#include <string.h>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "replica_private.h"
+
+#define AUDIT_EVERY_MS 2000    /* while the state changes; a digest may take milliseconds */
+#define AUDIT_PATIENCE_MS 5000 /* for a linked member that doesn't answer */
+
+static void send_audit(struct replica *replica, uint64_t to, const struct wire_audit *audit) {
+    uint8_t bytes[WIRE_AUDIT_BYTES];
+    wire_encode_audit(audit, bytes);
+    replica_send(replica, to, PEERS_MESSAGE_AUDIT, bytes, sizeof bytes);
+}
+
+static bool is_same(const uint8_t a[SNAPSHOT_HASH_BYTES], const uint8_t b[SNAPSHOT_HASH_BYTES]) {
+    return memcmp(a, b, SNAPSHOT_HASH_BYTES) == 0;
+}
+
+/* --- a follower --- */
+
+void replica_answer_audit(struct replica *replica) {
+    const struct wire_audit *question = &replica->question;
+    struct wire_audit answer = {.kind = WIRE_AUDIT_DAMAGED, .log_index = question->log_index};
+    uint64_t index = 0;
+    if (replica->asked_by == 0 || replica->replacement.data != NULL) {
+        return;
+    }
+    if (replica->trust != TRUST_DAMAGED) {
+        if (raft_last_applied(&replica->raft) < question->log_index) {
+            return;
+        }
+        if (replica->changed_log_index > question->log_index) {
+            replica->asked_by = 0; /* a snapshot has led past that entry */
+            return;
+        }
+        replica_digest(replica, &index, answer.digest);
+        if (is_same(answer.digest, question->digest)) {
+            replica->trust = TRUST_PROVEN;
+        }
+        answer.kind = replica->trust == TRUST_PROVEN ? WIRE_AUDIT_PROVEN : WIRE_AUDIT_UNPROVEN;
+    }
+    send_audit(replica, replica->asked_by, &answer);
+    replica->asked_by = 0;
+}
+
+bool replica_trusts_state(struct replica *replica) {
+    if (replica->trust != TRUST_UNPROVEN) {
+        return replica->trust == TRUST_PROVEN;
+    }
+    const struct peer *leader = replica_find_peer(replica, replica_known_leader(replica));
+    return leader == NULL || !leader->takes_audits; /* then no proof will come */
+}
+
+/* --- the leader: counting --- */
+
+static bool is_auditing(struct replica *replica) {
+    return !replica_is_ending(replica) && replica->leadership.phase > LEADERSHIP_BARRIER;
+}
+
+static bool is_voter(const struct replica *replica, const struct peer *peer) {
+    return replica_member_of(replica, peer->config.id) == REPLICA_VOTER;
+}
+
+static bool is_majority(const struct replica *replica, uint32_t count) {
+    const struct raft_configuration *members = &replica->raft.configuration;
+    uint32_t voters = 0;
+    for (unsigned i = 0; i < members->n; i++) {
+        voters += members->servers[i].role == RAFT_VOTER;
+    }
+    return 2 * count > voters;
+}
+
+static bool has_digest(const struct peer *peer) {
+    return peer->answer.kind == WIRE_AUDIT_PROVEN || peer->answer.kind == WIRE_AUDIT_UNPROVEN;
+}
+
+static bool differs(const struct replica *replica, const struct peer *peer) {
+    return has_digest(peer) && !is_same(peer->answer.digest, replica->audit.question.digest);
+}
+
+/* Returns the digest of a majority of the voters, or NULL. */
+static const uint8_t *find_majority(const struct replica *replica) {
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        const uint8_t *digest = replica->peers[i].answer.digest;
+        uint32_t count = 0;
+        for (uint32_t j = 0; j < replica->peer_count; j++) {
+            const struct peer *peer = &replica->peers[j];
+            count +=
+                is_voter(replica, peer) && has_digest(peer) && is_same(peer->answer.digest, digest);
+        }
+        if (is_majority(replica, count)) {
+            return digest;
+        }
+    }
+    return NULL;
+}
+
+/* Returns a voter whose digest isn't the leader's, one with a proven state if possible. */
+static const struct peer *find_rival(const struct replica *replica) {
+    const struct peer *rival = NULL;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        const struct peer *peer = &replica->peers[i];
+        if (is_voter(replica, peer) && differs(replica, peer) &&
+            (rival == NULL || peer->answer.kind == WIRE_AUDIT_PROVEN)) {
+            rival = peer;
+        }
+    }
+    return rival;
+}
+
+static bool is_overdue(const struct replica *replica) {
+    return clock_boottime_ms(replica->clock) - replica->audit.began_ms >= AUDIT_PATIENCE_MS;
+}
+
+/* Returns whether a majority of the voters has answered, and no other answer is worth waiting
+ * for. */
+static bool has_all_answers(const struct replica *replica, bool waits_for_reports) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        const struct peer *peer = &replica->peers[i];
+        if (!is_voter(replica, peer)) {
+            continue;
+        }
+        if (peer->answer.kind != WIRE_AUDIT_NONE || (!peer->takes_audits && !waits_for_reports)) {
+            count++;
+        } else if (peer->up && !is_overdue(replica)) {
+            return false;
+        }
+    }
+    return is_majority(replica, count);
+}
+
+/* --- the leader: the result --- */
+
+static void log_digests(const struct replica *replica) {
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        const struct peer *peer = &replica->peers[i];
+        char hex[2 * SNAPSHOT_HASH_BYTES + 1];
+        if (has_digest(peer)) {
+            text_to_hex(peer->answer.digest, SNAPSHOT_HASH_BYTES, hex);
+            LOG_EVENT(STATES_DISPUTED, LOG_TEXT("peer", peer->config.name),
+                      LOG_U64("index", replica->audit.index), LOG_TEXT("digest", hex));
+        }
+    }
+}
+
+/* Returns true if every node that is worth waiting for has answered, and none contradicts the
+ * leader. In a dispute, a proven state is the better guess, so its node shall lead. */
+static bool judge_without_majority(struct replica *replica) {
+    struct audit *audit = &replica->audit;
+    const struct peer *rival = find_rival(replica);
+    bool is_unproven = replica->trust == TRUST_UNPROVEN && replica_knows_audits(replica);
+    bool is_announced = replica->leadership.phase == LEADERSHIP_ANNOUNCED;
+    if (!has_all_answers(replica, is_unproven || rival != NULL)) {
+        if (is_unproven && !is_announced && is_overdue(replica)) {
+            replica_give_up_lead(replica, 0);
+        }
+    } else if (rival == NULL) {
+        return true;
+    } else if (is_unproven && !is_announced && rival->answer.kind == WIRE_AUDIT_PROVEN) {
+        replica_give_up_lead(replica, rival->config.id);
+    } else {
+        if (!audit->is_disputed) {
+            log_digests(replica);
+        }
+        audit->has_passed = audit->is_disputed = true;
+    }
+    return false;
+}
+
+static void judge(struct replica *replica) {
+    struct audit *audit = &replica->audit;
+    const uint8_t *right = find_majority(replica);
+    if (right != NULL && !is_same(right, audit->question.digest)) {
+        replica_distrust_state(replica, "it differs from the majority's");
+        return;
+    }
+    if (right != NULL) {
+        replica->trust = TRUST_PROVEN;
+    }
+    bool is_confirmed = right != NULL || judge_without_majority(replica);
+    if (is_confirmed) {
+        audit->has_passed = true;
+        audit->is_disputed = false;
+    }
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        struct peer *peer = &replica->peers[i];
+        if (peer->answer.kind == WIRE_AUDIT_DAMAGED || (right != NULL && differs(replica, peer))) {
+            replica_note_damaged_peer(replica, peer);
+            if (is_confirmed) {
+                replica_repair_peer(replica, peer);
+            }
+        } else if (has_digest(peer) && !differs(replica, peer)) {
+            peer->is_damaged = false;
+        }
+        replica_record_repair(replica, peer);
+    }
+}
+
+bool replica_find_difference(struct replica *replica, uint64_t *ret_index, uint64_t *ret_node_id) {
+    const struct audit *audit = &replica->audit;
+    uint64_t node_id = 0;
+    for (uint32_t i = 0; i < replica->peer_count && !audit->is_disputed; i++) {
+        const struct peer *peer = &replica->peers[i];
+        if (peer->is_damaged && !peer->takes_audits) {
+            node_id = peer->config.id;
+        }
+    }
+    if (replica->leadership.phase != LEADERSHIP_ANNOUNCED ||
+        (node_id == 0 && !audit->is_disputed)) {
+        return false;
+    }
+    *ret_index = audit->index;
+    *ret_node_id = node_id;
+    return true;
+}
+
+/* A node that installs the leader's snapshot will agree with the leader, so a damaged leader could
+ * make its own majority. */
+bool replica_may_send_snapshot(struct replica *replica) {
+    bool is_in_doubt = (replica->trust == TRUST_UNPROVEN && replica_knows_audits(replica)) ||
+                       replica->audit.is_disputed ||
+                       (find_rival(replica) != NULL && find_majority(replica) == NULL);
+    uint32_t current = 0;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        const struct peer *peer = &replica->peers[i];
+        current += is_voter(replica, peer) &&
+                   (peer->config.id == replica->id || (peer->up && !peer->needs_snapshot));
+    }
+    /* Without a majority that has the log, nothing could ever settle the doubt. */
+    return replica->trust != TRUST_DAMAGED && (!is_in_doubt || !is_majority(replica, current));
+}
+
+/* --- the leader: asking --- */
+
+static bool can_be_asked(const struct replica *replica, const struct peer *peer) {
+    return peer->up && peer->takes_audits &&
+           replica_member_of(replica, peer->config.id) != REPLICA_STRANGER;
+}
+
+static void begin_audit(struct replica *replica) {
+    struct audit *audit = &replica->audit;
+    audit->began_ms = clock_boottime_ms(replica->clock);
+    audit->question.kind = WIRE_AUDIT_QUESTION;
+    audit->question.log_index = raft_last_applied(&replica->raft);
+    replica_digest(replica, &audit->index, audit->question.digest);
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        struct peer *peer = &replica->peers[i];
+        peer->answer = audit->question;
+        peer->answer.kind = peer->config.id == replica->id ? WIRE_AUDIT_PROVEN : WIRE_AUDIT_NONE;
+        peer->is_asked = can_be_asked(replica, peer);
+        if (peer->is_asked) {
+            send_audit(replica, peer->config.id, &audit->question);
+        }
+    }
+}
+
+static bool is_audit_due(const struct replica *replica) {
+    const struct audit *audit = &replica->audit;
+    bool has_changed = replica->changed_log_index > audit->question.log_index;
+    bool lacks_answer = false;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        const struct peer *peer = &replica->peers[i];
+        if (can_be_asked(replica, peer) && !peer->is_asked) {
+            return true;
+        }
+        lacks_answer = lacks_answer || (peer->is_asked && peer->answer.kind == WIRE_AUDIT_NONE);
+    }
+    if (audit->question.kind == WIRE_AUDIT_NONE) {
+        return true;
+    }
+    if (is_overdue(replica)) {
+        return has_changed || lacks_answer;
+    }
+    if (!has_changed || lacks_answer || find_rival(replica) != NULL) {
+        return false;
+    }
+    /* Before the leader acts, the log rests at LEADER. Older versions will report on that entry. */
+    return !audit->has_passed ||
+           clock_boottime_ms(replica->clock) - audit->began_ms >= AUDIT_EVERY_MS;
+}
+
+void replica_run_audit(struct replica *replica) {
+    uint64_t now_ms = clock_boottime_ms(replica->clock);
+    if (replica->leadership.phase == LEADERSHIP_ANNOUNCED && now_ms < replica->audit.next_ms) {
+        return;
+    }
+    replica->audit.next_ms = now_ms + WATCH_INTERVAL_MS;
+    if (is_auditing(replica) && replica->audit.question.kind != WIRE_AUDIT_NONE) {
+        judge(replica);
+    }
+    if (is_auditing(replica) && is_audit_due(replica)) {
+        begin_audit(replica);
+        judge(replica); /* a sole voter needs no answer */
+    }
+}
+
+void replica_reset_audit(struct replica *replica) {
+    replica->audit = (struct audit){0};
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        replica_forget_answer(replica, &replica->peers[i]);
+    }
+}
+
+void replica_forget_answer(struct replica *replica, struct peer *peer) {
+    replica->audit.next_ms = 0;
+    peer->answer.kind = WIRE_AUDIT_NONE;
+    peer->is_asked = peer->is_damaged = peer->needs_snapshot = false;
+}
+
+/* --- messages --- */
+
+void replica_receive_audit(struct replica *replica, struct peer *peer,
+                           const struct wire_audit *audit) {
+    if (audit->kind == WIRE_AUDIT_QUESTION) {
+        /* The question of a deposed leader must not displace a newer one. */
+        if (replica->asked_by == 0 || audit->log_index >= replica->question.log_index) {
+            replica->question = *audit;
+            replica->asked_by = peer->config.id;
+        }
+    } else if (peer->is_asked && audit->log_index == replica->audit.question.log_index) {
+        peer->answer = *audit;
+        replica->audit.next_ms = 0;
+    }
+}
+
+void replica_note_reported_digest(struct replica *replica, struct peer *peer,
+                                  const struct report *report) {
+    if (!peer->takes_audits && report->digest_index != 0 &&
+        report->digest_index == replica->audit.index) {
+        peer->answer.kind = WIRE_AUDIT_PROVEN;
+        memcpy(peer->answer.digest, report->digest, sizeof report->digest);
+    }
+}
