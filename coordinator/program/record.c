@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "base/directory.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "core/limits.h"
@@ -25,9 +26,8 @@
  * space, and leaves no old content behind. JSON's escapes may double the size of the output. */
 enum { RECORD_BYTES = 12288, KEPT_MIN = 1000 };
 #define SINCE_NAME ".since" /* no id begins with a dot */
-#define SINCE_MAX_BYTES                                                                            \
-    32 /* older versions read 24: a time in milliseconds and its checksum fit                      \
-        */
+/* Older versions read 24 bytes, into which a time in milliseconds and its checksum fit. */
+#define SINCE_MAX_BYTES 32
 #define KEPT_SECONDS ((time_t)7 * 24 * 60 * 60)
 
 static const char *const end_words[] = {
@@ -215,8 +215,9 @@ bool record_sync(int fd, const char *data) {
     return fsync(fd) == 0 && path_of(folder, data, "") && sync_folder(folder) && sync_folder(data);
 }
 
-/* The file isn't synced. If it is lost or damaged, the next boot stores its own higher number,
- * which is safe because it claims less. */
+/* If the file is lost or damaged, the next boot stores its own higher number. That is safe because
+ * the higher number claims less, but a run would then ask a person about a program that never
+ * began. So the file is synced. */
 uint64_t program_records_since(const char *data, uint64_t boot) {
     char folder[PATH_MAX], path[PATH_MAX];
     char *stored = NULL;
@@ -239,7 +240,9 @@ uint64_t program_records_since(const char *data, uint64_t boot) {
     buffer_append_format(&text, "%" PRIu64, boot);
     (void)mkdir(folder, 0700);
     bool is_stored = checksum_append(&text) &&
-                     file_replace(path, text.data, text.size_bytes, &error) == ERROR_OK;
+                     directory_write(folder, SINCE_NAME, 0600, DIRECTORY_OWN_GROUP, text.data,
+                                     text.size_bytes, &error) == ERROR_OK &&
+                     sync_folder(data);
     buffer_finish(&text);
     return is_stored ? boot : UINT64_MAX;
 }

@@ -141,7 +141,7 @@ def restart_thrice(node, machine, works=has_caught_up):
     for end in (lambda: disks.crash("power", [node.process], [machine.disk]), node.terminate, lambda: None):
         node.start()
         wait_until(lambda: runs(node) and works(node), 60, f"{node.name} is back")
-        if works is has_caught_up:
+        if works is not noctua.Node.status:
             write(node.group)
             wait_until(lambda: works(node), 60, f"{node.name} has the next entry")
         end()
@@ -423,7 +423,7 @@ def test_installing_a_snapshot(machine, node):
     sweep_node(node, machine, act, "^link", only="^link", at=2, ignored=f"{of_start}|{disks.Stopper.PERIODIC}")
 
 
-@crashes()
+@crashes("power")
 def test_records_of_programs(machine, node):
     """A program never begins twice. If it may have begun, the run asks whether to repeat it, as after any crash
     during a program."""
@@ -438,14 +438,15 @@ def test_records_of_programs(machine, node):
         machine.arm()
         group.ctl("run", "nocturnal", "note", "--yes", nodes=OTHERS)
         machine.crash_at_stop(node.process, has_ended)
-        restart_thrice(node, machine)
-        run = wait_until(has_ended, 60, "the run ends or asks")
+        # The next loss of power waits for the run's end, because it could hit a program that has begun meanwhile.
+        restart_thrice(node, machine, works=lambda node: has_caught_up(node) and has_ended())
+        run = has_ended()
         assert len(began(group)) == 1 if run["phase"] == "done" else len(began(group)) <= 1
         if run["phase"] == "asks":
-            assert any("programs/" in step for step in machine.stopper.steps()), "the node has no record, yet asks"
+            assert any("programs/" in step for step in machine.stopper.steps()), f"no record, yet it asks: {run}"
             group.ctl("runs", "abort", run["number"], "--reason", "a test")
 
-    machine.sweep(play, "fsync ./data/programs/")
+    machine.sweep(play, "fsync ./data/programs/", only="append", at=1)
 
 
 @crashes()
