@@ -17,6 +17,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -27,6 +28,8 @@
 #include "replica_private.h"
 
 #define BLAME "load closed segment " /* begins libraft's text about a damaged segment */
+#define INDEX_DIGITS 16
+#define NAME_BYTES_MAX 127 /* libraft fails an assertion for a longer name */
 /* A full segment, and the longest head of a batch that libraft tries to read: half a segment, and
  * 16 bytes. */
 #define OPEN_SEGMENT_BYTES (SEGMENT_KIB * 1024 / 2 * 3 + 16)
@@ -65,7 +68,19 @@ static bool is_named(const char *name, const char *prefix, uint64_t numbers[], s
 
 /* A closed segment is named after its first and its last index. */
 static bool is_closed(const struct listing *listing, int i, uint64_t range[2]) {
-    return is_named(listing->files[i]->d_name, "", range, 2);
+    const char *name = listing->files[i]->d_name;
+    return strlen(name) == 2 * INDEX_DIGITS + 1 && name[INDEX_DIGITS] == '-' &&
+           is_named(name, "", range, 2) && range[0] >= 1 && range[0] <= range[1];
+}
+
+/* Returns whether libraft would stumble over a file that it hasn't made. libraft takes any name
+ * that matches the format below for a closed segment. */
+static bool is_stray(const struct listing *listing, int i) {
+    const char *name = listing->files[i]->d_name;
+    uint64_t range[2];
+    int length = 0;
+    (void)sscanf(name, "%*16u-%*16u%n", &length);
+    return strlen(name) > NAME_BYTES_MAX || (name[length] == '\0' && !is_closed(listing, i, range));
 }
 
 static const char *path_of(const struct listing *listing, int i, const char *ending,
@@ -134,6 +149,13 @@ static enum error_code listing_init(struct listing *listing, const char *directo
         return errno == ENOENT
                    ? error_set(error, ERROR_CORRUPT, "the log in %s is gone", listing->folder)
                    : io_error(error, "read", listing->folder);
+    }
+    for (int i = 0; i < listing->count; i++) {
+        if (is_stray(listing, i)) {
+            return error_set(error, ERROR_INVALID,
+                             "the file %.60s is no part of the log in %.130s: move it elsewhere",
+                             listing->files[i]->d_name, listing->folder);
+        }
     }
     find_snapshots(listing);
     find_run(listing);
@@ -286,6 +308,7 @@ bool log_files_remove_needless(const char *directory, const char *words) {
         read_numbers(words, BLAME, blamed, 2) != NULL && blamed[1] <= listing.snapshot) {
         for (int i = listing.run_begin; i < listing.run_end && !is_removed; i++) {
             is_removed = is_closed(&listing, i, range) && range[0] == blamed[0] &&
+                         range[1] == blamed[1] &&
                          remove_closed(&listing, 0, i + 1, NULL) == ERROR_OK;
         }
     }

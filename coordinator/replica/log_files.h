@@ -9,7 +9,8 @@
 
 /* Finishes what a crash has interrupted, and syncs what the node is about to rely on. Call this
  * before raft_init. `high_water` is the mark of mark.h. Returns ERROR_CORRUPT, and changes nothing,
- * if the names of the files show that a part of the log is missing. */
+ * if the names of the files show that a part of the log is missing. Returns ERROR_INVALID for a
+ * foreign file that libraft can't ignore. */
 enum error_code log_files_prepare(const char *directory, uint64_t high_water, struct error *error);
 
 /* `words` is libraft's text about a failed load. If the text blames a segment whose entries are all

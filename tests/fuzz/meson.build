@@ -52,6 +52,7 @@ fuzz_targets = {
   'lease': {'message': 'lease_answer'},
   'link': {'sources': 'streams.c', 'dependencies': uv_dep},
   'listing': {'dependencies': probe_dep},
+  'log_files': {'dependencies': replica_dep},
   'mark': {'dependencies': replica_dep},
   'meta': {'dependencies': replica_dep},
   'mongo': {'dependencies': [probe_dep, mongo_dep, bson_dep]},

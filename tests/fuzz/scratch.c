@@ -6,16 +6,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/directory.h"
+
 static char path[64];
 
 static void remove_directory(void) {
-    static const char *const names[] = {"meta", "meta.new", "lock", "high-water"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        char file[sizeof path + 16];
-        (void)snprintf(file, sizeof file, "%s/%s", path, names[i]);
-        (void)unlink(file);
-    }
-    (void)rmdir(path);
+    directory_remove(path);
 }
 
 const char *scratch_path(void) {
@@ -30,7 +26,7 @@ const char *scratch_path(void) {
 }
 
 void scratch_write(const char *name, const uint8_t *data, size_t size_bytes) {
-    char file[sizeof path + 16];
+    char file[PATH_MAX];
     int length = snprintf(file, sizeof file, "%s/%s", scratch_path(), name);
     assert(length > 0 && (size_t)length < sizeof file);
     int fd = open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);

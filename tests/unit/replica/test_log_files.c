@@ -106,6 +106,27 @@ TEST(leftovers_are_removed_and_damage_is_left_alone) {
     }
 }
 
+/* libraft would take these for segments, or fail an assertion. */
+TEST(a_stray_file_is_named_and_kept) {
+    char long_name[129] = "";
+    memset(long_name, 'x', sizeof long_name - 1);
+    const char *const names[] = {"2024-12", "+1-5", "0000000000000009-0000000000000002", long_name};
+    for (size_t i = 0; i < ARRAY_LENGTH(names); i++) {
+        char directory[] = "/tmp/noctua-log-files-XXXXXX", path[PATH_MAX] = "";
+        struct error error;
+        assert_non_null(mkdtemp(directory));
+        (void)TEXT_APPEND(path, "%s/raft", directory);
+        assert_int_equal(mkdir(path, 0700), 0);
+        make_files(path, "1-1 2-9");
+        (void)TEXT_APPEND(path, "/%s", names[i]);
+        write_text(path, "a note");
+        assert_int_equal(log_files_prepare(directory, 9, &error), ERROR_INVALID);
+        assert_says(error.message, "move it elsewhere");
+        assert_int_equal(access(path, F_OK), 0);
+        assert_int_equal(remove_tree(directory), 0);
+    }
+}
+
 /* --- with a node --- */
 
 /* Returns the path of the first or last file in raft/ that matches. */
