@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "base/checksum.h"
 #include "base/directory.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -17,12 +18,14 @@
 #define FILE_MAX_BYTES 4096
 
 void node_note_authorities(const char *data, const struct tls_identity *identity) {
-    const char *lines = tls_identity_authorities(identity);
-    struct error error;
-    if (directory_write(data, FILE_NAME, 0600, DIRECTORY_OWN_GROUP, lines, strlen(lines), &error) !=
-        ERROR_OK) {
+    struct buffer text = {0};
+    struct error error = {ERROR_NO_MEMORY, "no memory to note the CAs"};
+    if (!buffer_append_text(&text, tls_identity_authorities(identity)) || !checksum_append(&text) ||
+        directory_write(data, FILE_NAME, 0600, DIRECTORY_OWN_GROUP, text.data, text.size_bytes,
+                        &error) != ERROR_OK) {
         LOG_EVENT(FILE_NOT_WRITTEN, LOG_TEXT("why", error.message));
     }
+    buffer_finish(&text);
 }
 
 /* Returns whether `lines` has one of the lines of `noted`, which is overwritten. */
@@ -49,6 +52,14 @@ enum error_code node_check_authorities(const char *data, const struct tls_identi
     if (code == ERROR_NOT_FOUND) {
         return error_set(error, ERROR_EXISTS,
                          "it names no CA, so an older version without bundles wrote it");
+    }
+    size_t text_bytes = size_bytes;
+    /* No release has written this file without a checksum. */
+    if (code == ERROR_OK && (!checksum_strip(noted, &text_bytes) || text_bytes == size_bytes)) {
+        code = error_set(error, ERROR_CORRUPT,
+                         "%.100s is damaged, so the group of this data is unknown. Restore the "
+                         "node's own configuration and certificates; a start renews the file",
+                         path);
     }
     if (code == ERROR_OK && !share_a_line(noted, tls_identity_authorities(identity))) {
         code =

@@ -250,7 +250,13 @@ def test_install_refuses_the_data_of_an_earlier_group(desk):
     assert desk.files() == before
     assert "Kept the node's data" in desk.install("m", first)
 
-    forget_files(), (data / "authorities").unlink()  # as the released version leaves the directory
+    forget_files()
+    noted = (data / "authorities").read_bytes()
+    for damaged in (b"", noted[:20], bytes([noted[0] ^ 1]) + noted[1:]):
+        (data / "authorities").write_bytes(damaged)
+        said = desk.install("m", first, status=None)
+        assert "authorities is damaged" in said and "earlier group" not in said and not config.exists()
+    (data / "authorities").unlink()  # as the released version leaves the directory
     assert "older version" in desk.install("m", second, status=USAGE)
     shutil.rmtree(data)
     desk.install("m", second)
