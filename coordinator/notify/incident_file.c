@@ -1,5 +1,5 @@
 /* Reads and writes the file `incidents` in the data directory, for incident_memory.c. The file is
- * overwritten in place, so that writing works on a full disk. It is never synced, so that no page
+ * overwritten in place, so that writing works on a full disk. It isn't synced here, so that no page
  * waits for the disk. */
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +12,7 @@
 #include "base/file.h"
 #include "notify/alarms.h"
 
-static const char *incident_file_path(const struct node_config *config, char path[PATH_MAX]) {
+const char *incident_file_path(const struct node_config *config, char path[PATH_MAX]) {
     (void)snprintf(path, PATH_MAX, "%s/incidents", config->data);
     return path;
 }

@@ -279,7 +279,7 @@ def node(machine, tmp_path, world):
         for node in group.nodes.values():
             (node.directory / "bin").mkdir()
             install(node, "note.sh", f"echo began >> {group.directory}/began")
-            node.write_config(threshold=THRESHOLD, more=f"programs: {node.directory}/bin")
+            node.write_config(threshold=THRESHOLD, inspect="2s", more=f"programs: {node.directory}/bin")
 
     with running_group(tmp_path / "group", world, prepare) as group:
         group.wait_for_level()
@@ -308,6 +308,12 @@ def sweep_node(node, machine, act, key_step, afterwards=lambda: None, **choice):
         afterwards()
 
     machine.sweep(play, key_step, **choice)
+
+
+def fill(group, count):
+    """Like write(), at a quarter of the cost, but needs the service."""
+    for _ in range(count):
+        group.ctl("pause", "nocturnal", "--reason", time.monotonic_ns(), check=False, nodes=OTHERS)
 
 
 def newest_snapshot(node_folder):
@@ -367,7 +373,7 @@ def test_append(machine, node, leader):
 def test_truncation(machine, node, has_snapshot):
     """A leader has an entry that no other node has. When it returns, it removes that entry from its log."""
     group = node.group
-    write(group, THRESHOLD if has_snapshot else 0)
+    fill(group, THRESHOLD if has_snapshot else 0)
     for member in group.nodes.values():  # a further snapshot would change the steps of a round
         member.write_config(threshold=100000)
     node.terminate()
@@ -397,9 +403,9 @@ def test_taking_a_snapshot(machine, node):
         before = newest_snapshot(machine.disk.place)
         machine.arm()
         while not machine.stopper.has_stopped() and newest_snapshot(machine.disk.place) == before:
-            write(node.group, 2, nodes=OTHERS)
+            fill(node.group, 2)
 
-    write(node.group, 2 * THRESHOLD)
+    fill(node.group, 2 * THRESHOLD)
     sweep_node(node, machine, act, "unlink ./data/raft/0", ignored=f"append|{disks.Stopper.PERIODIC}")
 
 
@@ -414,12 +420,12 @@ def test_installing_a_snapshot(machine, node):
         for _ in range(2):
             before = newest_snapshot(group.nodes["n1"].directory)
             while newest_snapshot(group.nodes["n1"].directory) == before:
-                write(group, 4, nodes=OTHERS)
+                fill(group, 4)
         write(group, nodes=OTHERS)
         machine.arm()
         node.start()
 
-    of_start = r"append|/data$|/lock|/meta|probe|open-"  # test_start has these
+    of_start = r"append|/data$|/lock|/meta|probe|open-|authorities"  # test_start has these
     sweep_node(node, machine, act, "^link", only="^link", at=2, ignored=f"{of_start}|{disks.Stopper.PERIODIC}")
 
 
@@ -447,6 +453,28 @@ def test_records_of_programs(machine, node):
             group.ctl("runs", "abort", run["number"], "--reason", "a test")
 
     machine.sweep(play, "fsync ./data/programs/", only="append", at=1)
+
+
+@crashes()
+def test_incidents(machine, node, world):
+    """A node that forgets an incident can't end it."""
+    def point_to(address):
+        world.edit({"set": {"Name": f"{noctua.DOMAIN}.", "Type": "A", "TTL": 60, "Values": [address]}})
+
+    def knows():
+        return b"foreign_change" in (machine.disk.place / "data/incidents").read_bytes()
+
+    def play():
+        lead(node.group, "n1")
+        machine.arm()
+        point_to("198.51.100.7")
+        machine.crash_at_stop(node.process, knows)
+        assert knows() or (machine.how != "kill" and machine.n == 1), "the incident is forgotten"
+        restart_thrice(node, machine)
+        point_to(noctua.ADDRESSES["us-east-1"])
+        wait_until(lambda: "foreign_change" not in str(node.group.ask("status")) and not knows(), 60, "it has ended")
+
+    machine.sweep(play, "fsync ./data/incidents", ignored="append|raft|high-water|peer-marks|vote|routes")
 
 
 @crashes()

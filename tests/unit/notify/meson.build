@@ -19,3 +19,13 @@ test(
   executable('test-notify-incidents', 'test_incidents.c', dependencies: [notify_dep, cmocka_dep]),
   suite: 'unit',
 )
+
+test(
+  'notify-incident_saver',
+  executable(
+    'test-notify-incident_saver',
+    'test_incident_saver.c',
+    dependencies: [notify_dep, cmocka_dep],
+  ),
+  suite: 'unit',
+)

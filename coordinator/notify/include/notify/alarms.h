@@ -76,6 +76,7 @@ void incident_memory_save_and_share(struct alarms *alarms, const struct facts *f
 
 /* --- incident_file.c --- */
 
+const char *incident_file_path(const struct node_config *config, char path[PATH_MAX]);
 /* Returns ERROR_NOT_FOUND if there is no file. */
 enum error_code incident_file_read(const struct node_config *config, struct buffer *out,
                                    struct error *error);
@@ -87,7 +88,7 @@ enum error_code incident_file_create(const struct node_config *config, struct er
 /* --- incident_saver.c --- */
 
 /* Like incident_file_write, but returns ERROR_UNAVAILABLE, without a message, if the disk hangs.
- * The write may then still happen later. */
+ * The write then goes on, and a later call with the same text returns its result. */
 enum error_code incident_file_save(const struct node_config *config, const struct buffer *text,
                                    struct error *error);
 
