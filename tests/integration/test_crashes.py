@@ -320,6 +320,15 @@ def newest_snapshot(node_folder):
     return max((int(path.name.split("-")[2]) for path in node_folder.glob("data/raft/snapshot-*")), default=0)
 
 
+def remove_old_snapshots(node, machine):
+    """A loss of power brings removed files back, and the next snapshot must remove them again. If that snapshot were
+    the next round's, each round would have more steps than the last, and the sweep would never end."""
+    def are_gone():
+        return len(list(machine.disk.place.glob("data/raft/snapshot-*[0-9]"))) <= 2 or fill(node.group, 4)
+
+    wait_until(are_gone, 120, "the old snapshots are removed")
+
+
 @crashes()
 def test_start(machine, node):
     """The start closes the segment that the last process left open, and begins a new one."""
@@ -406,7 +415,8 @@ def test_taking_a_snapshot(machine, node):
             fill(node.group, 2)
 
     fill(node.group, 2 * THRESHOLD)
-    sweep_node(node, machine, act, "unlink ./data/raft/0", ignored=f"append|{disks.Stopper.PERIODIC}")
+    sweep_node(node, machine, act, "unlink ./data/raft/0", lambda: remove_old_snapshots(node, machine),
+               ignored=f"append|{disks.Stopper.PERIODIC}")
 
 
 @crashes("kill")
@@ -426,7 +436,8 @@ def test_installing_a_snapshot(machine, node):
         node.start()
 
     of_start = r"append|/data$|/lock|/meta|probe|open-|authorities"  # test_start has these
-    sweep_node(node, machine, act, "^link", only="^link", at=2, ignored=f"{of_start}|{disks.Stopper.PERIODIC}")
+    sweep_node(node, machine, act, "^link", lambda: SWEEP and remove_old_snapshots(node, machine),
+               only="^link", at=2, ignored=f"{of_start}|{disks.Stopper.PERIODIC}")
 
 
 @crashes("power")
