@@ -498,19 +498,45 @@ static int spare_observers(const struct facts *facts, uint32_t service, uint32_t
     return votes.regions < VERDICT_REGIONS_MIN || spare < 0 ? -1 : spare;
 }
 
-int outage_least_spare_observers(const struct facts *facts, bool for_alarm) {
+/* Returns spare_observers for a screen or for an alarm, or INT_MAX if the service is left out. */
+static int shown_spare_observers(const struct facts *facts, uint32_t service, bool for_alarm) {
     const struct state *state = facts->state;
-    int least = INT_MAX;
     uint32_t silent_nodes = 0;
+    if (!service_is_managed(&state->services[service]) ||
+        (for_alarm && state->spec.services[service].mode == MODE_OBSERVE)) {
+        return INT_MAX;
+    }
     for (uint32_t n = 0; !for_alarm && n < state->node_count; n++) {
         silent_nodes |= (uint32_t)!document_node_is_present(facts, n) << n;
     }
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        if (service_is_managed(&state->services[s]) &&
-            (!for_alarm || state->spec.services[s].mode != MODE_OBSERVE)) {
-            int spare = spare_observers(facts, s, silent_nodes);
-            least = spare < least ? spare : least;
-        }
+    return spare_observers(facts, service, silent_nodes);
+}
+
+int outage_least_spare_observers(const struct facts *facts, bool for_alarm) {
+    int least = INT_MAX;
+    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
+        int spare = shown_spare_observers(facts, s, for_alarm);
+        least = spare < least ? spare : least;
     }
     return least;
+}
+
+const char *outage_scope_of_missing_votes(const struct facts *facts, bool for_alarm,
+                                          char text[CONCERN_TEXT_SIZE]) {
+    uint32_t lacking = 0;
+    bool has_others = false;
+    text[0] = '\0';
+    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
+        int spare = shown_spare_observers(facts, s, for_alarm);
+        has_others = has_others || (spare >= 0 && spare != INT_MAX);
+        if (spare < 0 && lacking++ == 0) {
+            concern_say(text, " of %s", facts->state->services[s].name);
+        }
+    }
+    if (!has_others) {
+        text[0] = '\0';
+    } else if (lacking > 1) {
+        concern_say(text, " and %" PRIu32 " more", lacking - 1);
+    }
+    return text;
 }

@@ -223,11 +223,14 @@ bool concern_few_observers(const struct facts *facts, uint32_t group, struct con
     if (document_lacks_quorum(facts) || outage_least_spare_observers(facts, true) >= 0) {
         return false;
     }
-    concern_say(concern->text, "to vote an active region down, so no failover starts by itself");
+    char scope[CONCERN_TEXT_SIZE];
+    concern_say(concern->text, "to vote an active region down, so no failover%s starts by itself",
+                outage_scope_of_missing_votes(facts, true, scope));
     say_silent_nodes(facts, ". Silent: ", concern->text);
     concern_advise(concern, ADVICE(nodes));
     concern_say(concern->sentence,
-                "No failover would start by itself: too few regions have a node that votes.");
+                "No failover%s would start by itself: too few regions have a node that votes.",
+                scope);
     return true;
 }
 

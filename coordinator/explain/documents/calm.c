@@ -57,11 +57,17 @@ static bool node_is_silent(const struct subject *subject, struct concern *calm) 
     }
     if (count > 0) {
         struct quorum quorum = document_quorum(subject->facts, NONE_INDEX);
-        concern_say(calm->sentence, " %s silent, %s", count == 1 ? "is" : "are",
-                    quorum.seen < quorum.need ? "so the group is losing its quorum"
-                    : outage_least_spare_observers(subject->facts, false) < 0
-                        ? "so no failover would start by itself; your commands still work"
-                        : "but the group has a quorum");
+        char scope[CONCERN_TEXT_SIZE];
+        concern_say(calm->sentence, " %s silent, ", count == 1 ? "is" : "are");
+        if (quorum.seen < quorum.need) {
+            concern_say(calm->sentence, "so the group is losing its quorum");
+        } else if (outage_least_spare_observers(subject->facts, false) < 0) {
+            concern_say(calm->sentence,
+                        "so no failover%s would start by itself; your commands still work",
+                        outage_scope_of_missing_votes(subject->facts, false, scope));
+        } else {
+            concern_say(calm->sentence, "but the group has a quorum");
+        }
         concern_offer(calm, "The nodes", ADVICE(nodes));
     }
     return count > 0;

@@ -156,8 +156,9 @@ static json_t *stranger_row(const struct facts *facts, const struct stranger_fac
 }
 
 /* Assuming that the group has a quorum, returns the reason why automatic failovers can't start.
- * Returns NULL if they can. */
-static const char *why_automation_stopped(const struct facts *facts) {
+ * Returns NULL if they can. Fills `scope` if the reason holds only for some services. */
+static const char *why_automation_stopped(const struct facts *facts,
+                                          char scope[CONCERN_TEXT_SIZE]) {
     char clocks[REASON_SIZE];
     if (facts->state->halted) {
         return facts->state->recovery.is_halting ? "the group was recovered"
@@ -166,6 +167,7 @@ static const char *why_automation_stopped(const struct facts *facts) {
     if (document_clock_line(facts, clocks, sizeof clocks) == CLOCKS_DIFFER) {
         return "the nodes' clocks differ";
     }
+    (void)outage_scope_of_missing_votes(facts, false, scope);
     return outage_least_spare_observers(facts, false) < 0 ? "too few regions vote" : NULL;
 }
 
@@ -183,11 +185,12 @@ static json_t *quorum_sentence(const struct facts *facts, const struct quorum *v
                                facts_give_routes(facts) ? "The endpoints keep their last answers"
                                                         : "This node's endpoints answer 503");
     }
-    const char *why = why_automation_stopped(facts);
+    char scope[CONCERN_TEXT_SIZE] = "";
+    const char *why = why_automation_stopped(facts, scope);
     if (why != NULL) {
         return document_format(
-            "Quorum %" PRIu32 " of %" PRIu32 ". No failover starts by itself: %s.%s", need, total,
-            why, seen == need ? " Losing one more node stops commands, too." : "");
+            "Quorum %" PRIu32 " of %" PRIu32 ". No failover%s starts by itself: %s.%s", need, total,
+            scope, why, seen == need ? " Losing one more node stops commands, too." : "");
     }
     if (seen == need) {
         return document_format(
@@ -267,7 +270,8 @@ json_t *document_nodes(const struct facts *facts) {
     document_set(nodes, "nodes", rows);
     document_set(nodes, "quorum", quorum);
     document_set(nodes, "sentence", quorum_sentence(facts, &votes));
-    bool has_spare_node = votes.seen > votes.need && why_automation_stopped(facts) == NULL;
+    char scope[CONCERN_TEXT_SIZE];
+    bool has_spare_node = votes.seen > votes.need && why_automation_stopped(facts, scope) == NULL;
     document_set(nodes, "outlook", has_spare_node ? document_outlook(facts) : NULL);
     document_set(nodes, "warnings", node_warnings(facts));
     return nodes;

@@ -182,7 +182,10 @@ json_t *document_outlook(const struct facts *facts) {
         return NULL;
     }
     if (spare < 0) {
-        return document_text("Too few regions vote: until more do, each failover needs a person.");
+        char scope[CONCERN_TEXT_SIZE];
+        return document_format(
+            "Too few regions vote: until more do, each failover%s needs a person.",
+            outage_scope_of_missing_votes(facts, false, scope));
     }
     if (spare == 0) {
         return document_text("If one more region stops voting, other than the active one, a "

@@ -1,5 +1,6 @@
 /* What `status` says of many services in one outage: its summary, the concerns that are alike, and
  * the failovers that one command approves. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"
@@ -152,4 +153,28 @@ TEST(test_without_a_quorum, SHOWN) {
     expect_number("concerns.4.alike", 1); /* the pause makes no difference now */
     keep(document_service(&facts, 1));
     assert_non_null(strstr(json_string_value(at("summary")), "wait: noctuactl plan shop --shell"));
+}
+
+/* The east's node never votes on the east, so its silence stops no failover from there. */
+TEST(test_missing_votes_are_blamed_only_where_they_matter, SHOWN) {
+    struct facts facts;
+    add_services(MODE_AUTO);
+    group.state->services[1].active = WEST;
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.links[0].up = false;
+    keep(document_status(&facts));
+    expect_text("summary_parts.statement", "n1 is silent, so no failover of shop would start by "
+                                           "itself; your commands still work.");
+    group.state->services[2].active = WEST;
+    let_east_die(12000);
+    show(document_status, LEADER_PLACE);
+    expect_text("services.0.next.action", "move");
+    expect_text("outlook", "Too few regions vote: until more do, each failover of shop and 1 more "
+                           "needs a person.");
+    char *concerns = json_dumps(at("concerns"), 0);
+    assert_non_null(strstr(concerns, "so no failover of shop and 1 more starts by itself"));
+    free(concerns);
+    show(document_nodes, LEADER_PLACE);
+    expect_text("sentence", "Quorum 2 of 3. No failover of shop and 1 more starts by itself: too "
+                            "few regions vote. Losing one more node stops commands, too.");
 }

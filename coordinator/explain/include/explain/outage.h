@@ -95,4 +95,9 @@ bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t 
  * silences a node only here, and it ignores services in mode observe. */
 int outage_least_spare_observers(const struct facts *facts, bool for_alarm);
 
+/* If that number is -1 for some services but not for all, writes words that limit a statement about
+ * failovers to them, such as " of shop and 2 more". Otherwise writes "". Returns `text`. */
+const char *outage_scope_of_missing_votes(const struct facts *facts, bool for_alarm,
+                                          char text[CONCERN_TEXT_SIZE]);
+
 #endif
