@@ -9,7 +9,7 @@
 #include "base/advice.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "net/tls.h"
+#include "settings.h"
 #include "views.h"
 
 #define LATCH_WITHIN_MS 30000   /* the leader sends several requests to S3 and Route 53 */
@@ -105,7 +105,7 @@ static void show_own_version(const struct options *options) {
 static int run_version(const struct options *options) {
     /* Without a certificate, a user can only ask for the version of this program. */
     if (options->endpoints[0] == '\0' || options->settings_error != NULL ||
-        !tls_directory_may_hold(options->tls, TLS_KIND_USER)) {
+        settings_lack_certificate(options)) {
         show_own_version(options);
         return EXIT_DONE;
     }

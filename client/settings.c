@@ -59,6 +59,17 @@ static void list_saved(struct saved *saved) {
     free(entries);
 }
 
+/* The package makes this directory on every machine, and closes it to ordinary users. */
+static bool has_default_certificate(void) {
+    return access(TLS_DEFAULT, X_OK) == 0 && tls_directory_may_hold(TLS_DEFAULT, TLS_KIND_USER);
+}
+
+bool settings_lack_certificate(const struct options *options) {
+    return text_equal(options->tls, TLS_DEFAULT)
+               ? !has_default_certificate()
+               : !tls_directory_may_hold(options->tls, TLS_KIND_USER);
+}
+
 /* Fills settings->directory, or leaves it empty if the defaults hold. `group` is NULL unless the
  * user has named one. `is_partly_given` says that an option or a variable names the nodes or the
  * certificate. */
@@ -77,9 +88,7 @@ static enum error_code choose_group(const char *group, bool is_partly_given,
     if (group != NULL) {
         return directory_path(saved.root, group, settings->directory, error);
     }
-    /* The package makes this directory on every machine, and closes it to ordinary users. */
-    bool has_default =
-        access(TLS_DEFAULT, X_OK) == 0 && tls_directory_may_hold(TLS_DEFAULT, TLS_KIND_USER);
+    bool has_default = has_default_certificate();
     if (saved.count == 0 || (has_default && is_partly_given)) {
         return ERROR_OK;
     }
@@ -146,11 +155,16 @@ void settings_find(struct options *options, struct settings *settings) {
         }
     }
     fall_back(&options->endpoints, &nodes_from, ENDPOINTS_DEFAULT, "the default");
+    bool has_nothing = options->tls == NULL && !has_default_certificate();
     fall_back(&options->tls, &tls_from, TLS_DEFAULT, "the default");
     (void)TEXT_APPEND(
         settings->origin, "The nodes' addresses came from %s%s, and the certificate from %s (%s).",
         nodes_from == NULL ? settings->directory : nodes_from,
         nodes_from == NULL ? "/" SETTINGS_ENDPOINTS_FILE : "", options->tls, tls_from);
+    if (has_nothing) {
+        (void)TEXT_APPEND(settings->origin,
+                          " No group's settings are saved. `noctuactl init` makes a new group.");
+    }
     options->settings_origin = needs_telling ? text_make_line(settings->origin) : NULL;
     options->settings_error = settings->error.code != ERROR_OK ? &settings->error : NULL;
 }

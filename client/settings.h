@@ -30,6 +30,9 @@ struct settings {
 /* Returns the directory that holds the saved groups. It may not exist. */
 enum error_code settings_root(char ret_path[PATH_MAX], struct error *error);
 
+/* Whether the user surely has no certificate. Call this after settings_find. */
+bool settings_lack_certificate(const struct options *options);
+
 /* Completes `endpoints` and `tls` in the options, and sets `settings_origin`. A failure is kept in
  * `settings_error`, because it matters only to a command that asks the group. */
 void settings_find(struct options *options, struct settings *settings);

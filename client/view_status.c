@@ -114,14 +114,27 @@ static const struct column service_columns[] = {
     {0},
 };
 
+/* In the document, "on" only means that nothing stops the automation of the whole group. */
+static const char *automation_words(const json_t *document) {
+    const char *word = field_text(document, "automation");
+    const json_t *services = json_object_get(document, "services");
+    size_t observed = 0;
+    for (size_t i = 0; i < json_array_size(services); i++) {
+        observed += text_equal(field_text(json_array_get(services, i), "mode"), "observe");
+    }
+    if (observed == 0 || !text_equal(word, "on")) {
+        return word;
+    }
+    return observed == json_array_size(services) ? "only observes" : "on, except in mode observe";
+}
+
 void view_status(const json_t *document, FILE *out) {
     const json_t *nodes = json_object_get(document, "nodes");
     const char *leader = field_text(document, "leader");
     view_summary(document, out);
     (void)fprintf(out, "%s  leader %s  nodes %" PRIu64 "/%" PRIu64 "  automation %s",
                   field_text(document, "cluster"), leader[0] == '\0' ? "none" : leader,
-                  field_u64(nodes, "seen"), field_u64(nodes, "total"),
-                  field_text(document, "automation"));
+                  field_u64(nodes, "seen"), field_u64(nodes, "total"), automation_words(document));
     if (field_true(document, "stale")) {
         (void)fprintf(out, "  STALE: as of %s ago", DURATION_TEXT(document, "age_ms"));
     }

@@ -450,7 +450,10 @@ void view_ready(const json_t *document, FILE *out) {
     json_t *rows = without_open_gates(json_object_get(document, "rows"), "what", &passing);
     print_ready_rows(rows, out);
     if (passing > 0) {
-        (void)fprintf(out, "%zu gates pass; --gates shows them.\n", passing);
+        (void)fprintf(out,
+                      "For an automatic failover, %zu gates pass; --gates shows them. Manual moves "
+                      "have fewer.\n",
+                      passing);
     }
     json_decref(rows);
 }

@@ -351,11 +351,26 @@ def test_settings_never_choose_among_groups(desk):
     assert "--group new" in desk.init(name="new", variables={**prod, "XDG_CONFIG_HOME": str(desk.home / "other")})
 
 
-@pytest.mark.parametrize("name", ["user.pem", "tls.crt"])
-def test_saved_settings_do_not_displace_the_default_certificate(desk, name):
-    unshare = ["unshare", "--map-root-user", "--mount", "sh", "-ec"]
-    if subprocess.run([*unshare, "mount -t tmpfs none /etc"], capture_output=True, check=False).returncode != 0:
+@pytest.fixture
+def unshare():
+    """Runs a script that may mount an /etc of its own."""
+    words = ["unshare", "--map-root-user", "--mount", "sh", "-ec"]
+    if subprocess.run([*words, "mount -t tmpfs none /etc"], capture_output=True, check=False).returncode != 0:
         pytest.skip("no mount namespace can be made here")
+    return words
+
+
+def test_before_init_the_closed_directory_of_the_package_is_no_error(desk, unshare):
+    script = """mount -t tmpfs none /etc; mkdir -p /etc/noctua/tls; chmod 0 /etc/noctua/tls
+        exec setpriv --bounding-set=-all --inh-caps=-all "$0" "$@" """
+    as_user = [unshare[0], "--net", *unshare[1:], script, noctua.NOCTUACTL]
+    assert desk.run(*as_user, "version") == desk.ctl("--version")
+    assert "Permission denied" in desk.run(*as_user, "version", "--tls=/etc/noctua/tls/alice", status=None)
+    assert "noctuactl init" in desk.run(*as_user, "status", status=None)
+
+
+@pytest.mark.parametrize("name", ["user.pem", "tls.crt"])
+def test_saved_settings_do_not_displace_the_default_certificate(desk, unshare, name):
     desk.init(nodes=free_nodes())
     script = f"""mount -t tmpfs none /etc; mkdir -p /etc/noctua/tls
         cp .config/noctua/prod/user.pem /etc/noctua/tls/{name}; exec "$0" status --timeout=50ms"""

@@ -73,9 +73,10 @@ static struct dns_answers merge_answers(const struct each_server *each) {
                                         : "has other records: check its zone transfers");
     } else if (servers->count == 1) {
         merged.has_weakness = true;
-        (void)snprintf(merged.words, sizeof merged.words,
-                       "%.120s, but %.60s is the zone's only name server: add a secondary",
-                       chosen->words, servers->names[0]);
+        (void)snprintf(
+            merged.words, sizeof merged.words,
+            "%.120s, as it should. Consider a secondary: %.60s is the zone's only name server",
+            chosen->words, servers->names[0]);
     }
     return merged;
 }

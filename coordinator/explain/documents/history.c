@@ -147,6 +147,10 @@ static json_t *event_sentence(const struct event *event) {
         return document_format("epoch %" PRIu64 ": %s; nothing was sent", event->epoch,
                                event->detail);
     case EVENT_INTENT:
+        return event->detail[0] != '\0'
+                   ? step_sentence(event)
+                   : document_format("%s: the nodes have recorded this step before it begins",
+                                     event->subject);
     case EVENT_ATTEMPT:
     case EVENT_ACCEPTED:
     case EVENT_CLOSING:

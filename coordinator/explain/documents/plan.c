@@ -91,6 +91,19 @@ static json_t *plan_steps(const struct facts *facts, const struct move_preview *
     return rows;
 }
 
+uint64_t document_usual_step_ms(const struct spec_service *spec, enum step_kind kind,
+                                uint32_t target) {
+    uint64_t usual_ms = step_kinds[kind].usual_ms;
+    if (kind != STEP_ADOPT && kind != STEP_UNMARK && kind != STEP_DNS) {
+        return usual_ms;
+    }
+    /* For these steps, steps.def has the time of Route 53. Other targets are faster. */
+    uint64_t target_ms = target == TARGET_NUMBER_OF_SET ? step_kinds[STEP_PREFER].usual_ms
+                         : target < spec->zone_count    ? promise_zone_ms(&spec->zones[target])
+                                                        : usual_ms;
+    return target_ms < usual_ms ? target_ms : usual_ms;
+}
+
 /* Estimates how long the previewed operation will take. The estimate is the duration of the
  * service's last successful operation of the same kind; failovers and switchovers count as one
  * kind. If there is no such operation, it is the sum of the usual times of the plan's steps. */
@@ -108,8 +121,10 @@ static uint64_t expected_ms(const struct facts *facts, const struct move_preview
     }
     for (uint32_t i = 0; i < preview->plan.count; i++) {
         enum step_kind kind = preview->plan.steps[i].kind;
-        sum_ms += kind == STEP_LEASE ? state->services[preview->service].longest_lease_ms
-                                     : step_kinds[kind].usual_ms;
+        sum_ms += kind == STEP_LEASE
+                      ? state->services[preview->service].longest_lease_ms
+                      : document_usual_step_ms(&state->spec.services[preview->service], kind,
+                                               preview->plan.steps[i].zone);
     }
     return sum_ms;
 }

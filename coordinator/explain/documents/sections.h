@@ -131,6 +131,12 @@ bool document_append_choices_after_force(const struct facts *facts, uint32_t ser
 void document_append_choices_without_quorum(const struct facts *facts, uint32_t service,
                                             json_t *choices);
 
+/* --- plan.c --- */
+
+/* Returns how long a step on this target number usually takes, if no earlier operation tells. */
+uint64_t document_usual_step_ms(const struct spec_service *spec, enum step_kind kind,
+                                uint32_t target);
+
 /* --- status.c --- */
 
 /* Whether `status` predicts that the service would fail over to region `to` without a person, if

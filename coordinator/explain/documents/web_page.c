@@ -90,8 +90,7 @@ static bool time_earlier_steps(const struct state *state, const struct execution
 
 /* Describes the service's open execution, or else its last one. Each step also gets the time that
  * it usually takes, which is the time that it took in the service's previous move. If there is no
- * previous move, or that move's events have been overwritten, the estimates in steps.def are
- * used. */
+ * previous move, or that move's events have been overwritten, estimates are used. */
 static json_t *operation_of(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
@@ -111,7 +110,10 @@ static json_t *operation_of(const struct facts *facts, uint32_t service) {
         pick_rows(document, "steps",
                   "name kind target phase attempts needs detail trouble started_at ended_at");
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        uint64_t ms = is_measured ? usual_ms[i] : step_kinds[execution->steps[i].kind].usual_ms;
+        const struct step *step = &execution->steps[i];
+        uint64_t ms = is_measured ? usual_ms[i]
+                                  : document_usual_step_ms(&facts->state->spec.services[service],
+                                                           step->kind, step->zone);
         document_set(json_array_get(steps, i), "usual_ms", ms == 0 ? NULL : document_known(ms));
     }
     bool may_cancel = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING &&

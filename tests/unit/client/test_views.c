@@ -101,7 +101,7 @@ TEST(test_status) {
           "{\"name\": \"reports\", \"active\": null, \"epoch\": 0, \"mode\": \"observe\","
           " \"state\": \"not adopted\", \"target\": null, \"lag_ms\": null}]}",
           "All is well.\n"
-          "prod  leader n2  nodes 3/3  automation on\n"
+          "prod  leader n2  nodes 3/3  automation on, except in mode observe\n"
           "SERVICE    ACTIVE     EPOCH  MODE     STATE        TARGET     LAG   IF ACTIVE DIED NOW\n"
           "nocturnal  us-east-1  7      auto     ok           us-west-2  0.4s  moves in ~40s\n"
           "reports    -          0      observe  not adopted  -          -     -\n");
@@ -111,6 +111,23 @@ TEST(test_status) {
           "prod  leader none  nodes 1/3  automation off  STALE: as of 51s ago\n"
           "SERVICE  ACTIVE  EPOCH  MODE  STATE  TARGET  LAG  IF ACTIVE DIED NOW\n"
           "This node knows of no service.\n");
+}
+
+TEST(test_status_claims_no_automation_in_mode_observe) {
+    shows(view_status,
+          "{\"cluster\": \"c\", \"automation\": \"on\", \"services\": [{\"mode\": \"observe\"}]}",
+          "c  leader none  nodes 0/0  automation only observes\n"
+          "SERVICE  ACTIVE  EPOCH  MODE     STATE  TARGET  LAG  IF ACTIVE DIED NOW\n"
+          "-        -       0      observe  -      -       -    -\n");
+}
+
+TEST(test_ready_says_whose_gates_it_counts) {
+    shows(
+        view_ready,
+        "{\"rows\": [{\"what\": \"paused\", \"result\": \"pass\"},"
+        " {\"what\": \"vetoed\", \"result\": \"pass\"}]}",
+        "WHAT  VALUE  LIMIT  RESULT\n"
+        "For an automatic failover, 2 gates pass; --gates shows them. Manual moves have fewer.\n");
 }
 
 static bool needs_person(const char *json) {

@@ -180,7 +180,10 @@ TEST(test_each_name_server_of_an_own_zone_counts) {
         const char *weakness;
     } rows[] = {
         {{&east, &east, &east}, 3, ANSWERS_RIGHT, NULL},
-        {{&east}, 1, ANSWERS_RIGHT, "ns1 is the zone's only name server"},
+        {{&east},
+         1,
+         ANSWERS_RIGHT,
+         "as it should. Consider a secondary: ns1 is the zone's only name server"},
         {{&east, NULL, &east}, 3, ANSWERS_RIGHT, "ns2 gives no answer"},
         {{&other, &east}, 2, ANSWERS_RIGHT, "ns1 has other records"},
         {{&east, &other, &west}, 3, ANSWERS_ELSEWHERE, "leads to us-west-2 (192.0.2.2) at ns3"},

@@ -380,3 +380,25 @@ TEST(test_unmade_checks, SHOWN) {
     expect_text("regions.0.worst.code", "timeout");
     assert_int_equal(json_array_size(at("concerns")), 1);
 }
+
+TEST(test_an_intent_is_explained, SHOWN) {
+    keep(document_event(&(struct event){.kind = EVENT_INTENT, .subject = "dns"}, 1));
+    expect_text("text", "dns: the nodes have recorded this step before it begins");
+}
+
+static void show_adoption(void) {
+    struct facts facts;
+    struct move_preview preview;
+    scene_facts(&group, LEADER_PLACE, &facts);
+    assert_int_equal(preview_move(&facts, 0, EXECUTION_ADOPT, EAST, 0, &preview), CORE_OK);
+    keep(document_plan(&facts, &preview));
+}
+
+TEST(test_an_own_zone_is_expected_to_change_at_once, SHOWN) {
+    group.state->move_count = 0; /* an earlier adoption would give the estimate */
+    show_adoption();
+    expect_number("expected_ms", 30000);
+    (void)TEXT_COPY(group.state->spec.services[0].zones[0].server, "192.0.2.53:53");
+    show_adoption();
+    expect_number("expected_ms", 2000);
+}
