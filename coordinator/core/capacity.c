@@ -83,6 +83,12 @@ bool capacity_awaits_checks(const struct state *state, uint32_t service) {
            !votes_say_alive(state, service, region);
 }
 
+static bool gate_fails(const struct state *state, uint32_t service, enum gate gate) {
+    const struct execution *execution = &state->services[service].execution;
+    return !operator_gates_pass(state, service, execution->to,
+                                execution->skipped_gates | ~GATE_BIT(gate));
+}
+
 const char *capacity_objection(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -99,7 +105,11 @@ const char *capacity_objection(const struct state *state, uint32_t service) {
         return "the active region is suspected: only a failover leaves it";
     }
     if (!operator_gates_pass(state, service, execution->to, skip)) {
-        return "the region that is to take over isn't healthy any more, or has no room";
+        return gate_fails(state, service, GATE_TARGET_HEALTHY)
+                   ? "the region that is to take over isn't healthy any more"
+               : gate_fails(state, service, GATE_TARGET_READY)
+                   ? "the region that is to take over has no room (max_active)"
+                   : "too many released steps may still take effect";
     }
     enum core_error error = check_overrides(state, service, execution->to, skip);
     return error == CORE_OK ? NULL : core_error_text(error);
@@ -213,7 +223,7 @@ const char *restart_refusal(const struct restart_strategy *strategy, uint32_t co
         return strategy->obstacle;
     }
     return copies > 1 && copies <= strategy->at_once && outage == RUN_OUTAGE_REFUSE
-               ? "the rollout would end every pod at once (Recreate, or a high maxUnavailable). "
+               ? "its update strategy would end every pod at once. "
                  "Change the strategy, or add `outage: accept` to the step"
                : NULL;
 }

@@ -92,8 +92,9 @@ void operator_backup_answer(struct operator_request *request, const struct facts
     if (request->is_stale) {
         request_fail_not_leader(request); /* this node's state may lack the newest commands */
     } else if (kept == NULL && wanted->offset > 0) {
-        request_fail(request, EXIT_CODE_UNREACHABLE, "GONE",
-                     "the backup was interrupted by a change of leader, or by a slow network");
+        request_fail(
+            request, EXIT_CODE_UNREACHABLE, "GONE",
+            "the backup was interrupted, because the leader no longer holds its copy: try again");
     } else {
         kept = kept != NULL ? kept : take_backup(request, facts);
         if (kept != NULL) {

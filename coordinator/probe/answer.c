@@ -110,7 +110,9 @@ enum probe_result_code answer_judge(const struct probe_target *target,
         return PROBE_STATUS;
     }
     if (target->query.text[0] != '\0') {
-        return prometheus_judge(&target->query, answer->body, answer->size_bytes);
+        enum probe_result_code code =
+            prometheus_judge(&target->query, answer->body, answer->size_bytes);
+        return code == PROBE_BAD_ANSWER && answer->is_cut ? PROBE_LONG_ANSWER : code;
     }
     if (match[0] != '\0' &&
         memmem(answer->body, answer->size_bytes, match, strlen(match)) == NULL) {

@@ -171,6 +171,7 @@ static enum source_silence silence_of(const struct probe_debounce *source, uint3
         [PROBE_NO_ANSWER] = SILENCE_NO_ANSWER,
         [PROBE_STALLED] = SILENCE_NO_ANSWER,
         [PROBE_BAD_ANSWER] = SILENCE_BAD_ANSWER,
+        [PROBE_LONG_ANSWER] = SILENCE_BAD_ANSWER,
         [PROBE_BAD_QUERY] = SILENCE_BAD_QUESTION,
         [PROBE_NO_ALARM] = SILENCE_BAD_QUESTION,
         [PROBE_SOURCE_TLS] = SILENCE_TLS,
@@ -181,8 +182,11 @@ static enum source_silence silence_of(const struct probe_debounce *source, uint3
     if (source->state != PROBE_UNKNOWN || probe_result_kind(code) != PROBE_KIND_VOID) {
         return SILENCE_NONE;
     }
-    if (level >= 4 && code == PROBE_BAD_QUERY && source->last.http_status == 200) {
-        return SILENCE_NO_NUMBER;
+    if (level >= 4 && code == PROBE_BAD_QUERY) {
+        return source->last.http_status == 200 ? SILENCE_NO_NUMBER : SILENCE_QUERY_REFUSED;
+    }
+    if (level >= 4 && code == PROBE_LONG_ANSWER) {
+        return SILENCE_LONG_ANSWER;
     }
     if (level >= 4 && code == PROBE_AUTH && source->last.lacks_right) {
         return SILENCE_NO_RIGHT;

@@ -80,12 +80,14 @@ enum error_code command_read(const char *programs, const char *text, struct comm
                              struct error *error) {
     size_t count = 0;
     memset(ret->words, 0, sizeof ret->words);
-    if (!TEXT_COPY(ret->text, text) ||
-        !shell_words_split(ret->text, ret->words, PROGRAM_WORD_MAX, &count)) {
-        return error_set(
-            error, ERROR_INVALID,
-            "'%.100s' is no command: an open quote, over %d characters or over %d words", text,
-            PROGRAM_COMMAND_SIZE - 1, PROGRAM_WORD_MAX);
+    if (!TEXT_COPY(ret->text, text)) {
+        return error_set(error, ERROR_INVALID, "'%.100s' has over %d characters", text,
+                         PROGRAM_COMMAND_SIZE - 1);
+    }
+    if (!shell_words_split(ret->text, ret->words, PROGRAM_WORD_MAX, &count)) {
+        return error_set(error, ERROR_INVALID,
+                         "'%.100s' can't be split into at most %d words: check its quotes", text,
+                         PROGRAM_WORD_MAX);
     }
     const char *name = count == 0 ? "" : ret->words[0];
     if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL) {

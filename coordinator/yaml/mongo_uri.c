@@ -315,9 +315,12 @@ static const char *parse_options(struct mongo_uri *uri, const char *text, uint32
         size_t name_size = equals == NULL ? size : (size_t)(equals - text);
         char name[KEY_SIZE];
         char value[URL_SIZE];
-        if (equals == NULL || !decode(text, name_size, name, sizeof name) || !is_plain(name) ||
+        if (equals == NULL) {
+            return "has an option that isn't name=value";
+        }
+        if (!decode(text, name_size, name, sizeof name) || !is_plain(name) ||
             !decode(equals + 1, size - name_size - 1, value, sizeof value)) {
-            return "has an option that isn't name=value, or is too long";
+            return "has an option that can't be decoded: check its % escapes and its length";
         }
         const char *wrong = take_option(uri, name, value, seen);
         if (wrong != NULL) {

@@ -200,7 +200,8 @@ struct credential_program *credential_program_start(uv_loop_t *loop, char **word
     open_handle(p, &p->timer);
     int failure = words == NULL ? 0 : spawn(p, loop, words, environment);
     if (words == NULL) {
-        error_set(&p->error, ERROR_INVALID, "it is no command: an open quote, or too many words");
+        error_set(&p->error, ERROR_INVALID,
+                  "it is no command that can be split into words: check its quotes");
     } else if (failure != 0) {
         error_set(&p->error, ERROR_UNAVAILABLE, "it can't be started: %s", uv_strerror(failure));
     }

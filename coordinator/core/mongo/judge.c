@@ -283,12 +283,15 @@ static const char *vote_refusal(const struct spec_mongo *mongo, const struct mon
     const struct mongo_member *member = &view->facts.members[index];
     bool counts_delay = view->feature_level >= 3;
     if (!member->answers || member->state != MONGO_SECONDARY) {
-        return "it is no secondary yet: it has to catch up, or to be looked at, first";
+        return member->answers
+                   ? "it is no secondary yet: `status` shows its state, and its own log says why"
+                   : "it doesn't answer";
     }
     uint64_t max_lag_ms = mongo->max_lag_ms + (counts_delay ? UINT64_C(1000) * member->delay_s : 0);
-    if (mongo_lag_ms(&view->head, &member->optime) > max_lag_ms ||
-        member->optime_age_ms > mongo->max_lag_age_ms) {
-        return "it is behind by more than max_lag: it has to catch up first";
+    bool is_old = member->optime_age_ms > mongo->max_lag_age_ms;
+    if (is_old || mongo_lag_ms(&view->head, &member->optime) > max_lag_ms) {
+        return is_old ? "its lag wasn't measured within max_lag_age"
+                      : "it is behind by more than max_lag: it has to catch up first";
     }
     if (counts_delay && member->delay_s > 0 && !writes_go_on_with_vote(view, index)) {
         return "it is delayed, and majority writes would wait for it: readmit the others first";
@@ -318,8 +321,11 @@ const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
         return "it is in the set with all that its config says";
     }
     mongo_judge(mongo, view, NONE_INDEX, &verdict);
-    if (view->primary == NONE_INDEX || verdict.voters_alive < verdict.need) {
-        return "the set has no primary, or no majority: nothing can be changed now";
+    if (verdict.voters_alive < verdict.need) {
+        return "the set has no majority, so nothing can be changed now";
+    }
+    if (view->primary == NONE_INDEX) {
+        return "the set has no primary, so nothing can be changed now";
     }
     if (member == NULL) {
         /* The member was left out of the config, so the nodes' observations in `view` don't include

@@ -321,7 +321,9 @@ static void aged_text(enum gate gate, uint64_t amount, uint64_t age_ms, const ch
 
 /* Some gates show their value as words, such as "on" or "halted". Returns those words, or NULL if
  * the gate shows a number or a duration. */
-static const char *gate_value_words(enum gate gate, uint64_t value, bool passes) {
+static const char *gate_value_words(enum gate gate, const struct gate_reading *reading) {
+    uint64_t value = reading->value;
+    bool passes = reading->result == GATE_PASS;
     switch (gate) {
     case GATE_MODE:
         return value == MODE_ADVISE && passes ? "advise, approved"
@@ -339,7 +341,8 @@ static const char *gate_value_words(enum gate gate, uint64_t value, bool passes)
         return passes                           ? "ready"
                : value == GATE_TARGET_IS_NEWER  ? "its fence is newer than the group"
                : value == GATE_TARGET_LACKS_DNS ? "DNS can't follow"
-                                                : "no room, or no value in the spec";
+               : value > reading->limit         ? "no room (max_active)"
+                                                : "a record has no value for it";
     case GATE_TARGET_HEALTHY:
         if (value == GATE_TARGET_WAS_DOWN) {
             return "up again for less than confirm";
@@ -363,7 +366,7 @@ static const char *gate_value_words(enum gate gate, uint64_t value, bool passes)
 void document_gate_value(enum gate gate, const struct gate_reading *reading,
                          char text[GATE_TEXT_SIZE]) {
     bool passes = reading->result == GATE_PASS;
-    const char *words = gate_value_words(gate, reading->value, passes);
+    const char *words = gate_value_words(gate, reading);
     if (words != NULL) {
         (void)text_copy(text, GATE_TEXT_SIZE, words);
     } else if (gate == GATE_VERDICT || gate == GATE_TARGET_HEALTHY) {

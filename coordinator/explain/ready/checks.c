@@ -12,22 +12,25 @@ static const struct {
 } reasons[SOURCE_SILENCE_COUNT] = {
     [SILENCE_NO_DATA] = {"the query has no data", "the alarm has insufficient data"},
     [SILENCE_NO_ANSWER] = {"Prometheus doesn't answer", "CloudWatch doesn't answer"},
-    [SILENCE_BAD_ANSWER] = {"the answer is not one of Prometheus, or is over 64 KiB",
-                            "the answer is not one of CloudWatch"},
-    [SILENCE_BAD_QUESTION] = {"Prometheus refuses the query",
+    [SILENCE_BAD_ANSWER] =
+        {"the answer can't be read as a query's result: try the query at the check's `url`",
+         "the answer is not one of CloudWatch"},
+    [SILENCE_BAD_QUESTION] = {"the query gives no number: try it in Prometheus",
                               "CloudWatch has no alarm of that name"},
     [SILENCE_TLS] = {"the TLS handshake with Prometheus fails",
                      "the TLS handshake with CloudWatch fails"},
     [SILENCE_DENIED] = {"Prometheus refuses the credentials in `headers`",
                         "CloudWatch refuses the credentials"},
     [SILENCE_OWN] =
-        {"the node can't ask; event probe_file in its log names a file or a secret that it lacks",
-         "the node has no AWS credentials, or can't assume the role"},
+        {"the node can't ask: event probe_file in its log says why",
+         "the node gets no AWS credentials: event credentials_not_renewed in its log says why"},
     [SILENCE_OTHER_ACCOUNT] = {"the answer is about another account",
                                "the credentials belong to another account than the alarm's ARN; "
                                "set `role` to a role in the alarm's account"},
     [SILENCE_NO_NUMBER] = {"the query's result is no number", ""},
     [SILENCE_NO_RIGHT] = {"", "the credentials lack the right cloudwatch:DescribeAlarms"},
+    [SILENCE_QUERY_REFUSED] = {"Prometheus refuses the query", ""},
+    [SILENCE_LONG_ANSWER] = {"the answer is over 64 KiB: aggregate with `sum` or `max`", ""},
 };
 
 /* Returns what the node reports of the service's checks in the region, or NULL if the node has not

@@ -315,8 +315,10 @@ static void check_program(const struct service_reader *s, const struct yaml_node
     char *words[URL_SIZE / 2];
     size_t count = 0;
     (void)TEXT_COPY(copy, text);
-    if (!shell_words_split(copy, words, ARRAY_LENGTH(words), &count) || count == 0) {
-        find_error(s->findings, node, "run: a quote is open, or there is no program");
+    if (!shell_words_split(copy, words, ARRAY_LENGTH(words), &count)) {
+        find_error(s->findings, node, "run: the command ends inside a quote or an escape");
+    } else if (count == 0) {
+        find_error(s->findings, node, "run: there is no program");
     } else if (strchr(words[0], '/') != NULL || words[0][0] == '.') {
         find_error(s->findings, node,
                    "run: '%.64s' is no name of a file in the node's directory `programs`",

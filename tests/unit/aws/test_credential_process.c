@@ -99,7 +99,7 @@ TEST(test_no_command, set_up, tear_down) {
     } table[] = {
         {"/nonexistent/x --y", "credential_process /nonexistent/x: it can't be started: no such"},
         {"PIN=1234 x", "credential_process PIN: it can't be started"},
-        {"'open", "an open quote"},
+        {"'open", "check its quotes"},
         {"  ", "no command"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {

@@ -320,6 +320,22 @@ TEST(test_a_prepared_switchover_is_judged_anew, SCALED) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
+TEST(test_an_objection_names_its_cause, SCALED) {
+    struct group *group = *state;
+    struct state *s = group->state;
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    s->services[0].debt_count = DEBT_MAX;
+    assert_non_null(strstr(capacity_objection(s, 0), "too many released steps"));
+    s->services[0].debt_count = 0;
+    s->spec.regions[WEST].max_active = 1;
+    s->services[s->spec.service_count++] = (struct service){.adopted = true, .active = WEST};
+    assert_non_null(strstr(capacity_objection(s, 0), "has no room (max_active)"));
+    s->spec.service_count--;
+    memset(s->services[0].opinions[WEST], 0, sizeof s->services[0].opinions[WEST]);
+    assert_string_equal(capacity_objection(s, 0),
+                        "the region that is to take over isn't healthy any more");
+}
+
 TEST(test_standby_is_for_quiet_times, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_STANDBY, 0), CORE_NO_REGION);

@@ -479,13 +479,13 @@ TEST(test_who_is_not_readmitted, ADOPTED) {
     assert_string_equal(refusal(scene, "w2:27017"),
                         "it is in the set with all that its config says");
     static const char no_secondary[] =
-        "it is no secondary yet: it has to catch up, or to be looked at, first";
+        "it is no secondary yet: `status` shows its state, and its own log says why";
     m->state = MONGO_ROLLBACK;
     assert_string_equal(refusal(scene, "w1:27017"), no_secondary);
     assert_int_equal(readmit(scene, "w1:27017"), CORE_GATE);
     *m = well;
     gone(scene, W1, 9000);
-    assert_string_equal(refusal(scene, "w1:27017"), no_secondary);
+    assert_string_equal(refusal(scene, "w1:27017"), "it doesn't answer");
     *m = well;
     static const char behind[] = "it is behind by more than max_lag: it has to catch up first";
     m->optime.wall_ms -= 11000;
@@ -493,15 +493,15 @@ TEST(test_who_is_not_readmitted, ADOPTED) {
     assert_string_equal(refusal(scene, "w1:27017"), behind);
     *m = well;
     m->optime_age_ms = 31000;
-    assert_string_equal(refusal(scene, "w1:27017"), behind);
+    assert_string_equal(refusal(scene, "w1:27017"), "its lag wasn't measured within max_lag_age");
     *m = well;
     gone(scene, E1, 9000);
-    static const char nothing_goes[] =
-        "the set has no primary, or no majority: nothing can be changed now";
-    assert_string_equal(refusal(scene, "w1:27017"), nothing_goes);
+    assert_string_equal(refusal(scene, "w1:27017"),
+                        "the set has no primary, so nothing can be changed now");
     scene->facts.members[E1] = mongo_example().members[E1];
     gone(scene, E2, 9000);
     gone(scene, W2, 9000);
     gone(scene, X1, 9000);
-    assert_string_equal(refusal(scene, "w1:27017"), nothing_goes);
+    assert_string_equal(refusal(scene, "w1:27017"),
+                        "the set has no majority, so nothing can be changed now");
 }

@@ -146,6 +146,13 @@ TEST(test_ready_warns_of_silent_sources, SHOWN) {
     checks_of(1, WEST)->silences[place] = SILENCE_NO_ANSWER;
     assert_string_equal(warning("sources"),
                         "check 5xx of us-west-2 is left out on n2: CloudWatch doesn't answer");
+    checks_of(1, WEST)->silences[place] = SILENCE_OWN;
+    assert_non_null(strstr(warning("sources"), "event credentials_not_renewed in its log"));
+    /* Below feature level 4, this code also stands for a query that Prometheus has accepted. */
+    service->checks[place].type = CHECK_HTTP;
+    (void)TEXT_COPY(service->checks[place].source.query, "up");
+    checks_of(1, WEST)->silences[place] = SILENCE_BAD_QUESTION;
+    assert_non_null(strstr(warning("sources"), "the query gives no number: try it in Prometheus"));
 }
 
 TEST(test_ready_doubts_alarms, SHOWN) {

@@ -146,7 +146,7 @@ TEST(what_drivers_refuse_is_refused) {
         {PLAIN "&authMechanism=GSSAPI", "authMechanism other than", false},
         {PLAIN "&tls=false&tlsCertificateKeyFile=c&authMechanism=MONGODB-X509", "needs tls=true",
          false},
-        {PLAIN "&appName=%zz", "isn't name=value", false},
+        {PLAIN "&appName=%zz", "can't be decoded", false},
         {"MONGODB://a/?replicaSet=rs0", "must begin with", false},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {

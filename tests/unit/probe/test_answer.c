@@ -32,6 +32,14 @@ static struct probe_answer answer_of(uint32_t status, const char *header, const 
     return (struct probe_answer){status, body, strlen(body), false, find_header, line};
 }
 
+TEST(test_a_long_answer_of_prometheus_is_named) {
+    struct probe_target target = {.query.text = "up"};
+    struct probe_answer answer = answer_of(200, "", "{\"status\":\"success\",\"data\":");
+    assert_string_equal(probe_result_text(answer_judge(&target, &answer)), "bad_answer");
+    answer.is_cut = true;
+    assert_string_equal(probe_result_text(answer_judge(&target, &answer)), "long_answer");
+}
+
 /* --- json --- */
 
 static enum probe_result_code judge(const char *fields, struct probe_answer answer) {

@@ -25,7 +25,7 @@ TEST(test_commands, SCENE) {
     assert_refused("../programs/good", ERROR_INVALID, "no slash and no dot in front");
     assert_refused("/bin/true", ERROR_INVALID, "'/bin/true' is no program's name");
     assert_refused(".good", ERROR_INVALID, "'.good' is no program's name");
-    assert_refused("good 'open", ERROR_INVALID, "an open quote");
+    assert_refused("good 'open", ERROR_INVALID, "check its quotes");
     assert_refused(text, ERROR_INVALID, "over 1023 characters");
     assert_refused("absent.sh now", ERROR_NOT_FOUND, "there is no /tmp/noctua-program-");
     assert_int_equal(program_check(scene.programs, "good 'a b'", &scene.error), ERROR_OK);

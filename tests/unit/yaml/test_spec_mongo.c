@@ -66,7 +66,7 @@ TEST(replica_sets_are_refused) {
         {URI("a/?replicaSet=rs0&tlsCertificateKeyFilePassword=x"), "must not hold a password",
          false},
         {URI("a/?replicaSet=rs0&tls"), "isn't name=value", false},
-        {URI("a/?replicaSet=rs%0"), "isn't name=value", false},
+        {URI("a/?replicaSet=rs%0"), "can't be decoded", false},
         {URI("a/?replicaSet=rs0&w=majority"), "uri: w: has no effect", true},
         {URI("a/?replicaSet=rs0&tls=true&ssl=false"), "uri: it sets tls to two values", false},
         {URI("a.x.mongodb.net/?replicaSet=rs0"), "nobody can reconfigure a set of Atlas", true},

@@ -34,9 +34,11 @@ enum source_silence {
     SILENCE_DENIED,
     SILENCE_OWN, /* the node can't send the query, because it lacks credentials or a file */
     SILENCE_OTHER_ACCOUNT, /* the alarm that the node finds isn't in the account of the ARN */
-    /* Below feature level 4, these two are reported as BAD_QUESTION and DENIED. */
-    SILENCE_NO_NUMBER,
-    SILENCE_NO_RIGHT,
+    /* Below feature level 4, each of the following is reported as the code beside it. */
+    SILENCE_NO_NUMBER,     /* BAD_QUESTION */
+    SILENCE_NO_RIGHT,      /* DENIED */
+    SILENCE_QUERY_REFUSED, /* BAD_QUESTION */
+    SILENCE_LONG_ANSWER,   /* BAD_ANSWER */
     SOURCE_SILENCE_COUNT
 };
 

@@ -39,6 +39,7 @@ enum probe_result_kind { PROBE_KIND_OK, PROBE_KIND_FAIL, PROBE_KIND_VOID };
     X(NO_DATA, "no_data", VOID, "the source answers, and has no data")                             \
     X(NO_ANSWER, "no_answer", VOID, "the source doesn't answer, or says that it can't now")        \
     X(BAD_ANSWER, "bad_answer", VOID, "the source's answer is not one that can be read")           \
+    X(LONG_ANSWER, "long_answer", VOID, "the answer of Prometheus is over the limit of a body")    \
     X(BAD_QUERY, "bad_query", VOID, "Prometheus refuses the query, or its result is no number")    \
     X(NO_ALARM, "no_alarm", VOID, "CloudWatch has no alarm of that name")                          \
     X(OTHER_ACCOUNT, "other_account", VOID, "the alarm found isn't in the account of the ARN")     \
