@@ -222,8 +222,11 @@ const char *restart_refusal(const struct restart_strategy *strategy, uint32_t co
     if (strategy->obstacle != NULL) {
         return strategy->obstacle;
     }
-    return copies > 1 && copies <= strategy->at_once && outage == RUN_OUTAGE_REFUSE
-               ? "its update strategy would end every pod at once. "
-                 "Change the strategy, or add `outage: accept` to the step"
-               : NULL;
+    if (copies <= 1 || copies > strategy->at_once || outage != RUN_OUTAGE_REFUSE) {
+        return NULL;
+    }
+    return strategy->recreates ? "the strategy Recreate would end every pod at once. Change the "
+                                 "strategy, or add `outage: accept` to the step"
+                               : "its maxUnavailable would end every pod at once. Lower that "
+                                 "number, or add `outage: accept` to the step";
 }

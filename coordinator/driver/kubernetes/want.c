@@ -259,6 +259,10 @@ static const char *find_pods_left(const json_t *strategy) {
                : NULL;
 }
 
+static bool recreates(const json_t *object) {
+    return text_equal(json_member_text(strategy_of(object), "type"), "Recreate");
+}
+
 /* Returns the largest number of replicas at which a rollout would stop all pods at the same time.
  * For example, with `maxUnavailable: 2` the result is 2: a rollout stops all pods if there are 1 or
  * 2. If maxUnavailable is a percentage, a Deployment rounds the resulting number of pods down, and
@@ -266,7 +270,7 @@ static const char *find_pods_left(const json_t *strategy) {
 static uint32_t count_ended_at_once(const json_t *object) {
     const json_t *strategy = strategy_of(object);
     const json_t *most = part_of(strategy, "rollingUpdate", "maxUnavailable");
-    if (text_equal(json_member_text(strategy, "type"), "Recreate")) {
+    if (recreates(object)) {
         return UINT32_MAX;
     }
     if (!json_is_string(most)) {
@@ -278,7 +282,8 @@ static uint32_t count_ended_at_once(const json_t *object) {
 
 static struct restart_strategy read_strategy(const json_t *object) {
     return (struct restart_strategy){.obstacle = find_pods_left(strategy_of(object)),
-                                     .at_once = count_ended_at_once(object)};
+                                     .at_once = count_ended_at_once(object),
+                                     .recreates = recreates(object)};
 }
 
 /* Returns why the object must not be restarted, or NULL. */

@@ -496,7 +496,9 @@ TEST(test_only_several_copies_are_kept_from_an_outage) {
     const struct restart_strategy pairs = {.at_once = 2};
     const struct restart_strategy never = {.obstacle = "OnDelete"};
     assert_null(restart_refusal(&pairs, 1, RUN_OUTAGE_REFUSE));
-    assert_non_null(restart_refusal(&pairs, 2, RUN_OUTAGE_REFUSE));
+    assert_non_null(strstr(restart_refusal(&pairs, 2, RUN_OUTAGE_REFUSE), "maxUnavailable"));
+    const struct restart_strategy all = {.at_once = UINT32_MAX, .recreates = true};
+    assert_non_null(strstr(restart_refusal(&all, 2, RUN_OUTAGE_REFUSE), "Recreate"));
     assert_null(restart_refusal(&pairs, 2, RUN_OUTAGE_ACCEPT));
     assert_null(restart_refusal(&pairs, 3, RUN_OUTAGE_REFUSE));
     assert_string_equal(restart_refusal(&never, 1, RUN_OUTAGE_ACCEPT), "OnDelete");

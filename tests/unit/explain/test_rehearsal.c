@@ -538,8 +538,8 @@ TEST(test_a_restart_that_would_be_refused, WELL) {
     steps[0].copies = 3;
     assert_true(is_ready());
     expect_row("restart", "warning",
-               "again, step 2: restart app would fail in us-east-1: its update strategy would end "
-               "every pod at once. Change the strategy, or add `outage: accept` to the step");
+               "again, step 2: restart app would fail in us-east-1: its maxUnavailable would end "
+               "every pod at once. Lower that number, or add `outage: accept` to the step");
     steps[1].outage = RUN_OUTAGE_ACCEPT;
     expect_no_doubt();
     copies[WEST].restart.obstacle = "OnDelete";

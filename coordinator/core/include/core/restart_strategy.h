@@ -13,6 +13,7 @@ struct restart_strategy {
     /* The platform restarts up to this many replicas at the same time. If there are no more
      * replicas than that, a restart stops all of them at once. */
     uint32_t at_once;
+    bool recreates; /* the strategy Recreate decides `at_once`, rather than maxUnavailable */
 };
 
 /* Returns why `restart` is refused for this number of replicas, and what to do about it. Returns
