@@ -14,6 +14,7 @@ replica_dep = declare_dependency(
     'links.c',
     'loaded.c',
     'log_files.c',
+    'log_swap.c',
     'machine.c',
     'mark.c',
     'members.c',
