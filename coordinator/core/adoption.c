@@ -15,9 +15,9 @@ bool fence_is_of_stranger(const struct state *state, const char *text) {
     return !is_known && fence.incarnation > recovery->earlier[recovery->earlier_count - 1];
 }
 
-bool adoption_refuses_fence(const struct state *state, const struct execution *adoption,
-                            const char *text) {
-    return adoption->kind == EXECUTION_ADOPT &&
-           (adoption->skipped_gates & GATE_BIT(GATE_TARGET_READY)) == 0 &&
-           fence_is_of_stranger(state, text);
+bool execution_refuses_fence(const struct state *state, const struct execution *execution,
+                             const char *text) {
+    bool is_accepted = execution->kind == EXECUTION_ADOPT &&
+                       (execution->skipped_gates & GATE_BIT(GATE_TARGET_READY)) != 0;
+    return !is_accepted && fence_is_of_stranger(state, text);
 }

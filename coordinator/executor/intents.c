@@ -187,7 +187,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
         return error_set(error, ERROR_CONFLICT,
                          "the fence is of a later epoch than this move: %.150s", reading->fence);
     }
-    if (adoption_refuses_fence(state, execution, fields->fence)) {
+    if (execution_refuses_fence(state, execution, fields->fence)) {
         *ret_cause = STEP_CAUSE_WRONG_FENCE;
         return error_set(error, ERROR_CONFLICT,
                          "the fence is of another recovery of the group: %.120s. If that group is "

@@ -44,7 +44,7 @@ static enum core_error check_fence(const struct apply *a, const struct service *
     uint64_t incarnation = a->state->incarnation;
     if ((same_service && !fence_is_before(&fence, incarnation, service->execution.epoch)) ||
         (ours && fence.incarnation > incarnation) ||
-        adoption_refuses_fence(a->state, &service->execution, a->command->step.fence)) {
+        execution_refuses_fence(a->state, &service->execution, a->command->step.fence)) {
         return CORE_CHANGED;
     }
     /* The members that a forced reconfiguration left out may go on as a separate replica set, the

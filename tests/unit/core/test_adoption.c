@@ -132,6 +132,22 @@ TEST(test_a_strangers_fence_needs_a_persons_word, PLAY) {
     }
 }
 
+TEST(test_a_failover_that_replaces_the_adoption_refuses_a_strangers_fence, PLAY) {
+    struct group *group = begin_adoption(0, 0);
+    outlast_lease(group);
+    assert_int_equal(do_switch(group), CORE_OK);
+    uint32_t skip = GATE_BIT(GATE_TARGET_HEALTHY) | GATE_BIT(GATE_TARGET_READY);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, skip), CORE_OK);
+    outlast_lease(group);
+    assert_int_equal(do_switch(group), CORE_OK);
+    uint32_t step = play_place_of(group, STEP_DNS);
+    uint64_t own = group->state->incarnation;
+    assert_int_equal(do_step(group, COMMAND_INTENT, step, with_fence(group, own - 1)),
+                     CORE_CHANGED);
+    assert_int_not_equal(do_step(group, COMMAND_INTENT, step, with_fence(group, own - 10)),
+                         CORE_CHANGED);
+}
+
 TEST(test_the_groups_own_past_is_no_stranger, PLAY) {
     struct group *group = play_open(0);
     uint64_t first = group->state->incarnation;

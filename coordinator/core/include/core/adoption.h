@@ -17,10 +17,11 @@ static inline bool service_awaits_adoption(const struct service *service) {
  * recovered, because only then are its earlier incarnations known. */
 bool fence_is_of_stranger(const struct state *state, const char *text);
 
-/* Whether the open adoption must refuse the fence because it is a stranger's. A person accepts such
- * a fence by skipping the gate `target_ready`. */
-bool adoption_refuses_fence(const struct state *state, const struct execution *adoption,
-                            const char *text);
+/* Whether the open execution must refuse the fence because it is a stranger's. A person accepts
+ * such a fence by an adoption that skips the gate `target_ready`. A move may be the first to meet
+ * the fence, if it has replaced an adoption that couldn't read the target. */
+bool execution_refuses_fence(const struct state *state, const struct execution *execution,
+                             const char *text);
 
 #define CLUE_ANY_REGION UINT32_MAX
 
