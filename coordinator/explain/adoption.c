@@ -173,8 +173,9 @@ static void find_doubt(const struct clues *clues, uint32_t remembered,
     const struct spec_service *spec = &clues->state->spec.services[clues->service];
     const struct named_clue *trouble = find_trouble(clues);
     bool awaits = service_awaits_adoption(s);
-    /* A replica set or a latch confirms the remembered region if it rules another region out. */
-    bool is_confirmed = verdict->fitting != clues->allowed && verdict->region == remembered;
+    /* A replica set or a latch confirms the remembered region if it rules all others out. */
+    bool is_confirmed =
+        verdict->fitting != clues->allowed && verdict->fitting == region_bit(remembered);
     /* No target can ever tell where a service without targets runs. Only a backup is so old that
      * its word isn't enough. */
     bool needs_no_clue = clues->count == 0 && !s->before.was_half_moved &&

@@ -93,6 +93,15 @@ TEST(records_that_follow_an_unread_latch_show_nothing) {
     expect(EAST, "nothing shows");
 }
 
+/* The latch says the same whether the service is at home or in the third region. */
+TEST(a_clue_that_fits_two_regions_confirms_neither) {
+    open_with(UNREAD, UNREAD, ~W, LACKING);
+    struct spec *spec = &group.state->spec;
+    spec->regions[EU].role = REGION_SERVE;
+    spec->services[0].targets[spec->services[0].target_count++] = EU;
+    expect(EAST, "nothing shows");
+}
+
 TEST(without_targets_only_a_survivors_settled_state_decides) {
     open_with(LACKING, UNREAD, LACKING, LACKING);
     group.state->recovery.from_backup = true;
