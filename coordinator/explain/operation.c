@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "concerns/rows.h"
 #include "core/adoption.h"
+#include "core/pending.h"
 #include "explain/document_parts.h"
 #include "explain/preview.h"
 
@@ -31,6 +32,13 @@ bool operation_say_trouble(const struct facts *facts, uint32_t service, uint32_t
         return false;
     }
     concern_say(text, ": %.*s", (int)(length - (trouble[length - 1] == '.')), trouble);
+    const struct step *waiting = &facts->state->services[service].execution.steps[step];
+    if (waiting->kind == STEP_SETTLE && step_is_of_set(facts->state, service, step)) {
+        concern_say(text, ". If the set can't elect a primary, %s",
+                    waiting->phase == STEP_WAITING
+                        ? "cancel, and repeat the command with --skip debts"
+                        : "release this step");
+    }
     return true;
 }
 

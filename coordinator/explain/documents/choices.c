@@ -10,6 +10,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/debts.h"
 #include "explain/document_memory.h"
 #include "sections.h"
 
@@ -74,6 +75,11 @@ static void append_failover(const struct state *state, uint32_t service, uint32_
     buffer_append_text(&members, "");
     if (dead != 0) {
         (void)document_members_by_region(state, set, dead, ",", &members);
+        /* Only a primary can settle a debt at the set, and the forced config makes it void. */
+        const struct service *s = &state->services[service];
+        for (uint32_t i = 0; i < debts_count(s); i++) {
+            skip |= debts_target_of(s, i) == DEBT_AT_SET ? GATE_BIT(GATE_DEBTS) : 0;
+        }
     }
     if (members.failed) {
         /* Memory ran out, so the list of members may be incomplete. Give no command at all, because

@@ -7,6 +7,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "documents/sections.h"
+#include "explain/operation.h"
 #include "shown.h"
 
 static void behind(uint32_t i, uint32_t seconds) {
@@ -103,6 +104,32 @@ TEST(test_skips_of_the_command, SHOWN_WITH_SET) {
 }
 
 /* The set's own time to elect is waited for, not skipped. */
+static const char *no_primary(const void *context, const char *service, uint32_t step) {
+    (void)context, (void)service, (void)step;
+    return "no primary";
+}
+
+/* Only a primary can settle the debt, so the move would wait for ever. */
+TEST(test_a_debt_at_the_set_must_be_skipped, SHOWN_WITH_SET) {
+    struct service *service = group_service(&group);
+    struct facts facts;
+    lose();
+    service->debt_count = 1;
+    assert_null(strstr(choices(), "--skip debts"));
+    service->debts[0].of_set = true;
+    assert_non_null(strstr(choices(), DECLARE " --skip debts --reason"));
+
+    service->execution.steps[0] = (struct step){.kind = STEP_SETTLE, .zone = NONE_INDEX};
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.trouble = no_primary;
+    for (int is_sent = 0; is_sent < 2; is_sent++) {
+        char text[CONCERN_TEXT_SIZE] = "";
+        service->execution.steps[0].phase = is_sent ? STEP_CLOSING : STEP_WAITING;
+        assert_true(operation_say_trouble(&facts, 0, 0, text));
+        assert_non_null(strstr(text, is_sent ? "release this step" : "--skip debts"));
+    }
+}
+
 TEST(test_a_command_that_is_early, SHOWN_WITH_SET) {
     lose();
     set.primary_age_ms = 13000;
