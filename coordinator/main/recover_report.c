@@ -115,6 +115,8 @@ void recover_print_terms(const struct noctuad *node, const struct recover_source
     if (source->backup == NULL) {
         (void)printf("The last entries count even if the group never confirmed them.\n");
     }
+    (void)printf("An adoption waits only for the leases that this state knows. If a later spec\n"
+                 "added or lengthened a `lease`, apply that spec before you adopt.\n");
     (void)printf("\nNode %s becomes a new group by itself. Open moves and runs end, and automation "
                  "halts.\nNo service has an active region or a lease until you adopt it.\n"
                  "\nYou vouch that:\n"

@@ -221,6 +221,7 @@ def test_recover_shows_and_asks_before_it_changes_anything(node):
         assert re.search(line, shown), shown
     dry = succeeds(node, "recover", "--dry-run", "--yes")
     assert "vouch" not in shown and "old group (n1, n3) runs" in dry and "May be missing" in dry
+    assert "lengthened a `lease`, apply that spec before you adopt" in dry
     assert files(node) == before
 
     keys, terminal = pty.openpty()
