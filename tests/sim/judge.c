@@ -407,6 +407,12 @@ static void judge_service(struct sim *sim, const struct state *state, uint32_t s
         sim_broken(sim, "epochs only rise (3)", "%s %llu after %llu", service->name,
                    (unsigned long long)service->epoch, (unsigned long long)kept->last_epoch);
     }
+    if (sim->judged->recovered_index == 0) {
+        kept->lost_lease_ms = service->longest_lease_ms;
+    } else if (service->execution.decide_index < sim->judged->recovered_index) {
+        judge_note_standings(sim, state, s);
+        return; /* its last execution was the lost group's */
+    }
     judge_opened(sim, state, s);
     judge_note_standings(sim, state, s);
     judge_debts(sim, state, s);
@@ -454,7 +460,7 @@ void judge_applied(struct sim_node *node) {
     if (broken != NULL) {
         sim_broken(sim, "a state's own (1, 4)", "%s on %s", broken, node->name);
     }
-    if (state->halted) {
+    if (state->halted && !state->recovery.is_halting) {
         sim_broken(sim, "digests (19)", "automation was halted");
     }
     judge_entry(node);

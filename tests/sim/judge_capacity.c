@@ -32,6 +32,9 @@ enum yielding judged_yielding(const struct execution *execution) {
     const struct step *wait = find_wait(execution);
     bool open = execution->phase != EXECUTION_NONE && execution->phase != EXECUTION_ENDED;
     bool others = false;
+    if (open && execution->after_recovery && judged_has_switched(execution)) {
+        return YIELDS_TO_ALL;
+    }
     if (open && execution->kind == EXECUTION_SWITCHOVER && wait != NULL &&
         wait->phase < STEP_DONE) {
         return YIELDS_TO_FAILOVER;

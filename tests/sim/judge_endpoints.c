@@ -86,6 +86,9 @@ static void judge_committed(struct sim_node *node, const struct view *view) {
 
 void judge_view(struct sim_node *node) {
     const struct view *view = parts_view(node);
+    if (node->is_of_lost_group) {
+        return;
+    }
     if (!view->is_from_disk) {
         judge_committed(node, view);
     } else if (view->has_state) {
@@ -185,6 +188,8 @@ void judge_told(struct sim_node *node, const struct sim_poll *poll,
     unsigned status = hidden ? HTTP_STATUS_NOT_FOUND : HTTP_STATUS_OK;
     if (poll->route == HTTP_ROUTE_LEASE) {
         judge_lease_answer(node, poll, answer);
+    } else if (node->is_of_lost_group) {
+        return; /* it may repeat the lost group's answers until it is refused */
     } else if (!hidden && poll->route != HTTP_ROUTE_LIVEZ) {
         judge_words(node, poll, answer);
     } else if (answer->status != status) {

@@ -27,12 +27,21 @@ static bool is_satisfied(const struct judged_service *kept, uint32_t i) {
     }
 }
 
+/* The switch of an adoption after a recovery may pass the open steps at the fences. */
+static bool may_pass(const struct judged_service *kept, const struct execution *execution,
+                     uint32_t i, uint32_t need) {
+    enum step_kind kind = execution->steps[need].kind;
+    return execution->after_recovery && execution->steps[i].kind == STEP_SWITCH &&
+           (kind == STEP_ADOPT || kind == STEP_SETTLE) && kept->phases[need] < STEP_DONE;
+}
+
 /* Before this command the step was waiting. */
 static void judge_start(struct sim *sim, const struct execution *execution, uint32_t s,
                         uint32_t i) {
     const struct judged_service *kept = &sim->judged->services[s];
     for (uint32_t k = 0; k < execution->step_count; k++) {
-        if ((kept->needs[i] >> k & 1) != 0 && !is_satisfied(kept, k)) {
+        if ((kept->needs[i] >> k & 1) != 0 && !is_satisfied(kept, k) &&
+            !may_pass(kept, execution, i, k)) {
             sim_broken(sim, "steps in their order (15)", "svc%u: %s starts while %s is %s", s + 1,
                        execution->steps[i].name, execution->steps[k].name,
                        step_phase_text(kept->phases[k]));

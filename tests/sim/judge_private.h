@@ -12,6 +12,7 @@
  *   judge_set.c      what has happened at the replica set
  *   judge_capacity.c what runs in each region
  *   judge_early_raise.c  standbys that are raised at a suspicion
+ *   judge_recovery.c  what the judges keep when the group is lost
  *   judge_repairs.c  automatic repairs
  *   judge_runs.c, judge_slots.c  runs of runbooks, and their schedules
  *   judge_group.c    the log, leaders, answers to people
@@ -166,6 +167,7 @@ struct judged_service {
     uint64_t decide_leader_term;
     uint64_t decided_us; /* when a leader last proposed a DECIDE or a TURN */
     uint64_t last_epoch;
+    uint64_t lost_lease_ms;             /* the longest lease that may be held, until a recovery */
     uint64_t switched_epoch;            /* newest one that has switched, all debts settled before */
     struct fence latch_debts[DEBT_MAX]; /* the open debts at the latch */
     uint32_t latch_debt_count;
@@ -234,6 +236,7 @@ struct judged {
     uint64_t log_room;
     uint64_t committed; /* in the log, as far as anybody has applied */
     uint64_t last_index, last_time_ms;
+    uint64_t recovered_index;           /* of RECOVER; 0: there was none */
     uint64_t evidence_since_us;         /* the last LEADER or TICK was applied first */
     uint64_t rejoined_us[SIM_NODE_MAX]; /* likewise: the last LEADER, or EXPIRE of that node */
     struct applied_entry entry;

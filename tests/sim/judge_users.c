@@ -218,8 +218,9 @@ static bool is_gate_closed(const struct look *look) {
                             truth_down_us(look->sim, look->s, service->active) > 0 &&
                             truth_down_us(look->sim, look->s, execution->to) > 0 &&
                             judged_has_used_moves(look->sim->judged, look->state, look->s);
-    return look->spec->mode != MODE_AUTO || may_not_redirect || is_overridden(look) ||
-           is_held_by_pace || (service->suspect.open && service->suspect.rejected) ||
+    return look->spec->mode != MODE_AUTO || look->state->halted || may_not_redirect ||
+           is_overridden(look) || is_held_by_pace ||
+           (service->suspect.open && service->suspect.rejected) ||
            is_blocked_by_set(&service->suspect) || look->kept->is_left_to_people ||
            service->debt_count == DEBT_MAX || !judged_has_three_regions(look->state);
 }

@@ -13,6 +13,7 @@
 
 #define STEP_US (5 * SIM_SECOND)   /* from the last reason to wait until the step's entry */
 #define READ_US (30 * SIM_SECOND)  /* more, if the step reads a zone first */
+#define FENCES_US (5 * SIM_SECOND) /* more, for the switch of an adoption after a recovery */
 #define START_US (15 * SIM_SECOND) /* from a leader's choice to the start of the program */
 #define PAGE_US (10 * SIM_SECOND)
 
@@ -86,13 +87,19 @@ static uint64_t step_within_us(const struct moment *m) {
     return STEP_US + 20 * m->sim->disk_most_us;
 }
 
+static uint64_t extra_us(const struct execution *execution, const struct step *step) {
+    if (execution->after_recovery && step->kind == STEP_SWITCH) {
+        return FENCES_US;
+    }
+    return has_no_target(execution, step) ? 0 : READ_US;
+}
+
 static void judge_idle_step(const struct moment *m, uint64_t look_us) {
     const struct step *step = find_idle_step(m);
     uint32_t place = step == NULL ? NONE_INDEX : (uint32_t)(step - m->execution->steps);
     m->move->idle_us = look_us + (place == m->move->idle_step ? m->move->idle_us : 0);
     m->move->idle_step = place;
-    if (step != NULL &&
-        m->move->idle_us > step_within_us(m) + (has_no_target(m->execution, step) ? 0 : READ_US)) {
+    if (step != NULL && m->move->idle_us > step_within_us(m) + extra_us(m->execution, step)) {
         sim_broken(m->sim, WAITS, "svc%u: %s of epoch %llu has waited for %.0f s", m->s + 1,
                    step->name, (unsigned long long)m->execution->epoch, seconds(m->move->idle_us));
     }

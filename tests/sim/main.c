@@ -26,7 +26,7 @@ static const char help[] =
     "                  [--batch N] [--shrink] [--with FEATURE,...] [--without FAULT,...] "
     "[--small]\n"
     "                  [--set] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
-    "                  [--wild] [--all-pairs] [--without-standings]\n"
+    "                  [--wild] [--loss] [--all-pairs] [--without-standings]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -39,6 +39,7 @@ static const char help[] =
     "--without-standings: the judge of standings is off, so that mutants reach other judges.\n"
     "--month: thirty days (--seconds behind it: fewer) of schedules; little else happens.\n"
     "--ready: one or two faults last, `ready` is asked, and the active region dies.\n"
+    "--loss: the group is lost for good, and is recovered or restored from a backup.\n"
     "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
     "--staged: in each world people and faults bring one moment about, again and again.\n"
     "Ctrl-C ends a run after the worlds that have begun, with its table; a second one at once.\n"
@@ -197,14 +198,14 @@ static pid_t start_batch(struct sim_options options, uint64_t count, int *ret_pi
     exit(0);
 }
 
-static void print_faults(const struct totals *totals) {
+static void print_faults(const struct sim_options *options, const struct totals *totals) {
     static const char *const wish_texts[] = {
 #define X(name, text) text,
         PEOPLE_WISH_TABLE(X)
 #undef X
     };
     (void)printf("%-17s %12s\n", "FAULT", "TIMES");
-    for (int i = 0; i < SIM_FAULT_COUNT; i++) {
+    for (int i = 0; i < (options->of_loss ? SIM_FAULT_COUNT : SIM_FIRST_OF_LOSS); i++) {
         (void)printf("%-17s %12llu%s\n", sim_fault_text((enum sim_fault)i),
                      (unsigned long long)totals->counts[i],
                      totals->counts[i] == 0 ? "  NEVER MET" : "");
@@ -230,7 +231,7 @@ static uint64_t print_totals(const struct sim_options *options, const struct tot
     } else if (options->story != STORY_NONE) {
         broken += story_print(&totals->stories);
     } else {
-        print_faults(totals);
+        print_faults(options, totals);
         broken += pairs_print(&totals->pairs, wants_all_pairs) > 0 && wants_all_pairs;
     }
     judge_users_print(&totals->users);
@@ -306,6 +307,7 @@ int main(int argc, char **argv) {
         {"month", no_argument, NULL, 'M'},
         {"help", no_argument, NULL, 'h'},
         {"ready", no_argument, NULL, 'R'},
+        {"loss", no_argument, NULL, 'L'},
         {"story", required_argument, NULL, 'S'},
         {"without-standings", no_argument, NULL, 'q'},
         {NULL, 0, NULL, 0},
@@ -361,6 +363,9 @@ int main(int argc, char **argv) {
             break;
         case 'R':
             options.of_ready = true;
+            break;
+        case 'L':
+            options.of_loss = true;
             break;
         case 'S':
             options.story = story_of(optarg);

@@ -2,11 +2,12 @@
 
 from mutant import CORE, Mutant
 from mutant_group import GROUP_MUTANTS
+from mutant_recovery import RECOVERY_MUTANTS
 from mutant_moves import MOVE_MUTANTS
 from mutant_sets import SET_MUTANTS
 from mutant_steps import STEP_MUTANTS
 
-MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | {
+MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_MUTANTS | {
     "begun-elsewhere": Mutant(
         "a move that one leader decided is begun by another",
         ["begun where it was decided (5)"],

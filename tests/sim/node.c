@@ -92,7 +92,11 @@ void node_destroy(struct sim_node *node) {
 
 static void main_function(void *context) {
     struct sim_node *node = context;
-    (void)node_run(node->daemon);
+    if (node->command != NULL) {
+        node->command(node);
+    } else {
+        (void)node_run(node->daemon);
+    }
 }
 
 static void fill_config(const struct sim_node *node, struct node_config *config) {
@@ -235,7 +239,8 @@ void sim_crash_point(void) {
 }
 
 struct replica *node_replica(const struct sim_node *node) {
-    bool has = node->alive && !node->daemon->stopping && node->daemon->replica != NULL;
+    bool has = node->alive && !node->is_of_lost_group && !node->daemon->stopping &&
+               node->daemon->replica != NULL;
     return has && node->daemon->replica->started ? node->daemon->replica : NULL;
 }
 

@@ -33,7 +33,9 @@ struct sim_node {
     bool has_lost_storage;    /* it is refused from then on, and another takes its place */
     uint64_t lost_up_to;      /* index: it had acknowledged what it has lost up to there */
     bool was_member;          /* the group has known it; once out it never comes back */
-    uint32_t feature_level;   /* of the version that it runs, from its next start on */
+    bool is_of_lost_group;    /* another node has made a new group, so the judges ignore this one */
+    void (*command)(struct sim_node *node); /* what a start runs instead of the daemon, or NULL */
+    uint32_t feature_level; /* of the version that it runs, from its next start on */
     /* the time of the world at which its stopwatch was read last, and what it showed */
     uint64_t boottime_us, boottime_ms;
 

@@ -233,6 +233,12 @@ const char *pages_text(const struct sim_pages *pages, enum alarm alarm) {
     return "";
 }
 
+void pages_forget_sender(struct sim_pages *pages, const struct sim_node *node) {
+    for (uint32_t i = 0; i < pages->count; i++) {
+        pages->received[i].senders &= ~(UINT32_C(1) << node->place);
+    }
+}
+
 /* The followers inherit an alarm that the leader lists, until that leader stops listing it. */
 static void note_heirs(struct sim *sim, struct received *received, const struct sim_node *leader) {
     if (!is_held_by(leader, received->service, received->alarm)) {

@@ -4,6 +4,7 @@
 
 #include "explain/preview.h"
 #include "base/text.h"
+#include "core/adoption.h"
 #include "core/move.h"
 #include "parts.h"
 #include "people_private.h"
@@ -68,6 +69,10 @@ static void move(const struct act *act, const struct facts *facts, enum executio
                                                     : world_draw_other(act->sim, active);
     uint32_t to = moves ? other : active;
     struct move_preview preview;
+    if (kind == EXECUTION_ADOPT && service_awaits_adoption(service)) {
+        loss_adopt(act->node, facts, act->service);
+        return;
+    }
     if (kind == EXECUTION_ADOPT) { /* as the record says */
         to = people_region_of_record(act->sim, act->service);
     }

@@ -139,7 +139,14 @@ void sim_at_node(struct sim_node *node, uint64_t time_us, sim_function function,
     X(PROGRAM_HANGS, "program-hangs")                                                              \
     X(PROGRAM_LOST, "program-lost")                                                                \
     X(STATE_DAMAGED, "state-damaged")                                                              \
-    X(LONG_OUTAGE, "long-outage")
+    X(LONG_OUTAGE, "long-outage")                                                                  \
+    X(RECOVERED, "recovered")                                                                      \
+    X(RESTORED, "restored")                                                                        \
+    X(COPY_BEHIND, "survivor-behind")                                                              \
+    X(LOST_IN_MOVE, "lost-in-move")                                                                \
+    X(REGION_FOUND, "region-found")                                                                \
+    X(REGION_NAMED, "region-named")                                                                \
+    X(OLD_NODE_RETURNS, "old-node-returns")
 
 enum sim_fault {
 #define X(name, text) SIM_##name,
@@ -156,6 +163,9 @@ enum region_fall {
     REGION_CUT,      /* all goes on, and reaches nothing outside */
     REGION_FALL_COUNT
 };
+
+/* The faults from here on come only in worlds that lose their group (loss.h). */
+#define SIM_FIRST_OF_LOSS SIM_RECOVERED
 
 const char *sim_fault_text(enum sim_fault fault);
 /* It comes of others: a world can't be made without it. */

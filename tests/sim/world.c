@@ -51,7 +51,7 @@ bool sim_fault_is_outcome(enum sim_fault fault) {
             return true;
         }
     }
-    return false;
+    return fault >= SIM_FIRST_OF_LOSS;
 }
 
 void sim_count(struct sim *sim, enum sim_fault fault) {
@@ -357,10 +357,13 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     if (options->story != STORY_NONE) {
         story_draw(sim);
     }
+    if (options->of_loss) {
+        loss_draw(sim);
+    }
     paces_draw(sim);
     if (options->small) {
         sim->member_count = 3;
-        sim->node_count = 3;
+        sim->node_count = options->of_loss ? SIM_NODE_MAX : 3;
         sim->service_count = 1;
         sim->zone_count = 1;
     }
@@ -484,6 +487,9 @@ void world_run(struct sim *sim) {
     }
     set_up(sim);
     faults_begin(sim);
+    if (sim->options.of_loss) {
+        loss_run(sim);
+    }
     uint64_t end_us = sim->now_us + sim->options.seconds * SIM_SECOND;
     if (sim->options.month) {
         month_pass(sim);
@@ -527,5 +533,6 @@ void world_destroy(struct sim *sim) {
     runbooks_destroy(sim->runbooks);
     pages_destroy(sim->pages);
     judged_destroy(sim->judged);
+    buffer_finish(&sim->loss.backup);
     queue_finish(&sim->queue);
 }

@@ -8,6 +8,7 @@
 #include "judge.h"
 #include "judge_users.h"
 #include "last_failure.h"
+#include "loss.h"
 #include "name_servers.h"
 #include "node.h"
 #include "pages.h"
@@ -77,6 +78,7 @@ struct sim_options {
                                judges */
     bool month;             /* month.h */
     bool of_ready;          /* ready.h */
+    bool of_loss;           /* loss.h */
     enum story_kind story;
     enum sim_staging staging;
     uint32_t salt; /* another course of the same world; 0: the usual one */
@@ -186,6 +188,7 @@ struct sim {
     struct chance poll_chance, plan_chance; /* of who polls, of plans: others draw as before */
     struct sim_last_failure last_failure;
     struct sim_lasting lasting;
+    struct sim_loss loss;
     struct ready_counts ready;
     struct story_counts stories;
 
