@@ -22,6 +22,7 @@ import noctua
 import pytest
 from conftest import running_group, serve
 from noctua import wait_until
+from test_damage import flip
 from test_members import newcomer
 from test_new_group import Desk, free_nodes
 from test_runbook_programs import began, install, last
@@ -32,6 +33,8 @@ SWEEP = os.environ.get("NOCTUA_SWEEP")
 THRESHOLD = 64
 NOBODY = 65534
 ROUNDS_MAX = 120
+# Other sweeps have the steps of a start, and the periodic ones.
+NOT_OF_SNAPSHOTS = f"append|/data$|/lock|/meta|probe|open-|authorities|{disks.Stopper.PERIODIC}"
 LATE_STEPS_S = 0.3  # how long steps in the background are awaited after an operation has ended
 
 
@@ -435,9 +438,27 @@ def test_installing_a_snapshot(machine, node):
         machine.arm()
         node.start()
 
-    of_start = r"append|/data$|/lock|/meta|probe|open-|authorities"  # test_start has these
     sweep_node(node, machine, act, "^link", lambda: SWEEP and remove_old_snapshots(node, machine),
-               only="^link", at=2, ignored=f"{of_start}|{disks.Stopper.PERIODIC}")
+               only="^link", at=2, ignored=NOT_OF_SNAPSHOTS)
+
+
+@crashes()
+def test_replacing_a_damaged_snapshot(machine, node):
+    """The node starts with a flipped bit in its snapshot, gets the leader's state, and writes a new snapshot."""
+    def act():
+        lead(node.group, "n1")
+        node.kill()
+        before = newest_snapshot(machine.disk.place)
+        [path] = machine.disk.place.glob(f"data/raft/snapshot-*-{before}-*[0-9]")
+        flip(path, path.stat().st_size // 2)
+        machine.disk.sync()
+        machine.arm()
+        node.start()
+        wait_until(lambda: machine.stopper.has_stopped() or newest_snapshot(machine.disk.place) > before
+                   or fill(node.group, 1), 60, "a new snapshot")
+
+    fill(node.group, 2 * THRESHOLD)
+    sweep_node(node, machine, act, "^link", lambda: remove_old_snapshots(node, machine), ignored=NOT_OF_SNAPSHOTS)
 
 
 @crashes("power")
