@@ -17,7 +17,7 @@ REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernete
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-kubelet test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
+.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default); outside Debian, RAFT_SOURCE=FOLDER names libraft's source
 	@deploy/bootstrap/configure release
@@ -99,6 +99,10 @@ test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clus
 test-kubelet: ## the Helm chart under a real kubelet, as root: install, renewal, failover, lost volume, upgrade
 	@tests/run kubelet
 
+test-arm64: ## the package and the image for arm64, as root: a failover on an emulated machine; half an hour
+	@deploy/bootstrap/install test-arm64
+	@tests/arm64/run
+
 test-moto: ## all tests of ECS, Auto Scaling, CloudWatch and the recovery plan's AWS programs, on moto_server
 	@deploy/bootstrap/install test-real
 	@deploy/bootstrap/configure debug
@@ -116,11 +120,10 @@ install: ## install below $(DESTDIR)$(PREFIX) (PREFIX=/usr/local)
 	@meson install -C build/release --no-rebuild --quiet $(if $(DESTDIR),--destdir="$$(realpath -m '$(DESTDIR)')")
 	@echo "Installed below $(DESTDIR)$(PREFIX). The daemon's user and folders, as root: systemd-sysusers; systemd-tmpfiles --create"
 
-deb: ## the Debian package for this release of Debian: build/noctua_VERSION_ARCH.deb
-	@deploy/bootstrap/install package
+deb: ## the Debian package for this release of Debian: build/noctua_VERSION_ARCH.deb; ARCH=arm64 cross-compiles it, as root, into build/arm64
 	@deploy/debian/build
 
-image: ## the container image noctua:VERSION, with podman or docker on any Linux; IMAGE= names it, BASE= its base (debian:13-slim)
+image: ## the container image noctua:VERSION, with podman or docker on any Linux; IMAGE= names it, BASE= its base (debian:13-slim); ARCH=arm64 cross-compiles noctua:VERSION-arm64
 	@deploy/image
 
 fmt: ## format all C files with clang-format

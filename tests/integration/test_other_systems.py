@@ -87,6 +87,26 @@ def test_meson_names_everything_that_lacks(tree, tmp_path):
         "libraft is not built: add -Draft_source=FOLDER, with the source of libraft 0.22.1"], done.stdout
 
 
+@pytest.mark.parametrize("script", ["debian/build", "image"])
+def test_an_unknown_architecture_is_refused(without_apt, script):
+    done = run(DEPLOY / script, ARCH="armhf", PATH=without_apt, ENGINE="false")
+    assert done.returncode == 2 and "ARCH is 'armhf', but must be amd64 or arm64" in done.stdout, done
+
+
+@pytest.mark.parametrize("machine, wanted, base_says, status, words", [
+    ("aarch64", "", "", 0, "TARGETPLATFORM=linux/arm64 --platform linux/arm64 ."),
+    ("aarch64", "arm64", "", 0, "TARGETPLATFORM=linux/arm64 --platform linux/arm64 ."),
+    ("x86_64", "aarch64", "arm64", 0, "-arm64 --build-arg BASE=mine --build-arg BUILDPLATFORM=linux/amd64 --build-arg TARGETARCH=arm64"),
+    ("x86_64", "arm64", "exec /usr/bin/dpkg: exec format error", 1, "qemu-user-static"),
+    ("x86_64", "arm64", "amd64", 1, "BASE must exist for both architectures")])
+def test_the_image_is_built_for_the_chosen_architecture(tmp_path, machine, wanted, base_says, status, words):
+    write(tmp_path / "uname", f"#!/bin/sh\necho {machine}\n", 0o755)
+    write(tmp_path / "engine", f'#!/bin/sh\n[ "$1" = run ] && echo "{base_says}" || echo "$@"\n', 0o755)
+    done = run(DEPLOY / "image", ARCH=wanted, BASE="mine", IMAGE="", ENGINE="engine",
+               PATH=f"{tmp_path}:{os.environ['PATH']}")
+    assert done.returncode == status and words in done.stdout, done
+
+
 def test_the_package_warns_of_an_earlier_make_install(tmp_path):
     def configure():
         done = run("sh", DEPLOY / "debian/postinst", "configure", DPKG_ROOT=tmp_path)

@@ -73,6 +73,6 @@ stopped: false
 
 podAnnotations: {}
 priorityClassName: ""
-nodeSelector: {}
+nodeSelector: {}        # an image is for one architecture: in a mixed cluster, {kubernetes.io/arch: arm64}
 tolerations: []
 affinity: {}
