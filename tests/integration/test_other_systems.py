@@ -96,7 +96,8 @@ def test_an_unknown_architecture_is_refused(without_apt, script):
 @pytest.mark.parametrize("machine, wanted, base_says, status, words", [
     ("aarch64", "", "", 0, "TARGETPLATFORM=linux/arm64 --platform linux/arm64 ."),
     ("aarch64", "arm64", "", 0, "TARGETPLATFORM=linux/arm64 --platform linux/arm64 ."),
-    ("x86_64", "aarch64", "arm64", 0, "-arm64 --build-arg BASE=mine --build-arg BUILDPLATFORM=linux/amd64 --build-arg TARGETARCH=arm64"),
+    ("x86_64", "aarch64", "arm64", 0,
+     "-arm64 --build-arg BASE=mine --build-arg BUILDPLATFORM=linux/amd64 --build-arg TARGETARCH=arm64"),
     ("x86_64", "arm64", "exec /usr/bin/dpkg: exec format error", 1, "qemu-user-static"),
     ("x86_64", "arm64", "amd64", 1, "BASE must exist for both architectures")])
 def test_the_image_is_built_for_the_chosen_architecture(tmp_path, machine, wanted, base_says, status, words):

@@ -108,7 +108,7 @@ def test_each_alarm_is_judged_by_itself(tmp_path):
 
         aws.alarms[EAST, "logs"] = {**ALARM, "Type": "LogAlarm"}
         wait_for_warnings("foreign", "sources", 2, "left out on n1, n2, n3: the credentials belong to another account")
-        wait_for_warnings("doubted", "sources", 2, "left out on n1, n2, n3: CloudWatch refuses the credentials")
+        wait_for_warnings("doubted", "sources", 2, "left out on n1, n2, n3: the credentials lack the right")
         wait_for_warnings("doubted", "check alarm", 1, f"check users of {EAST}, {WEST}: the alarm has a suppressor")
         wait_until(lambda: active_in(group, WEST) == {"logged"}, 40, "only the log alarm has moved its service")
         wait_for_warnings("logged", "check alarm", 0, "")

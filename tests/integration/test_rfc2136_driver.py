@@ -239,7 +239,7 @@ def test_spellings_of_values(tmp_path, kind):
         assert before == after
         # PowerDNS compares a prerequisite with the text in its database, and so confirms no reading of this value.
         reading = zone.ask("read", zone.target("long AAAA"))
-        assert "unusual spelling" in reading["message"] if kind == "powerdns" else "error" not in reading
+        assert "PowerDNS must store" in reading["message"] if kind == "powerdns" else "error" not in reading
 
 
 def test_a_key_with_capitals_and_sha512(tmp_path, kind):

@@ -93,7 +93,8 @@ def cluster():
     if "NOCTUA_IMAGE" in os.environ:
         cluster.shell('ctr -n k8s.io images import "$FILE"', FILE=os.environ["NOCTUA_IMAGE"])
     else:
-        cluster.import_image("localhost/noctua:latest", [noctua.NOCTUAD, "/bin/sh", "/bin/sleep", "/bin/cat", "/bin/rm"],
+        cluster.import_image("localhost/noctua:latest",
+                             [noctua.NOCTUAD, "/bin/sh", "/bin/sleep", "/bin/cat", "/bin/rm"],
                              ["noctuad", "--init"])
     cluster.apply("storage.k8s.io/v1", "StorageClass", provisioner="kubernetes.io/no-provisioner", metadata={
         "name": "disk", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}})

@@ -44,7 +44,8 @@ RECOVERY_MUTANTS = {
         "`recover` reads the survivor's snapshot, but not the entries behind it",
         ["a recovery keeps what the copy knows"],
         [("coordinator/replica/recovery.c", "    held.state = held.state != NULL ? held.state : replica_copy_state(",
-          "    held.state = replica->state->incarnation == 0 && held.state != NULL ? held.state : replica_copy_state(")],
+          "    held.state = replica->state->incarnation == 0 && held.state != NULL "
+          "? held.state : replica_copy_state(")],
         options=LOSS,
     ),
     "old-lease-not-awaited": Mutant(
