@@ -120,6 +120,9 @@ static const char *format_answers(struct restart *restart, const struct state *s
 /* Returns why the stored answers must not be repeated, or NULL if they may be. */
 static const char *why_withheld(struct restart *restart, const struct facts *facts) {
     const char *logged = format_answers(restart, facts->state);
+    if (facts->is_damaged) {
+        return "the node's state is damaged";
+    }
     if (!restart->has_decided && facts->quorum_contact_ms != 0) {
         return "the node has heard from a leader, and hasn't caught up";
     }

@@ -298,7 +298,14 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
 
 void node_on_restored(void *context) {
     struct noctuad *node = context;
+    /* Everything that was derived from the spec is made again, because the former state may have
+     * had a damaged spec under the same index. */
     node->observer.spec_index = OBSERVER_NO_SPEC;
+    node->messages.notify_spec_index = 0;
+    node->programs.checked_spec_index = 0;
+    for (size_t i = 0; i < NODE_POLLER_COUNT && node->pollers[i] != NULL; i++) {
+        node->pollers[i]->spec_index = 0;
+    }
     if (node->observer.engine != NULL && !node->stopping) {
         observer_note_rejoining(&node->observer, NULL, node->report.node_id);
         update_observer(node);

@@ -169,7 +169,7 @@ static bool judge_without_majority(struct replica *replica) {
     const struct peer *rival = find_rival(replica);
     bool is_unproven = replica->trust == TRUST_UNPROVEN && replica_knows_audits(replica);
     bool is_announced = replica->leadership.phase == LEADERSHIP_ANNOUNCED;
-    if (!has_all_answers(replica, is_unproven || rival != NULL)) {
+    if (!has_all_answers(replica, is_unproven || rival != NULL || audit->is_disputed)) {
         if (is_unproven && !is_announced && is_overdue(replica)) {
             replica_give_up_lead(replica, 0);
         }
@@ -338,6 +338,7 @@ void replica_receive_audit(struct replica *replica, struct peer *peer,
         }
     } else if (peer->is_asked && audit->log_index == replica->audit.question.log_index) {
         peer->answer = *audit;
+        peer->needs_snapshot = peer->needs_snapshot && !has_digest(peer);
         replica->audit.next_ms = 0;
     }
 }

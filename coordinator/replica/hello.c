@@ -59,6 +59,15 @@ static enum peers_refusal check_incarnation(struct replica *replica, const struc
         return raft_state(&replica->raft) == RAFT_LEADER ? PEERS_REFUSAL_INCARNATION
                                                          : PEERS_REFUSAL_OTHER;
     }
+    /* The stranger could be of a lost group, whose state would then replace this node's. */
+    if (own == 0 && replica->trust == TRUST_DAMAGED &&
+        replica_member_of(replica, hello->numeric_id) == REPLICA_STRANGER) {
+        (void)error_set(reason, ERROR_REFUSED,
+                        "this node's state is damaged, so it can't tell whether node %s is of its "
+                        "group: let an older member lead until the state is replaced",
+                        hello->node);
+        return PEERS_REFUSAL_OTHER;
+    }
     if (own == 0 || hello->incarnation == 0 || hello->incarnation == own) {
         return PEERS_REFUSAL_NONE;
     }
@@ -143,18 +152,22 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
                         hello->feature_level);
         return PEERS_REFUSAL_VERSION;
     }
-    if (is_another(known_storage(replica, hello->numeric_id), hello->storage_uuid)) {
+    bool has_other_disk =
+        is_another(known_storage(replica, hello->numeric_id), hello->storage_uuid);
+    if (has_other_disk && replica->trust == TRUST_PROVEN) {
         (void)error_set(reason, ERROR_REFUSED,
                         "node %s is known with another disk, so entries that it acknowledged are "
                         "lost: it must join under a new name",
                         hello->node);
         return PEERS_REFUSAL_STORAGE;
     }
-    if (has_unknown_disk(replica, hello)) {
+    /* This refusal isn't final, because the fault may be in this node's own state. */
+    if (has_other_disk || has_unknown_disk(replica, hello)) {
         (void)error_set(reason, ERROR_REFUSED,
-                        "node %s had another disk, and this node's state is damaged, so it can't "
+                        "node %s had another disk, and this node's state is %s, so it can't "
                         "tell whether the group has accepted the new disk",
-                        hello->node);
+                        hello->node,
+                        replica->trust == TRUST_DAMAGED ? "damaged" : "not yet confirmed");
         return PEERS_REFUSAL_OTHER;
     }
     if (replica_has_gone_back(replica, hello, reason)) {

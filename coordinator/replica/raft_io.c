@@ -569,11 +569,10 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
         outgoing->snapshot_to = message->server_id;
         peer->needs_snapshot = true;
         peer->snapshot_sent_ms = clock_boottime_ms(replica->clock);
-    }
-    if (outgoing->snapshot_to != 0 &&
-        (replica->read_snapshot_is_bad || !replica_may_send_snapshot(replica))) {
-        outgoing->status = RAFT_NOCONNECTION;
-        peer->snapshot_lost = true;
+        if (replica->read_snapshot_is_bad || !replica_may_send_snapshot(replica)) {
+            outgoing->status = RAFT_NOCONNECTION;
+            peer->snapshot_lost = true;
+        }
     }
     outgoing->message = corrected;
     outgoing->term = raft_current_term(&replica->raft);

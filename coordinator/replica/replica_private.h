@@ -208,7 +208,7 @@ struct peer {
     /* What the leader knows of the peer's state (audit.c, repair.c). */
     bool takes_audits; /* both versions know PEERS_MESSAGE_AUDIT; false for this node itself */
     bool is_asked, is_damaged;
-    bool needs_snapshot; /* libraft has tried to send it one, over this link and in this term */
+    bool needs_snapshot; /* libraft has tried to send it one, and it has shown no state since */
     struct wire_audit answer;
     uint64_t repaired_ms, recorded_ms; /* the last state sent, and the last DAMAGE; 0: none */
     uint64_t unrecorded_index;         /* for the DAMAGE that is due; 0: none */

@@ -6,6 +6,7 @@ import noctua
 import pytest
 import released
 from conftest import running_group
+from test_messages import notify
 
 EAST, WEST = "us-east-1", "us-west-2"
 RIGHT = noctua.ADDRESSES[WEST]
@@ -38,7 +39,7 @@ def flip_the_address(node):
     at = next(i for i in range(len(content))
               if content.startswith(RIGHT.encode(), i) and content[i + len(RIGHT)] != ord("]"))
     content[at + len(RIGHT) - 1] ^= 1
-    path.write_bytes(content)
+    path.write_bytes(content.replace(b"/hook", b"/hooj"))  # a receiver's URL, if the spec has one
     node.has_damage = True
 
 
@@ -71,6 +72,7 @@ def test_the_damaged_node_is_named_and_mended(tmp_path, world):
         assert refused.returncode != 0 and "is damaged" in refused.stderr and "`noctuad restore FILE`" in refused.stderr
         node.start()
         noctua.wait_until(lambda: node.logged("state_damaged") and node.status(), 20, "it notices")
+        node.wait_for_log("routes_withheld")
         assert node.get(f"/services/nocturnal/regions/{EAST}/active")[0] == 503
 
         def ask(*words):
@@ -99,7 +101,7 @@ def upgrade(node, damage=lambda node: None):
     node.start()
 
 
-def test_a_released_snapshot_without_a_checksum_never_reaches_dns(tmp_path, world, monkeypatch):
+def test_a_released_snapshot_without_a_checksum_never_reaches_dns(tmp_path, world, receiver, monkeypatch):
     with contextlib.ExitStack() as stack:
         with monkeypatch.context() as patch:
             patch.setattr(noctua, "NOCTUAD", released.noctuad(RELEASE))
@@ -107,7 +109,7 @@ def test_a_released_snapshot_without_a_checksum_never_reaches_dns(tmp_path, worl
         # A released leader halts automation when it sees the difference, and the usual check forbids a halt.
         monkeypatch.setattr(group, "check", lambda: None)
         group.wait_for_level(3)
-        group.apply_spec()
+        group.apply_spec(extra=notify(receiver))
         group.adopt()
         node = group.nodes["n3"]
         fill_the_log(group, node)
@@ -132,3 +134,4 @@ def test_a_released_snapshot_without_a_checksum_never_reaches_dns(tmp_path, worl
         group.ctl("resume-automation", "--reason", "n3 is mended", check=False)
         hand_the_lead_to(group, node)
         moves_by_itself(group, world)
+        noctua.wait_until(lambda: receiver.bodies("/hook"), 20, "the mended node's message goes to the right URL")

@@ -9,7 +9,7 @@
 static struct state empty_state;
 static struct buffer stored;
 static uint64_t now_ms, began_ms;
-static bool has_quorum;
+static bool has_quorum, is_damaged;
 
 static uint64_t read_clock(void *context) {
     (void)context;
@@ -39,6 +39,7 @@ static void facts_of(void *context, const struct state *state, struct facts *ret
                           .now_ms = now_ms,
                           .wall_ms = now_ms,
                           .was_caught_up = has_quorum,
+                          .is_damaged = is_damaged,
                           .quorum_contact_ms = has_quorum ? now_ms : 0};
 }
 
@@ -99,6 +100,9 @@ static bool repeats_after(uint64_t ending_ms, uint64_t off_ms) {
     restart = start(false);
     now_ms += ROUTES_ALONE_MS;
     bool repeats = publish(restart);
+    is_damaged = true; /* a damaged state no longer follows the log */
+    assert_false(publish(restart));
+    is_damaged = false;
     restart_destroy(restart);
     buffer_finish(&stored);
     return repeats;

@@ -134,6 +134,37 @@ TEST(test_a_damaged_node_takes_no_vote_from_a_wiped_disk) {
     group_finish(group);
 }
 
+/* A final refusal would stop the sound leader. */
+TEST(test_an_unproven_state_that_misstates_a_disk_stops_no_other_node) {
+    uint32_t leader;
+    struct group *group = damage_open_group(3, 3, &leader);
+    uint32_t place = (leader + 1) % 3;
+    struct replica *replica = group->nodes[place].replica;
+    group_cut_off(group, place, true);
+    group_run_ms(group, 50);
+    replica->state->nodes[state_find_node(replica->state, group->nodes[leader].id)].storage[0] ^= 1;
+    replica->has_digest = false;
+    replica->trust = TRUST_UNPROVEN;
+    struct peer_hello hello = {.numeric_id = group->nodes[leader].id};
+    replica_fill_hello(&hello, group->nodes[leader].replica);
+    assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_OTHER);
+    group_finish(group);
+}
+
+/* It may have lost the incarnation with its state, and must not take the state of a lost group. */
+TEST(test_a_damaged_node_links_only_with_members) {
+    uint32_t leader;
+    struct group *group = damage_open_group(3, 4, &leader);
+    struct replica *replica = group->nodes[(leader + 1) % 3].replica;
+    struct peer_hello hello = {.numeric_id = 99};
+    replica_fill_hello(&hello, group->nodes[leader].replica);
+    assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_NONE);
+    replica->trust = TRUST_DAMAGED;
+    replica->state->incarnation = replica->loaded_incarnation = 0;
+    assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_OTHER);
+    group_finish(group);
+}
+
 static bool drops_audits_of(void *context, uint64_t from, uint64_t to, enum peers_message type,
                             const uint8_t *bytes, size_t size_bytes) {
     (void)to;
@@ -201,11 +232,23 @@ TEST(test_in_a_dispute_the_proven_state_leads) {
     group_finish(group);
 }
 
-/* With the leader's snapshot, the node that is far behind would outvote the sound one. */
+static bool has_answered(struct group *group, void *peer) {
+    (void)group;
+    return ((struct peer *)peer)->answer.kind != WIRE_AUDIT_NONE;
+}
+
+/* With the leader's snapshot, the node that is far behind would outvote the sound one. That the
+ * sound one has once needed a snapshot too must not matter. */
 TEST(test_a_leader_in_doubt_sends_no_snapshot) {
     uint32_t leader;
     struct group *group = damage_open_group(3, 3, &leader);
     uint32_t sound = (leader + 1) % 3, late = (leader + 2) % 3;
+    group_stop_node(group, sound);
+    group_write(group, 60, 1);
+    group_must_start(group, sound);
+    group_wait_equal(group);
+    group_wait(group, has_answered,
+               replica_find_peer(group->nodes[leader].replica, group->nodes[sound].id));
     group_stop_node(group, late);
     damage_memory(&group->nodes[leader], 1);
     group_write(group, 60, 1);
