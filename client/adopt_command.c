@@ -80,6 +80,7 @@ static void view_planned(const json_t *document, FILE *out) {
         return;
     }
     table_show(table_of(columns, document, "services"), out);
+    print_reasons(document, "released", "Released:\n", out);
     print_reasons(document, "skipped", "For you to decide:\n", out);
 }
 
@@ -94,6 +95,7 @@ static void view_outcome(const json_t *document, FILE *out) {
         out);
     print_reasons(document, "waits", "Still under way:\n", out);
     print_reasons(document, "stopped", "Stopped:\n", out);
+    print_reasons(document, "released", "Released:\n", out);
     print_reasons(document, "skipped", "For you to decide:\n", out);
     (void)fprintf(out, "Next: %s\n", ADVICE(status));
 }

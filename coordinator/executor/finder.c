@@ -209,6 +209,7 @@ static void on_answered(void *context, const struct dns_answers *answers) {
     search->asking = NULL;
     if (answers->regions != 0) {
         clue->regions &= answers->regions;
+        search->found.answers_may_be_old |= answers->may_be_cached || answers->may_lag;
     } else {
         clue->is_read = false;
         (void)TEXT_COPY(clue->words, answers->words);

@@ -47,7 +47,9 @@ static void list_clues(struct clues *clues) {
         add_clue(clues, &found->set, "primary", "");
     }
     if (found->answers.regions != CLUE_ANY_REGION) {
-        add_clue(clues, &found->answers, "name servers", "");
+        add_clue(clues, &found->answers,
+                 found->answers_may_be_old ? "name servers (perhaps out of date)" : "name servers",
+                 "");
     }
     if (spec_has_latch(service)) {
         add_clue(clues, &found->latch, "latch", "");

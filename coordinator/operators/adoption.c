@@ -124,7 +124,8 @@ static json_t *describe_service(const struct operator_request *request, const st
         document_set(row, "to", document_region(facts->state, s->execution.to));
         document_set(row, "epoch", document_number(s->execution.epoch));
     } else {
-        set_state(row, "released", "", "");
+        set_state(row, "released", "its endpoints answer 503 until you adopt it",
+                  ADVICE(adopt, s->name));
     }
     return row;
 }

@@ -141,6 +141,7 @@ def test_a_backup_older_than_two_moves(tmp_path):
         assert group.ctl("adopt", "--all", "--yes", user="bob", check=False).returncode == 9
         done = type_in(group, next_command(group, "adopt --all"), check=False)
         assert done.returncode == 6 and "Adopted: 3 of 4" in done.stdout, done
+        assert "s03: its endpoints answer 503 until you adopt it: noctuactl adopt s03" in done.stdout, done
         rows = group.ask("status")["services"]
         assert [row["active"] for row in rows] == [WEST, EAST, EAST, None, None] and rows[0]["epoch"] > last_epoch
         assert [world.dig(f"{name}.eva.com") for name in names(3)] == [[ADDRESSES[r]] for r in (WEST, EAST, EAST)]
@@ -252,7 +253,7 @@ def test_route53_is_dead_with_the_active_region(tmp_path):
         world.region(EAST, "refuse")
         recover(group)
         done = type_in(group, next_command(group, "adopt --all"))
-        assert f"name servers: {EAST}" in done.stdout and "a target lacks the new fence" in done.stdout
+        assert f"name servers (perhaps out of date): {EAST}" in done.stdout and "a target lacks the new fence" in done.stdout
         type_in(group, next_command(group, "failover"))
         wait_until(lambda: world.dig() == [ADDRESSES[WEST]], 30, "the latch moves the users")
         world.release(dead)

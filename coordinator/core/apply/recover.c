@@ -35,7 +35,8 @@ static void remember_service(const struct state *state, struct service *s) {
 
 /* A step that has sent a request with a fence becomes a debt, whatever the kind of operation. */
 static void end_execution(struct apply *a, uint32_t service) {
-    struct execution *execution = &a->state->services[service].execution;
+    struct service *s = &a->state->services[service];
+    struct execution *execution = &s->execution;
     lapse(a, service, WORDS_RECOVERED);
     if (!execution_is_open(execution)) {
         return;
@@ -47,6 +48,9 @@ static void end_execution(struct apply *a, uint32_t service) {
             continue;
         }
         bool was_sent = step->attempts > 0;
+        if (was_sent && step->kind == STEP_DNS && step->zone != TARGET_NUMBER_OF_LATCH) {
+            s->armed = false; /* the records may no longer follow the latch */
+        }
         bool is_owed =
             was_sent && step_is(step->kind, CLASS_FENCED) && debt_add(a, service, i) == CORE_OK;
         step_end(a, step, is_owed ? STEP_RELEASED : was_sent ? STEP_UNKNOWN : STEP_REFUSED);

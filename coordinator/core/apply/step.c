@@ -207,9 +207,9 @@ static bool adopts_set(const struct state *state, const struct step *step) {
 static void doubt_latch(const struct state *state, struct service *service,
                         const struct step *step) {
     struct fence fence;
-    if (service_awaits_adoption(service) && step->zone < ZONE_MAX &&
+    if (state->recovery.index != 0 && step->zone < ZONE_MAX &&
         fence_parse(step->fence_before, state->cluster, &fence) &&
-        fence.epoch > service->before.epoch) {
+        fence.incarnation != state->incarnation && fence.epoch > service->before.epoch) {
         service->armed = false;
     }
 }
@@ -497,7 +497,7 @@ static enum core_error apply_switch(struct apply *a, struct service *service, st
     move_note_redirect(a->state, c->service);
     service->promoted_away = false;
     service->adopted = true;
-    memset(&service->before, 0, sizeof service->before);
+    service->before = (struct service_before){.epoch = service->before.epoch};
     service->released = service->execution.kind == EXECUTION_RELEASE;
     early_raise_forget(service, service->released ? UINT32_MAX : UINT32_C(1) << service->active);
     if (!stays || service->released) {

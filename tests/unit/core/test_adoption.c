@@ -111,13 +111,27 @@ TEST(test_fences_that_were_sent_become_debts_at_their_own_targets, PLAY) {
 }
 
 TEST(test_the_latch_counts_as_armed_only_if_the_zone_is_as_the_copy_knows_it, PLAY) {
-    for (uint64_t known_epoch = 0; known_epoch < 2; known_epoch++) {
+    for (uint32_t i = 0; i < 4; i++) {
+        uint64_t known_epoch = i % 2;
         struct group *group = begin_adoption(WITH_LATCH, 0);
         group_service(group)->armed = true;
         group_service(group)->before.epoch = known_epoch;
+        if (i >= 2) { /* the zone can be read only after the switch */
+            outlast_lease(group);
+            assert_int_equal(do_switch(group), CORE_OK);
+        }
         send_fence(group, play_place_of(group, STEP_ADOPT));
         assert_int_equal(group_service(group)->armed, known_epoch == 1);
     }
+}
+
+TEST(test_a_request_that_may_have_changed_the_records_disarms_the_latch, PLAY) {
+    struct group *group = play_open(0);
+    fail_over(group);
+    play_until_sent(group, STEP_DNS);
+    group_service(group)->armed = true;
+    recover(group);
+    assert_false(group_service(group)->armed);
 }
 
 TEST(test_a_strangers_fence_needs_a_persons_word, PLAY) {

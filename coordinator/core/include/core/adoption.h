@@ -41,6 +41,7 @@ struct whereabouts {
     /* The name servers are asked only about the zones in `doubtful_zones`. This clue counts as read
      * if they have answered for each record in those zones. */
     struct clue answers;
+    bool answers_may_be_old; /* one of them came from a cache, or perhaps from a secondary */
     /* The zones whose records don't show where users go, as bits: the zone couldn't be read, or the
      * latch chooses between its records. */
     uint32_t doubtful_zones;

@@ -207,7 +207,7 @@ struct service_before {
     /* Another region in which an unfinished move or the runbook `before_switch` may have left a
      * part of the service, or "". */
     char other[NAME_SIZE];
-    uint64_t epoch; /* before RECOVER raised it */
+    uint64_t epoch; /* before RECOVER raised it; the only field that outlasts the next adoption */
     bool was_released;
     bool was_half_moved; /* also if a move was under way */
 };
