@@ -254,7 +254,9 @@ def test_errors_try_a_cold_standby_that_does_not_start_only_once(clusters):
         started = [event["subject"] for event in group.events("intent")]
         assert "capacity" in started and "lease" not in started
         wait_for_lease(group, EAST)
-        stays(lambda: len(group.events("suspect")) == 1, 2)  # a second try would open its window at once
+        # A second try would open its window at once. Before the move, chance may have closed and reopened a window.
+        stays(lambda: group.events("suspect", "moving")[-1]["kind"] == "moving", 2)
+        assert group.service()["epoch"] == 2
 
 
 def test_a_failover_is_redirected_when_its_destination_dies_too(tmp_path):
