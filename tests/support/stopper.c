@@ -96,10 +96,11 @@ static int after_path(int result, const char *call, const char *path) {
 }
 
 static int after_fd(int result, const char *call, int fd) {
-    char link[64], path[WORD_SIZE] = "";
-    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    return result == 0 && readlink(link, path, sizeof path - 1) > 0 ? after_path(0, call, path)
-                                                                    : result;
+    char path[64], target[WORD_SIZE] = "";
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    return result == 0 && readlink(path, target, sizeof target - 1) > 0
+               ? after_path(0, call, target)
+               : result;
 }
 
 /* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): libc's names are reserved */

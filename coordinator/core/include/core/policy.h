@@ -155,14 +155,14 @@ struct report {
      * level 4 on. */
     struct report_program_fault program_faults[REPORT_PROGRAM_FAULT_MAX];
     uint32_t program_fault_count;
+    /* For each service, an enum mongo_login_fault. From feature level 4 on. */
+    uint32_t login_faults[SERVICE_MAX];
     /* True if the node's disk has no room for another segment of the Raft log. From feature level 3
      * on. */
     bool disk_is_full;
     /* True if the node was bootstrapped with other members than the group has. From feature level 4
      * on. */
     bool has_other_members;
-    /* For each service, an enum mongo_login_fault. From feature level 4 on. */
-    uint32_t login_faults[SERVICE_MAX];
     /* True if the report says which nodes and outside systems the node can reach (core/reach.h).
      * Reports do so from feature level 3 on. If it is false, the next five fields are empty. */
     bool tells_reach;
