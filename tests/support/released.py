@@ -7,7 +7,9 @@ import subprocess
 import noctua
 import pytest
 
-ALL = sorted((noctua.ROOT / "tests" / "released").glob("[0-9]*"),
+# A release of this tree's own feature level is no older version to upgrade from.
+ALL = sorted((d for d in (noctua.ROOT / "tests" / "released").glob("[0-9]*")
+              if int(d.suffix[1:]) < noctua.FEATURE_LEVEL),
              key=lambda d: [int(n) for n in d.name.split(".")])
 FIRST, LAST = ALL[0], ALL[-1]
 
