@@ -253,7 +253,8 @@ def test_route53_is_dead_with_the_active_region(tmp_path):
         world.region(EAST, "refuse")
         recover(group)
         done = type_in(group, next_command(group, "adopt --all"))
-        assert f"name servers (perhaps out of date): {EAST}" in done.stdout and "a target lacks the new fence" in done.stdout
+        assert f"name servers (perhaps out of date): {EAST}" in done.stdout
+        assert "a target lacks the new fence" in done.stdout
         type_in(group, next_command(group, "failover"))
         wait_until(lambda: world.dig() == [ADDRESSES[WEST]], 30, "the latch moves the users")
         world.release(dead)

@@ -162,6 +162,7 @@ affinity: null
                          ids=lambda values: values.strip().split("\n")[0])
 def test_the_released_values_have_the_same_effect(tmp_path, values):
     old = released.chart(tmp_path / "released")
+    (old / "Chart.yaml").write_text((CHART / "Chart.yaml").read_text())  # the version is in labels and the image's tag
     assert yaml.safe_load(EVERY_RELEASED_VALUE).keys() == yaml.safe_load((old / "values.yaml").read_text()).keys()
     then, now = (objects(render(tmp_path, values, chart=chart)) for chart in (old, CHART))
     pod = now["StatefulSet", "noctua"]["spec"]["template"]["spec"]
