@@ -312,6 +312,34 @@ void local_programs_run(struct local_programs *programs) {
     (void)uv_queue_work(programs->loop, &programs->work, carry_out_errands, on_errands_done);
 }
 
+static bool is_current_step(const struct local_programs *programs, const struct errand *errand) {
+    const struct state *state = programs->state;
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        char id[EID_SIZE];
+        const struct run *run = &state->runs[i];
+        if (runs_here(run, programs->node_id) &&
+            run->steps[run->step].start_index == errand->step.start_index) {
+            run_step_eid(run, state->incarnation, id);
+            if (text_equal(id, errand->id)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+void local_programs_on_applied(struct local_programs *programs) {
+    struct errand *errand;
+    if (programs->errands == NULL) {
+        return;
+    }
+    STAILQ_FOREACH(errand, &programs->errands->list, link) {
+        if (errand->kind == ERRAND_START && !is_current_step(programs, errand)) {
+            atomic_store(&errand->is_withdrawn, true);
+        }
+    }
+}
+
 /* --- reports --- */
 
 bool local_programs_hold_report(struct local_programs *programs) {

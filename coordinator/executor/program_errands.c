@@ -55,7 +55,8 @@ static void start_program(const struct errands *errands, struct errand *errand) 
     struct program_news *news = &errand->news;
     struct error error = {ERROR_OK, "its node learned of the step too late"};
     struct program_report seen = {.state = PROGRAM_RUNNING};
-    bool is_late = clock_wall_ms(errands->clock) > step->started_wall_ms + START_WITHIN_MS;
+    bool is_late = atomic_load(&errand->is_withdrawn) ||
+                   clock_wall_ms(errands->clock) > step->started_wall_ms + START_WITHIN_MS;
     if ((is_late || launch_program(errands, errand, &error) != ERROR_OK) &&
         program_look(errands->config->data, errand->id, &seen, NULL) != ERROR_OK) {
         return;

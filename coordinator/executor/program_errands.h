@@ -5,6 +5,7 @@
 #ifndef EXECUTOR_PROGRAM_ERRANDS_H
 #define EXECUTOR_PROGRAM_ERRANDS_H
 
+#include <stdatomic.h>
 #include <sys/queue.h>
 
 #include "base/buffer.h"
@@ -32,6 +33,8 @@ struct errand {
     char service[NAME_SIZE], from[NAME_SIZE], to[NAME_SIZE];
     const char *move_kind; /* a constant */
     uint64_t epoch;
+    /* Set by the main loop if the step has ended while the errand waits for its turn. */
+    atomic_bool is_withdrawn;
 };
 
 struct errands {

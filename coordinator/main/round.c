@@ -275,6 +275,7 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     update_observer(node);
     metrics_count_events(node->publisher.metrics, node->state);
     operator_server_on_applied(node->server);
+    local_programs_on_applied(&node->programs);
     lead(node);
     if (command->kind == COMMAND_LEADER) {
         /* The entry LEADER announces a new leader, which has no report from this node yet. */

@@ -59,6 +59,8 @@ struct local_programs {
  * given up, and reads the programs' records. All that happens on another thread, and is left out
  * while that thread is still busy with an earlier call. */
 void local_programs_run(struct local_programs *programs);
+/* Withdraws each start that still waits for that thread, if its step has ended meanwhile. */
+void local_programs_on_applied(struct local_programs *programs);
 /* Returns whether the node's report should wait, because there is no news yet of some program. A
  * report would have to say that the program runs, and the leader would then no longer start a
  * program anew that never began. A report waits at most a second, since the disk may hang. Call
