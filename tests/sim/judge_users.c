@@ -144,6 +144,21 @@ static void note_reading(const struct look *look, uint64_t look_us) {
     }
 }
 
+/* After a person has released a step `dns`, only a reading of the zone can show that the users
+ * haven't followed. */
+static bool misses_released_records(const struct look *look) {
+    const struct execution *execution = &look->service->execution;
+    bool is_released = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        is_released = is_released || (step->kind == STEP_DNS && step->phase == STEP_RELEASED);
+    }
+    return is_released && look->region == execution->from &&
+           look->region != look->service->active &&
+           since(look, look->sim->truth.provider_failed_us) < INSPECTION_US &&
+           look->sim->truth.provider_failed_us != 0;
+}
+
 static void judge_silence(const struct look *look) {
     struct sim *sim = look->sim;
     struct users_service *kept = look->kept;
@@ -159,9 +174,12 @@ static void judge_silence(const struct look *look) {
     uint64_t latches_us = kept->was_latch_silent[look->zone] ? LATCH_READ_US : 0;
     bool is_unread = kept->was_unreadable[look->zone] &&
                      kept->readable_us[look->zone] < INSPECTION_US + latches_us;
-    if (look->region != look->service->active && !(is_open && kept->move.has_switched) &&
-        kept->edited[look->zone] == look->region && is_unread) {
-        judge_users_excuse(sim, look->s, EXCUSE_ZONE_UNREAD);
+    bool misses_edit = look->region != look->service->active &&
+                       !(is_open && kept->move.has_switched) &&
+                       kept->edited[look->zone] == look->region && is_unread;
+    if (misses_edit || misses_released_records(look)) {
+        judge_users_excuse(sim, look->s,
+                           misses_edit ? EXCUSE_ZONE_UNREAD : EXCUSE_RELEASED_RECORDS);
         kept->help_us = kept->paged_us = sim->now_us;
         return;
     }

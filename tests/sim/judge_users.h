@@ -29,6 +29,7 @@
     X(LATE_RECORDS, "late-records")                                                                \
     X(FOREIGN_RECORDS, "foreign-records")                                                          \
     X(ZONE_UNREAD, "zone-unread")                                                                  \
+    X(RELEASED_RECORDS, "released-records")                                                        \
     X(RUNBOOK_FAILED, "runbook-failed")                                                            \
     X(SILENT_PROGRAM, "silent-program")                                                            \
     X(SPLIT_CONFIG, "split-config")                                                                \

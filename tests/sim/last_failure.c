@@ -380,6 +380,7 @@ static uint32_t choose(struct sim *sim, const struct look *before) {
 static void note_executions(struct sim *sim, struct look *before) {
     look_at_services(sim, &looked);
     for (uint32_t s = 0; s < before->service_count; s++) {
+        before->services[s].preparing_epoch = looked.services[s].preparing_epoch;
         if (looked.services[s].failed_over_from != before->services[s].active) {
             before->services[s].decide_index = looked.services[s].decide_index;
         }
