@@ -17,7 +17,7 @@ REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernete
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
+.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-long test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default); outside Debian, RAFT_SOURCE=FOLDER names libraft's source
 	@deploy/bootstrap/configure release
@@ -77,8 +77,10 @@ model: ## every reachable state of the protocol's models; NAME=move-no-burn TRAC
 test: ## every part of the product, in some minutes: format, unit, simulator, integration
 	@tests/run
 
-test-all: ## what `make test` leaves out, half an hour: linters, coverage, models, sanitizers, long simulations, a fresh Debian
+test-all: ## about 40 minutes: slow tests, linters, coverage, sanitizers, the package and the image
 	@tests/run --rest
+test-long: ## what doesn't fit into CI, half an hour: long simulations, the models, a fresh Debian 13
+	@tests/run --long
 
 test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, some minutes; installs them from conda-forge, and mongosh from npm; LONG=1 adds the AWS provider (1.3 GB)
 	@tests/run real $(if $(filter 1,$(LONG)),real-long)
