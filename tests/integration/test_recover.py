@@ -259,17 +259,30 @@ def test_a_survivor_of_an_earlier_release_is_recovered(own_network, release, tmp
     shutil.copytree(release / "raft", data / "raft")
     shutil.copy(release / "meta-n1", data / "meta")
     shutil.copy(release / "high-water", data)
-    name = re.search(r"service +(\S+):", succeeds(node, "recover", "--yes"))[1]
+    assert_has_a_long_history(group, succeeds(node, "recover", "--yes"))
+
+
+def assert_has_a_long_history(group, report):
+    name = re.search(r"service +(\S+):", report)[1]
     try:
         group.start()
         assert group.ask("version")["feature_level"] == noctua.FEATURE_LEVEL
         assert len(group.ask("history")["moves"]) > 5
         for words in (["status"], ["status", name], ["explain", name], ["report"], ["nodes"], ["runs"]):
             assert group.ctl(*words).stdout
-        assert node.get("/metrics")[0] == 200
+        assert group.nodes["n1"].get("/metrics")[0] == 200
     finally:
         complaints = group.end()
     assert not complaints
+
+
+def test_the_backups_of_releases_are_restored(own_network, tmp_path, world):
+    backups = list(released.FIRST.parent.glob("*/backup"))
+    assert backups
+    for backup in backups:
+        group = noctua.Group(tmp_path / backup.parent.name, world, noctua.REGIONS[:1], cluster="test-group").make()
+        shutil.rmtree(group.nodes["n1"].directory / "data")
+        assert_has_a_long_history(group, succeeds(group.nodes["n1"], "restore", backup, "--yes"))
 
 
 def test_a_damaged_survivor_is_refused(node, lost):

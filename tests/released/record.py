@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -18,6 +19,9 @@ sys.path[:0] = [str(HERE.parent / "support"), str(HERE.parent / "integration")]
 import mongod  # noqa: E402
 import noctua  # noqa: E402
 from conftest import running_world  # noqa: E402
+from test_damage import flip  # noqa: E402
+from test_damaged_state import snapshots  # noqa: E402
+from test_early_raise import APP, SPEC as EARLY_RAISE  # noqa: E402
 from test_mongo_forced import forced, lose_the_majority, readmit, survivors  # noqa: E402
 from test_mongo_move import EAST, FIVE, WEST, knows_all, section  # noqa: E402
 from test_people import begin_and_hold, clear  # noqa: E402
@@ -41,9 +45,12 @@ DECLARED = f"""  declared:
 """
 
 
-def spec(group, replica_set, **settings):
-    text = group.spec_text(extra=section(replica_set) + DECLARED, **settings)
+def with_records(text):
     return text.replace(f"        {noctua.DOMAIN}:\n", f"{RECORDS}        {noctua.DOMAIN}:\n")
+
+
+def spec(group, replica_set, **settings):
+    return with_records(group.spec_text(extra=section(replica_set) + DECLARED, **settings))
 
 
 def wait_for_event(group, kind, count=1):
@@ -53,6 +60,13 @@ def wait_for_event(group, kind, count=1):
 def fall(group, world, region):
     group.wait_for_health()
     world.region(region, "refuse")
+
+
+def switch_over(group, to, *more):
+    """Waits for the gates, which may still hold it just after the replica set's last election."""
+    words = ["switchover", "nocturnal", "--to", to, "--yes", *more]
+    noctua.wait_until(lambda: group.ctl(*words[:4], "--dry-run", check=False).returncode == 0, 60, "the gates pass")
+    group.ctl(*words)
 
 
 def modes(group, replica_set, world):
@@ -122,7 +136,7 @@ def people(group, world):
         undo()
         clear(world)
         group.wait_for_health()
-        group.ctl("switchover", "nocturnal", "--to", active, "--yes", "--wait", "60")
+        switch_over(group, active, "--wait", "60")
     group.ctl("repair", "nocturnal", "--yes", "--wait", "30", "--reason", "INC-2")
     group.ctl("release", "--service", "nocturnal", "--yes", "--wait", "30", "--reason", "leaving")
     group.ctl("adopt", "nocturnal", "--yes", "--wait", "30", "--reason", "back")
@@ -132,8 +146,9 @@ def runbooks(group, replica_set):
     """One run ends, and one still waits for a person."""
     steps = "    runbooks:\n      careful:\n        - approve: Has the team been told?\n        - wait: 1s\n"
     group.apply_spec(spec(group, replica_set, cooldown="1s").replace("  declared:\n", steps + "  declared:\n"))
+    asked = len(group.events("run-asks"))
     group.ctl("run", "nocturnal", "careful", "--yes", "--reason", "INC-3")
-    wait_for_event(group, "run-asks")
+    wait_for_event(group, "run-asks", asked + 1)
     ended = len(group.events("run-ended"))
     group.ctl("runs", "approve", str(group.ask("runs")["runs"][0]["number"]))
     wait_for_event(group, "run-ended", ended + 1)
@@ -154,7 +169,47 @@ def combined(group, replica_set, world):
     group.wait_for_end(120, epoch=epoch + 1)
     world.region(active, "up")
     group.wait_for_health()
-    group.ctl("switchover", "nocturnal", "--to", active, "--yes", "--wait", "60")
+    switch_over(group, active, "--wait", "60")
+
+
+def undone(group, replica_set, world):
+    """The standby is raised early. It dies while the failover runs its runbook, and the old region returns."""
+    for region in (EAST, WEST):
+        world.kubernetes(region, object=APP, create={"replicas": 6 if region == group.service()["active"] else 2})
+    steps = "    before_switch: prepare\n    runbooks:\n      prepare: [{wait: 15s}]\n"
+    text = group.spec_text(confirm="3s", extra=EARLY_RAISE + section(replica_set) + steps + DECLARED)
+    group.apply_spec(with_records(text))
+    noctua.wait_until(lambda: group.detail()["capacity"][0]["wanted"] == 6, 30, "the copies were counted")
+    active, epoch, runs = group.service()["active"], group.service()["epoch"], len(group.events("run"))
+    standby = WEST if active == EAST else EAST
+    fall(group, world, active)
+    wait_for_event(group, "raising")
+    wait_for_event(group, "run", runs + 1)
+    world.region(active, "up")
+    world.region(standby, "refuse")
+    assert group.wait_for_end(120, epoch=epoch + 2)["to"] == active
+    world.region(standby, "up")
+
+
+def missed(group, replica_set):
+    """A scheduled run still waits for a person when the next two are due."""
+    steps = "    runbooks:\n      often: {every: 1m, steps: [{approve: May it go on?}]}\n"
+    group.apply_spec(spec(group, replica_set, cooldown="1s").replace("  declared:\n", steps + "  declared:\n"))
+    for count, waits_s in ((1, 125), (2, 0)):
+        noctua.wait_until(lambda: len(group.events("run-asks")) == count, 90, "a run asks")
+        time.sleep(waits_s)
+        group.ctl("runs", "abort", str(group.ask("runs")["runs"][0]["number"]), "--reason", "nobody answers")
+    wait_for_event(group, "run-missed")
+
+
+def damaged(group):
+    node = group.nodes["n3"]
+    noctua.wait_until(lambda: snapshots(node), 30, "n3 has a snapshot")
+    node.terminate()
+    flip(snapshots(node)[-1], 1000)
+    node.has_damage = True
+    node.start()
+    wait_for_event(group, "damaged")
 
 
 def refused(group):
@@ -237,10 +292,10 @@ def stop(group):
 
 def test_record(tmp_path):
     assert not TARGET.exists(), f"{TARGET.name} is released: first raise `version` in meson.build"
-    with (running_world(tmp_path / "world") as world,
+    with (running_world(tmp_path / "world", "--kubernetes") as world,
           mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set):
         world.edit({"changes": [{"set": s} for s in record_sets()]})
-        group = noctua.Group(tmp_path / "group", world, cluster=CLUSTER).make(threshold=1000000)
+        group = noctua.Group(tmp_path / "group", world, cluster=CLUSTER).make(threshold=1000000, inspect="1s")
         group.with_test_points()
         try:
             group.start()
@@ -249,6 +304,8 @@ def test_record(tmp_path):
             overrides(group, world)
             people(group, world)
             combined(group, replica_set, world)
+            undone(group, replica_set, world)
+            missed(group, replica_set)
             runbooks(group, replica_set)
             refused(group)
             leaders(group, world)
@@ -266,17 +323,19 @@ def test_record(tmp_path):
             epoch, active, _, _ = begin_and_hold(group, world, "attempted")
             group.ctl("release", "nocturnal", "--step", "dns", "--reason", "it never answers")
             group.wait_for_end(epoch=epoch)
-            group.ctl("switchover", "nocturnal", "--to", active, "--yes")
+            switch_over(group, active)
             group.ctl("veto", "--all", "--reason", "until it is over")
             node = group.nodes["n1"]
             noctua.wait_until(lambda: group.ctl("pause", "declared", "--reason", "x") and list(
                 (node.directory / "data" / "raft").glob("snapshot-*.meta")), 30, "a snapshot")
+            damaged(group)
             group.ctl("resume", "declared")
+            group.ctl("backup", group.directory / "backup")
             last = group.ask("status")["applied_index"]
         finally:
             stop(group)
         kinds = {e["kind"] for e in group.events(*EVENTS)}
-        print("never happened:", *sorted(set(EVENTS) - kinds))
+        print("never happened:", *sorted(set(EVENTS) - kinds - {"recovered"}))
         keep(group, last)
 
 
@@ -294,6 +353,7 @@ def keep(group, last):
     shutil.copy(data / "high-water", TARGET)
     for name, node in group.nodes.items():
         shutil.copy(node.directory / "data" / "meta", TARGET / f"meta-{name}")
+    shutil.copyfile(group.directory / "backup", TARGET / "backup")
     shutil.copy(ROOT / "proto" / "noctua.proto", TARGET)
     with open(TARGET / "commit", "w", encoding="ascii") as commit:
         subprocess.run(["git", "-C", HERE, "rev-parse", "HEAD"], stdout=commit, check=True)
