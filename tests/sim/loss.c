@@ -280,11 +280,12 @@ static void lose_group(struct sim *sim, struct sim_node *founder) {
         }
         if (node != founder || sim->loss.backup.size_bytes > 0) {
             programs_power_cut(node);
+            pages_forget_sender(sim->pages, node);
         }
     }
+    sim->loss.lost_us = sim->now_us;
     if (sim->loss.backup.size_bytes > 0) {
         programs_forget(founder);
-        pages_forget_sender(sim->pages, founder);
         disk_destroy(&founder->disk);
         disk_create(&founder->disk, founder);
         disk_join(&founder->disk, WORLD_CLUSTER, founder->name, founder->id);

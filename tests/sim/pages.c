@@ -118,7 +118,8 @@ static void receive(struct sim_pages *pages, const struct sim_node *node, const 
                    text_of(body, "key"));
     }
     received = received == NULL ? add(pages, body) : received;
-    if (!pages_are_reached(node)) {
+    /* A person resolves what an old node sends before it is told to stop. */
+    if (!pages_are_reached(node) || node->is_of_lost_group) {
         return;
     }
     sim_say(sim, "pages", "%s %s: %s", text_of(body, "action"), received->key,
@@ -235,7 +236,12 @@ const char *pages_text(const struct sim_pages *pages, enum alarm alarm) {
 
 void pages_forget_sender(struct sim_pages *pages, const struct sim_node *node) {
     for (uint32_t i = 0; i < pages->count; i++) {
-        pages->received[i].senders &= ~(UINT32_C(1) << node->place);
+        struct received *received = &pages->received[i];
+        if (received->senders == UINT32_C(1) << node->place) {
+            note_end(received, pages->sim->now_us);
+            received->is_open = false;
+        }
+        received->senders &= ~(UINT32_C(1) << node->place);
     }
 }
 

@@ -33,7 +33,8 @@ bool pages_mention(const struct sim_pages *pages, const char *service, const cha
 uint64_t pages_last_us(const struct sim_pages *pages, const char *service, enum alarm alarm);
 /* What the first page of that alarm said; "": there was none. */
 const char *pages_text(const struct sim_pages *pages, enum alarm alarm);
-/* The node has lost its disk, and with it the list of the incidents that it must end. */
+/* The node is lost, and with it the list of the incidents that it must end. As the manual says, a
+ * person resolves those that no other node has sent. */
 void pages_forget_sender(struct sim_pages *pages, const struct sim_node *node);
 /* Once a second: without faults, an incident that no node holds any more must end. */
 void pages_judge_ends(struct sim_pages *pages);
