@@ -246,7 +246,9 @@ static void begin_program(struct work *work, const struct run *run) {
         reports[n] = options->report(options->context, state->nodes[n].id);
         bool may = run_may_use_node(state, run, run->step, n);
         allowed += may;
-        unheard += may && reports[n] == NULL && !state->nodes[n].expired;
+        /* A node that has never reported has no boot number, and never expires. */
+        unheard +=
+            may && reports[n] == NULL && !state->nodes[n].expired && state->nodes[n].boot != 0;
     }
     if (run_step_chooses_node(run, run->step) && unheard > 0 &&
         now_ms - work->wanted_ms < REPORT_EXPIRE_MS) {
