@@ -133,6 +133,16 @@ uint32_t judged_count_witnesses(const struct state *state, uint32_t s, uint32_t 
     return count;
 }
 
+static bool are_most_clocks_ahead(const struct sim *sim, const struct state *state,
+                                  uint64_t by_ms) {
+    uint32_t count = 0;
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        count += state_find_node(state, sim->nodes[n].id) != NONE_INDEX &&
+                 sim->nodes[n].wall_offset_ms >= (int64_t)by_ms;
+    }
+    return 2 * count > state->node_count;
+}
+
 /* The wait for capacity has just ended. If no node sees the cold standby alive, only a failover may
  * go on, after `ready_within`. Without stages the switch follows, so the origin must not be alive.
  */
@@ -146,8 +156,13 @@ static void judge_cold_standby(struct sim *sim, const struct state *state, uint3
         judged_count_witnesses(state, s, execution->to) > 0) {
         return;
     }
-    if (execution->kind != EXECUTION_FAILOVER ||
-        waited_us < spec->capacity[0].ready_within_ms * 990 ||
+    bool is_early = waited_us < spec->capacity[0].ready_within_ms * 990;
+    if (is_early &&
+        are_most_clocks_ahead(sim, state, spec->capacity[0].ready_within_ms - waited_us / SIM_MS)) {
+        judge_users_excuse(sim, s, EXCUSE_CLOCKS_JUMPED);
+        is_early = false;
+    }
+    if (execution->kind != EXECUTION_FAILOVER || is_early ||
         (!execution->has_stages &&
          judged_count_witnesses(state, s, service->active) == state->node_count)) {
         sim_broken(sim, "a cold standby passes its checks first (24)",
