@@ -34,8 +34,8 @@ RECOVERY_MUTANTS = {
         options=LOSS,
     ),
     "recovery-stays-adopted": Mutant(
-        "a recovery trusts the copy's active regions, and grants their leases at once",
-        ["one holder of a lease (2)"],
+        "a recovery trusts the copy's active regions, and its endpoints name them at once",
+        ["endpoints say what is committed (20)"],
         [(RECOVER, "    if (s->adopted) {\n        remember_service(state, s);\n    }\n", ""),
          (RECOVER, "    s->adopted = false;\n    s->released = false;\n    s->active = NONE_INDEX;\n", "")],
         options=LOSS + ("--with", "lease"),

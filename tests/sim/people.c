@@ -42,13 +42,17 @@ static struct command *new_command(enum command_kind kind) {
     return command;
 }
 
-/* Somebody's own plan: one zone after the other, or one that may fail. */
+/* Somebody's own plan: one zone after the other, or one that may fail. The step at the latch stays
+ * as planned, because no version of Noctua plans a move that depends on its latch. */
 static void change_plan(struct sim *sim, struct plan *plan) {
     uint64_t dns = 0;
     for (uint32_t i = 0; i < plan->count; i++) {
         if (plan->steps[i].kind == STEP_DNS) {
             plan->steps[i].needs |= chance_below(&sim->plan_chance, 2) == 0 ? dns : 0;
-            plan->steps[i].continue_on_failure = chance_below(&sim->plan_chance, 2) == 0;
+            bool may_fail = chance_below(&sim->plan_chance, 2) == 0;
+            if (plan->steps[i].zone != TARGET_NUMBER_OF_LATCH) {
+                plan->steps[i].continue_on_failure = may_fail;
+            }
             dns |= UINT64_C(1) << i;
         }
     }
