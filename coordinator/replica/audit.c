@@ -348,6 +348,7 @@ void replica_note_reported_digest(struct replica *replica, struct peer *peer,
     if (!peer->takes_audits && report->digest_index != 0 &&
         report->digest_index == replica->audit.index) {
         peer->answer.kind = WIRE_AUDIT_PROVEN;
+        peer->needs_snapshot = false;
         memcpy(peer->answer.digest, report->digest, sizeof report->digest);
     }
 }

@@ -43,6 +43,17 @@ static bool is_zero(const uint8_t bytes[STORAGE_UUID_BYTES]) {
     return memcmp(bytes, zero, sizeof zero) == 0;
 }
 
+static bool is_incarnation_of_a_member(const struct replica *replica, uint64_t incarnation) {
+    for (uint32_t i = 0; i < replica->peer_count && incarnation != 0; i++) {
+        const struct peer *peer = &replica->peers[i];
+        if (peer->incarnation == incarnation &&
+            replica_member_of(replica, peer->config.id) != REPLICA_STRANGER) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum peers_refusal check_incarnation(struct replica *replica, const struct peer_hello *hello,
                                             struct error *reason) {
     uint64_t own = own_incarnation(replica);
@@ -61,10 +72,11 @@ static enum peers_refusal check_incarnation(struct replica *replica, const struc
     }
     /* The stranger could be of a lost group, whose state would then replace this node's. */
     if (own == 0 && replica->trust == TRUST_DAMAGED &&
-        replica_member_of(replica, hello->numeric_id) == REPLICA_STRANGER) {
+        replica_member_of(replica, hello->numeric_id) == REPLICA_STRANGER &&
+        !is_incarnation_of_a_member(replica, hello->incarnation)) {
         (void)error_set(reason, ERROR_REFUSED,
                         "this node's state is damaged, so it can't tell whether node %s is of its "
-                        "group: let an older member lead until the state is replaced",
+                        "group: start a member that this node knows, or replace this node",
                         hello->node);
         return PEERS_REFUSAL_OTHER;
     }

@@ -243,6 +243,7 @@ void replica_on_link(uint64_t id, bool up, const struct peer_hello *hello, void 
     replica_forget_answer(replica, peer);
     if (up) {
         peer->feature_level = hello->feature_level;
+        peer->incarnation = hello->incarnation;
         peer->takes_audits =
             hello->feature_level >= PEERS_AUDITS_LEVEL && replica_knows_audits(replica);
         replica_greet(replica, peer, hello);

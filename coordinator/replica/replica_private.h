@@ -198,7 +198,8 @@ struct peer {
     /* The peer's storage UUID according to our log, committed or not; zeros if the log has none. */
     uint8_t storage[STORAGE_UUID_BYTES];
     struct peer_mark mark;
-    uint64_t boot; /* by the HELLO of its present link */
+    uint64_t boot;        /* by the HELLO of its present link */
+    uint64_t incarnation; /* by the HELLO of its last link */
     /* The boot number under which the peer showed a lower term than before, or 0. */
     uint64_t refused_boot;
     bool went_back;        /* it was refused for lost data, and hasn't been accepted since */

@@ -151,8 +151,9 @@ TEST(test_an_unproven_state_that_misstates_a_disk_stops_no_other_node) {
     group_finish(group);
 }
 
-/* It may have lost the incarnation with its state, and must not take the state of a lost group. */
-TEST(test_a_damaged_node_links_only_with_members) {
+/* It may have lost the incarnation with its state, and must not take the state of a lost group. But
+ * a node that was added in its absence may be the leader that has to repair it. */
+TEST(test_a_damaged_node_links_only_with_the_group_of_its_members) {
     uint32_t leader;
     struct group *group = damage_open_group(3, 4, &leader);
     struct replica *replica = group->nodes[(leader + 1) % 3].replica;
@@ -161,6 +162,11 @@ TEST(test_a_damaged_node_links_only_with_members) {
     assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_NONE);
     replica->trust = TRUST_DAMAGED;
     replica->state->incarnation = replica->loaded_incarnation = 0;
+    replica_on_link(group->nodes[leader].id, true, &hello, replica);
+    assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_NONE);
+    hello.incarnation--;
+    assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_OTHER);
+    hello.incarnation = 0;
     assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_OTHER);
     group_finish(group);
 }
@@ -324,7 +330,7 @@ static bool names_a_node(struct group *group, void *context) {
 }
 
 /* Sends the reports with which older versions show their digests. */
-static bool report_until_named(struct group *group, void *context) {
+static void send_reports(struct group *group) {
     static struct report report;
     for (uint32_t i = 0; i < group->options.count; i++) {
         report.node_id = group->nodes[i].id;
@@ -333,7 +339,33 @@ static bool report_until_named(struct group *group, void *context) {
             replica_send_report(group->nodes[i].replica, &report);
         }
     }
+}
+
+static bool report_until_named(struct group *group, void *context) {
+    send_reports(group);
     return names_a_node(group, context);
+}
+
+static bool report_until_answered(struct group *group, void *peer) {
+    send_reports(group);
+    return has_answered(group, peer);
+}
+
+/* Otherwise a leader in doubt would think that no majority has the log, and send its snapshot. */
+TEST(test_an_older_version_counts_as_current_once_it_reports_its_state) {
+    uint32_t leader;
+    struct group *group = damage_open_group(3, 3, &leader);
+    uint32_t place = (leader + 1) % 3;
+    group->options.feature_level = 3;
+    group_stop_node(group, place);
+    group_write(group, 60, 1);
+    group_must_start(group, place);
+    group_wait_equal(group);
+    struct peer *peer = replica_find_peer(group->nodes[leader].replica, group->nodes[place].id);
+    assert_true(peer->needs_snapshot && !peer->takes_audits);
+    group_wait(group, report_until_answered, peer);
+    assert_false(peer->needs_snapshot);
+    group_finish(group);
 }
 
 TEST(test_an_older_version_is_named_but_not_repaired) {
