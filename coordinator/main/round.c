@@ -310,6 +310,7 @@ void node_on_restored(void *context) {
     if (node->observer.engine != NULL && !node->stopping) {
         observer_note_rejoining(&node->observer, NULL, node->report.node_id);
         update_observer(node);
+        local_programs_on_applied(&node->programs);
         /* The leader may have no report from this node, if its state was damaged. */
         node_report_soon(node);
         /* The restored snapshot may contain a move that the HTTP port doesn't show yet. */
