@@ -253,6 +253,23 @@ static bool switched_clean(const struct execution *execution) {
     return switched && settled;
 }
 
+/* While Route 53 fails, an adoption after a recovery switches without its fence. The lost group's
+ * request may then still arrive, until the zone has a newer fence. */
+static void note_unfenced_zones(struct sim *sim, const struct state *state, uint32_t s) {
+    const struct execution *execution = &state->services[s].execution;
+    struct judged_service *kept = &sim->judged->services[s];
+    if (!execution->after_recovery || !judged_has_switched(execution) ||
+        sim->truth.provider_failed_us + SIM_SECOND < kept->opened_us) {
+        return;
+    }
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step->kind == STEP_ADOPT && step->zone < WORLD_ZONE_MAX && step->phase != STEP_DONE) {
+            kept->unfenced[step->zone] = state->incarnation;
+        }
+    }
+}
+
 static void judge_refused(struct sim *sim, const struct step *step, const char *eid) {
     if (!judged_has_eid(&sim->judged->refused, eid)) {
         judged_add_eid(&sim->judged->refused, eid);
@@ -290,6 +307,7 @@ static void judge_steps(struct sim *sim, const struct state *state, uint32_t s) 
     if (switched_clean(execution)) {
         judged->services[s].switched_epoch = execution->epoch;
     }
+    note_unfenced_zones(sim, state, s);
     judge_latch_debts(sim, state, s);
     judge_order(sim, execution, s);
     judge_capacity(sim, state, s);

@@ -157,7 +157,8 @@ static void judge_cold_standby(struct sim *sim, const struct state *state, uint3
         return;
     }
     bool is_early = waited_us < spec->capacity[0].ready_within_ms * 990;
-    if (is_early &&
+    bool has_jumped = sim->truth.clocks_jumped_us + SIM_SECOND >= sim->now_us - waited_us;
+    if (is_early && has_jumped && state->leader_index > execution->decide_index &&
         are_most_clocks_ahead(sim, state, spec->capacity[0].ready_within_ms - waited_us / SIM_MS)) {
         judge_users_excuse(sim, s, EXCUSE_CLOCKS_JUMPED);
         is_early = false;

@@ -171,6 +171,8 @@ struct judged_service {
     uint64_t switched_epoch;            /* newest one that has switched, all debts settled before */
     struct fence latch_debts[DEBT_MAX]; /* the open debts at the latch */
     uint32_t latch_debt_count;
+    /* For each zone, the incarnation whose adoption switched without its fence there; else 0. */
+    uint64_t unfenced[WORLD_ZONE_MAX];
     uint64_t opened_index, opened_epoch; /* of the last execution: its entry */
     uint64_t opened_us;                  /* when it was first seen */
     enum step_phase phases[STEP_MAX];    /* of its steps, as the last command left them */

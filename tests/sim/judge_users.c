@@ -151,7 +151,8 @@ static bool misses_released_records(const struct look *look) {
     bool is_released = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        is_released = is_released || (step->kind == STEP_DNS && step->phase == STEP_RELEASED);
+        is_released = is_released || (step->kind == STEP_DNS && step->zone == look->zone &&
+                                      step->phase == STEP_RELEASED);
     }
     return is_released && look->region == execution->from &&
            look->region != look->service->active &&

@@ -283,7 +283,6 @@ static void lose_group(struct sim *sim, struct sim_node *founder) {
             pages_forget_sender(sim->pages, node);
         }
     }
-    sim->loss.lost_us = sim->now_us;
     if (sim->loss.backup.size_bytes > 0) {
         programs_forget(founder);
         disk_destroy(&founder->disk);

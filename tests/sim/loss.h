@@ -15,7 +15,6 @@ struct facts;
 
 struct sim_loss {
     struct sim_node *founder;  /* the new group's first node; NULL until the group is lost */
-    uint64_t lost_us;          /* when the group was lost */
     struct buffer backup;      /* empty if a survivor recovers */
     bool is_founded;           /* the command has ended well */
     uint64_t joins_us;         /* when new nodes may start */

@@ -45,6 +45,9 @@ static void on_reply_due(void *context) {
         const struct state *state = world_newest_state(sim);
         target_answer(sim->target, query.zone, world_services[query.service], values.items[0]);
         if (state != NULL && query.service < state->spec.service_count) {
+            if (state->applied_index >= judge_last_index(sim)) {
+                truth_look(sim, state); /* the last look may be from before the group was down */
+            }
             judge_ledger_look(sim, state, query.service);
         }
     }

@@ -118,8 +118,8 @@ static void receive(struct sim_pages *pages, const struct sim_node *node, const 
                    text_of(body, "key"));
     }
     received = received == NULL ? add(pages, body) : received;
-    /* A person resolves what an old node sends before it is told to stop. */
-    if (!pages_are_reached(node) || node->is_of_lost_group) {
+    /* A person resolves the incidents that an old node opens before it is told to stop. */
+    if (!pages_are_reached(node) || (node->is_of_lost_group && begins)) {
         return;
     }
     sim_say(sim, "pages", "%s %s: %s", text_of(body, "action"), received->key,
