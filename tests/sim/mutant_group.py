@@ -44,7 +44,7 @@ GROUP_MUTANTS = {
         [("coordinator/replica/guards.c",
           "    bool lends = message->type == RAFT_REQUEST_VOTE && own != NULL && own->role != RAFT_VOTER;\n",
           "    bool lends = message->type == RAFT_REQUEST_VOTE && own != NULL && own->role == RAFT_SPARE + 99;\n")],
-        world=(9, 100),
+        world=(16, 150),
         options=("--wild",),
     ),
     "leads-unaudited": Mutant(
@@ -78,7 +78,7 @@ GROUP_MUTANTS = {
         [("coordinator/replica/machine.c", "        replica->has_digest = false;\n",
           "        replica->has_digest = false;\n"
           "        replica->state->services[0].last_move_end_ms = 0;\n")],
-        world=(9, 100),
+        world=(14, 150),
         options=("--wild",),
     ),
     "snapshot-lowers-epoch": Mutant(
@@ -91,7 +91,7 @@ GROUP_MUTANTS = {
           "            service->epoch--;\n"
           "            service->execution.epoch--;\n"
           "        }\n")],
-        world=(1, 100),
+        world=(2, 150),
         options=("--wild",),
     ),
     "digest-skips": Mutant(
@@ -128,7 +128,7 @@ GROUP_MUTANTS = {
         "a second change of the members comes before the first counts (libraft 0.22.1)",
         ["an applied change of the members counts"],
         [("coordinator/replica/guards.c", "first != 0 &&", "first == 77777777 &&")],
-        world=(9, 100),
+        world=(6, 150),
         options=("--wild",),
     ),
     "snapshot-beside-change": Mutant(
@@ -136,7 +136,7 @@ GROUP_MUTANTS = {
         ["a snapshot has the members of its time"],
         [("coordinator/replica/machine.c", "    if (change_index != 0 && change_index <= log_index) {",
           "    if (change_index != 0 && change_index <= log_index && log_index == 0) {")],
-        world=(25, 60),
+        world=(6, 150),
         options=("--staged", "new-members"),
     ),
     "snapshot-after-early-change": Mutant(
@@ -145,7 +145,7 @@ GROUP_MUTANTS = {
         [("coordinator/replica/machine.c",
           "    if (replica->raft.configuration_committed_index > log_index) {",
           "    if (replica->raft.configuration_committed_index > log_index && log_index == 0) {")],
-        world=(6, 100),
+        world=(10, 150),
         options=("--staged", "snapshots"),
     ),
     "snapshot-term": Mutant(
@@ -153,7 +153,7 @@ GROUP_MUTANTS = {
         ["log matching"],
         [("coordinator/replica/raft_io.c",
           "        corrected.install_snapshot.last_term = replica->read_snapshot_term;\n", "")],
-        world=(12, 60),
+        world=(3, 150),
         options=("--staged", "laggards"),
     ),
     "pre-vote-term": Mutant(
@@ -168,6 +168,7 @@ GROUP_MUTANTS = {
         ["a vote is on the disk"],
         [("coordinator/replica/raft_io.c", "    replica_after_safeguards(replica, &outgoing->waiter, begin_sending);\n",
           "    begin_sending(replica, &outgoing->waiter);\n")],
+        world=(1, 150),
     ),
     "snapshots-cross": Mutant(
         "a snapshot comes while one's own is written (libraft 0.22.1)",
@@ -175,7 +176,7 @@ GROUP_MUTANTS = {
         [("coordinator/replica/guards.c",
           "        if (!hold_snapshot(replica, message)) {\n",
           "        if (hold_snapshot != NULL) {\n")],
-        world=(4, 100),
+        world=(1, 150),
         options=("--staged", "laggards", "--without", "crash"),
     ),
     "commit-index-falls": Mutant(
@@ -183,7 +184,7 @@ GROUP_MUTANTS = {
         ["ended by a signal"],
         [("coordinator/replica/guards.c", "        keep_commit_index(replica, message);\n",
           "        (void)keep_commit_index;\n")],
-        world=(6, 100),
+        world=(6, 150),
         options=("--wild",),
     ),
     "lost-log": Mutant(
@@ -207,7 +208,7 @@ GROUP_MUTANTS = {
         ["lost storage is refused", "election safety"],
         [("coordinator/replica/rollback.c", "        if (peer != NULL) { /* else",
           "        if (peer != NULL && peer->up) { /* else")],
-        world=(3, 40),
+        world=(7, 150),
         options=("--staged", "lost-storage", "--without", "node-wiped,log-lost"),
     ),
     "empty-disk": Mutant(
@@ -218,7 +219,7 @@ GROUP_MUTANTS = {
          ("coordinator/replica/machine.c", "    if (command->kind == COMMAND_NODES) {\n", "    if (false) {\n"),
          ("coordinator/replica/machine.c", "size_bytes));\n        replica_check_own_storage(replica);\n",
           "size_bytes));\n")],
-        world=(14, 40),
+        world=(113, 150),
         options=("--staged", "lost-storage", "--without", "log-lost,put-back"),
     ),
     "room-of-others": Mutant(

@@ -37,14 +37,14 @@ STAGES = {
         "a failover because of errors begins its cut-over before the copies are ready",
         [COSTS],
         [(MOVE, "if (errors_failover_prepares(execution) && origin != STANDING_DEAD) {", "if (false) {")],
-        world=(24, 100),
+        world=(148, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "errors-take-the-lease": Mutant(
         "a failover because of errors takes the lease while it prepares",
         [COSTS],
         [(CORE + "lease.c", " || execution->of_errors;", ";")],
-        world=(605, 60),
+        world=(24, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "switchover-cuts-over-early": Mutant(
@@ -60,7 +60,7 @@ STAGES = {
         IDLE,
         [(MOVE, "return execution->of_errors && capacity", "return execution->kind == EXECUTION_FAILOVER && capacity"),
          (MOVE, "prepares(execution) && origin != STANDING_DEAD", "prepares(execution)")],
-        world=(6, 100),
+        world=(16, 150),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
 }
@@ -77,14 +77,14 @@ STANDINGS = {
         "a region that has just come back stands as well",
         [SENT, TAKEN],
         [(STANDING, "if (!region_is_steady(state, service, region)) {", "if (false) {")],
-        world=(21, 100),
+        world=(20, 150),
         options=("--with", "setbacks,before-switch,lease,third-region,two-services"),
     ),
     "cold-is-returned": Mutant(
         "a cold standby that has started must be alive for `confirm`",
         IDLE + [COSTS, LASTING],
         [(STANDING, "if (!region_is_steady(state, service, region)) {", "if (s->back_ms[region] != 0) {")],
-        world=(20, 100),
+        world=(31, 150),
         options=("--with", "setbacks,cold,errors,lease,repair"),
     ),
     "failing-is-dead": Mutant(
@@ -107,14 +107,14 @@ STANDINGS = {
         [(STANDING, "s->down_ms[region] == DOWN_FOR_LONG && !standing_is_starting",
           "(s->down_ms[region] == DOWN_FOR_LONG || region == capacity_warming_region(state, service)) &&\n"
           "!standing_is_starting")],
-        world=(17, 100),
+        world=(10, 150),
         options=("--with", "setbacks,cold,errors,lease"),
     ),
     "never-dead": Mutant(
         "a region that stays down is failing for ever",
         IDLE,
         [(STANDING, "return is_dead ? STANDING_DEAD : STANDING_FAILING;", "return STANDING_FAILING;")],
-        world=(6, 100),
+        world=(3, 150),
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
     "silence-fails": Mutant(
@@ -141,21 +141,21 @@ QUESTION = {
         [(MOVE, "    case STANDING_WELL:\n        return HOLD_NONE;",
           "    case STANDING_WELL:\n        return execution->automatic && !execution->of_errors &&\n"
           "            standing_is_alive(origin) ? HOLD_SICK : HOLD_NONE;")],
-        world=(3, 150),
+        world=(4, 150),
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
     "sick-gets-users": Mutant(
         "an automatic move goes to a sick region although its origin is no sicker",
         [TAKEN],
         [(MOVE, "? HOLD_SICK", "? HOLD_NONE")],
-        world=(30, 150),
+        world=(3, 150),
         options=("--staged", "long-lease", "--with", "errors,lease", "--without-standings"),
     ),
     "sick-holds-people": Mutant(
         "a person's move to a sick region waits",
         IDLE + [COSTS],
         [(MOVE, "return execution->automatic && standing_is_alive(origin) &&", "return standing_is_alive(origin) &&")],
-        world=(268, 150),
+        world=(67, 150),
         options=("--with", "setbacks,warm,errors,lease,repair"),
     ),
     "sick-holds-rescue": Mutant(
@@ -169,28 +169,28 @@ QUESTION = {
         "an automatic move switches to a region that has just come back",
         [SENT],
         [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_BEFORE_SWITCH")],
-        world=(25, 100),
+        world=(20, 150),
         options=("--with", "setbacks,before-switch,lease,third-region,two-services", "--without-standings"),
     ),
     "returned-gets-runbook": Mutant(
         "an automatic move runs `before_switch` for a region that has just come back",
         [TAKEN, ASKED],
         [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_SWITCH")],
-        world=(21, 150),
+        world=(88, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "returned-holds-people": Mutant(
         "a person's move waits for a region that has just come back",
         IDLE + [COSTS],
         [(MOVE, "return execution->automatic && (kind == STEP_BEFORE_SWITCH", "return (kind == STEP_BEFORE_SWITCH")],
-        world=(6, 100),
+        world=(74, 150),
         options=("--with", "setbacks,before-switch,lease,third-region,two-services"),
     ),
     "down-gets-cut-over": Mutant(
         "the steps before `switch` go from a living region to one that is down",
         [TAKEN, ASKED],
         [(MOVE, "return origin == STANDING_DEAD || (is_failover", "return true || (is_failover")],
-        world=(7, 100),
+        world=(27, 150),
         options=("--with", "setbacks,set,before-switch,lease,third-region,advise"),
     ),
     "down-gets-switch": Mutant(
@@ -199,7 +199,7 @@ QUESTION = {
         [(MOVE, "    return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
           "    return standing_is_alive(origin) ||\n"
           "           execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&")],
-        world=(9, 100),
+        world=(14, 150),
         options=("--with", "setbacks,cold,errors,lease,repair"),
     ),
     "down-gets-records": Mutant(
@@ -207,7 +207,7 @@ QUESTION = {
         [SENT, ASKED],
         [(MOVE, "return (users == execution->to ? origin : standing_of(state, service, users)) ==",
           "return true || standing_of(state, service, users) ==")],
-        world=(202, 150),
+        world=(232, 150),
         options=("--with", "setbacks,warm,errors,lease,before-switch,third-region"),
     ),
     "both-down-switch": Mutant(
@@ -223,7 +223,7 @@ QUESTION = {
         "the steps before `switch` wait for the destination although the origin is dead",
         IDLE,
         [(MOVE, "return origin == STANDING_DEAD || (is_failover", "return (is_failover")],
-        world=(8, 150),
+        world=(13, 150),
         options=("--with", "setbacks,cold,errors,lease,repair"),
     ),
     "both-down-hold-records": Mutant(
@@ -231,7 +231,7 @@ QUESTION = {
         IDLE,
         [(MOVE, "return (users == execution->to ? origin : standing_of(state, service, users)) ==",
           "return false && standing_of(state, service, users) ==")],
-        world=(79, 100),
+        world=(115, 150),
         options=("--with", "setbacks,cold,errors,lease,repair"),
     ),
     "asked-within-runbook": Mutant(
@@ -240,7 +240,7 @@ QUESTION = {
         [(CORE + "pending.c", "? before_switch_is_under_pause(state, run)",
           "? before_switch_is_under_pause(state, run) ||\n"
           "move_hold_of(state, state_find_service(state, run->service), STEP_BEFORE_SWITCH) != HOLD_NONE")],
-        world=(12, 150),
+        world=(3, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "asked-within-promotion": Mutant(
@@ -270,7 +270,7 @@ QUESTION = {
         [SENT, ASKED],
         [(MOVE, "EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
           "EXECUTION_FAILOVER && !standing_is_alive(origin) &&")],
-        world=(55, 100),
+        world=(20, 150),
         options=("--with", "setbacks,cold,errors,lease"),
     ),
     "repair-held": Mutant(
@@ -281,7 +281,7 @@ QUESTION = {
           "        move_stage_of(kind) != MOVE_PREPARES &&\n"
           "        !standing_is_alive(standing_of(state, service, execution->to))) {\n"
           "        return HOLD_DOWN;\n    }\n    if (!execution->has_stages) {\n        return old_move_hold_of")],
-        world=(30, 150),
+        world=(14, 150),
         options=("--with", "setbacks"),
     ),
     "alarm-without-reason": Mutant(
@@ -303,7 +303,7 @@ QUESTION = {
         "a cut-over that makes no progress for a minute pages nobody",
         [HELPED, "no silent outage (30)"],
         [(CONCERNS + "turns.c", "stalled_ms < COURSE_STALLED_MS ||", "true ||")],
-        world=(12, 100),
+        world=(6, 150),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
 }
@@ -320,7 +320,7 @@ DEAD_DESTINATION = {
         "a move that may have promoted something is ended, and not undone",
         [ENDED],
         [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_END : WAY_END;")],
-        world=(2, 150),
+        world=(6, 150),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
     "never-undone": Mutant(
@@ -334,28 +334,28 @@ DEAD_DESTINATION = {
         "an undo asks nobody when its `before_switch` fails",
         ["an undo whose runbook fails asks a person (40)"],
         [(CORE + "runs.c", "(!run->of_failover || run->of_undo);", "!run->of_failover;")],
-        world=(9, 150),
+        world=(11, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "undo-switches-anyway": Mutant(
         "an undo switches although its `before_switch` was aborted",
         ["an undo whose runbook fails asks a person (40)"],
         [(CORE + "apply/turn.c", "steps[i].continue_on_failure = false;", "steps[i].continue_on_failure = true;")],
-        world=(11, 100),
+        world=(11, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "never-redirected": Mutant(
         "a move between two dead regions is not redirected to a third one",
         IDLE,
         [(MOVE, "origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;", "WAY_NONE;")],
-        world=(37, 100),
+        world=(26, 150),
         options=("--with", "setbacks,before-switch,lease,third-region,two-services"),
     ),
     "redirected-after-a-blip": Mutant(
         "a move is redirected although its origin isn't dead",
         [LASTING, ASKED],
         [(MOVE, "origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;", "WAY_REDIRECT;")],
-        world=(6, 100),
+        world=(1, 150),
         options=("--with", "setbacks,before-switch,lease,third-region,two-services"),
     ),
     "never-gives-way": Mutant(
@@ -370,14 +370,14 @@ DEAD_DESTINATION = {
         "a move that gives way leaves no debt for what it has sent",
         ["nothing of an older epoch (13, 16)", "an execution is never lost (16)"],
         [(CORE + "debts.c", " || execution->has_stages;", ";")],
-        world=(24, 100),
+        world=(81, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "debts-hold-cut-over": Mutant(
         "the cut-over of a failover waits for debts at zones",
         IDLE + ["steps in their order (15)"],
         [(CORE + "plan.c", "(state->feature_level >= 4 || old_move_passes", "(old_move_passes")],
-        world=(24, 100),
+        world=(24, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "edited-records-leave": Mutant(
@@ -391,7 +391,7 @@ DEAD_DESTINATION = {
         ["steps in their order (15)", "nothing of an older epoch (13, 16)"],
         [(CORE + "plan.c", "< ZONE_MAX ? debts->zones : 0;", "< ZONE_MAX ? 0 : 0;"),
          (CORE + "plan.c", "passes_zones && !writes_records ?", "passes_zones ?")],
-        world=(24, 100),
+        world=(24, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "cooldown-from-switch": Mutant(
@@ -408,7 +408,7 @@ DEAD_DESTINATION = {
         "a move that has moved users and is still open starts no `cooldown`",
         ["cooldown (9)"],
         [(RECENT, " && may_start_cooldown(&s->execution)) {", " && false) {")],
-        world=(26, 150),
+        world=(64, 150),
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
 }
@@ -421,7 +421,7 @@ TURNS = {
           "    gates[GATE_REPLICATION_LAG] = gates[GATE_IN_PROGRESS];\n"
           "    failing &= ~GATE_BIT(GATE_IN_PROGRESS) & ~GATE_BIT(GATE_REPLICATION_LAG);"),
          (CORE + "apply/turn.c", " || !leaders_gates_pass(state, c)) {", ") {")],
-        world=(15, 150),
+        world=(17, 150),
         options=("--with", "setbacks,steer-config,lease"),
     ),
     "turn-awaits-cooldown": Mutant(
@@ -430,7 +430,7 @@ TURNS = {
         [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
           "        {GATE_AUTOMATION, state->halted},\n"
           "        {GATE_COOLDOWN, state->time_ms < policy_cooldown_end_ms(state, service)},\n")],
-        world=(11, 100),
+        world=(26, 150),
         options=("--with", "setbacks,before-switch,repair"),
     ),
     "turn-unless-half-moved": Mutant(
@@ -438,42 +438,42 @@ TURNS = {
         IDLE,
         [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
           "        {GATE_AUTOMATION, state->halted},\n        {GATE_IN_PROGRESS, s->half_moved},\n")],
-        world=(11, 100),
+        world=(26, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "turn-unapproved": Mutant(
         "a move is undone or redirected in mode `advise` without an approval",
         ["one approval a turn (7)"],
         [(MOVE, "spec->mode != MODE_AUTO && !is_approved", "false")],
-        world=(15, 150),
+        world=(56, 150),
         options=("--with", "setbacks,warm,errors,lease,before-switch"),
     ),
     "turn-under-veto": Mutant(
         "a move is undone or redirected under a veto",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_VETOED"),
-        world=(70, 150),
+        world=(29, 150),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
     "turn-under-pause": Mutant(
         "a move is undone or redirected under a pause",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_PAUSED"),
-        world=(116, 100),
+        world=(67, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "turn-under-maintenance": Mutant(
         "a move is undone or redirected to a region in maintenance",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_TARGET_MAINTENANCE"),
-        world=(149, 100),
+        world=(3, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "turn-after-force": Mutant(
         "a move that forces a config is ended or undone",
         [TURNED, ENDED],
         [(MOVE, "execution_find_step(execution, STEP_FORCE) == NULL && execution->to", "execution->to")],
-        world=(34, 100),
+        world=(33, 150),
         options=("--set", "--with", "setbacks,steer-config,lease"),
     ),
     "ordered-failover-given-up": Mutant(
@@ -487,7 +487,7 @@ TURNS = {
         "a person's failover gives way to an automatic one",
         [TURNED, "an execution is never lost (16)"],
         [(MOVE, "               !is_failover_by_person(execution);", "true;")],
-        world=(643, 150),
+        world=(485, 150),
         options=("--with", "latch"),
     ),
     "switchover-redirected": Mutant(
@@ -510,7 +510,7 @@ TURNS = {
         ["moves a window (9)"],
         [(RECENT, "        move_has_cut_over(execution)) {",
           "        execution_find_step(execution, STEP_SWITCH)->start_index != 0 && execution->turn != TURN_UNDO) {")],
-        world=(11, 100),
+        world=(13, 150),
         options=("--with", "setbacks,warm,errors,lease,before-switch"),
     ),
     "turn-counted-again": Mutant(
@@ -525,7 +525,7 @@ TURNS = {
         IDLE + ["moves a window (9)"],
         [(RECENT, "execution->has_stages && execution->automatic && !execution->is_counted",
           "execution->has_stages && !execution->is_counted")],
-        world=(4, 100),
+        world=(3, 150),
         options=("--with", "setbacks,before-switch,lease,third-region,two-services"),
     ),
     "redirections-loop": Mutant(
@@ -540,7 +540,7 @@ TURNS = {
         [LASTING],
         [(CORE + "verdict/errors.c", "if (is_cold && state->time_ms < errors_retry_ms(state, service, region)) {",
           "if (false) {")],
-        world=(42, 100),
+        world=(45, 150),
         options=("--with", "setbacks,cold,errors,lease,repair"),
     ),
 }
@@ -551,14 +551,14 @@ MEMORY = {
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "from != NONE_INDEX ? from : execution->from", "execution->from"),
          (MOVE, "from == to && stray != NONE_INDEX ? stray : from;", "from;")],
-        world=(52, 100),
+        world=(22, 150),
         options=("--with", "before-switch,capacity,third-region,two-services"),
     ),
     "writable-forgotten": Mutant(
         "a region is forgotten although the runbook hasn't succeeded",
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "keeps_list ? writable_regions(s) | region_bit(execution->to) : 0", "0")],
-        world=(6, 60),
+        world=(3, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "writable-for-ever": Mutant(
@@ -572,21 +572,21 @@ MEMORY = {
         "a store that may be writable in another region pages nobody",
         [STORE],
         [(CONCERNS + "turns.c", "if (stray == NONE_INDEX || !service_is_managed(s) ||", "if (true ||")],
-        world=(6, 60),
+        world=(3, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "stopped-program-ignored": Mutant(
         "`before_switch` runs while a stopped program of its last run is still at work",
         ["before_switch runs once at a time (42)"],
         [(RUNBOOK, "    return may_run;", "    return false;")],
-        world=(11, 100),
+        world=(8, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "silent-program-awaited": Mutant(
         "`before_switch` waits for a stopped program on a node that is silent",
         IDLE + [TIMED],
         [(RUNBOOK, "node == NONE_INDEX || state->nodes[node].expired", "node == NONE_INDEX")],
-        world=(120, 100),
+        world=(131, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "runbook-ignores-pause": Mutant(
@@ -600,7 +600,7 @@ MEMORY = {
         "the time-out of `before_switch` runs during a pause",
         [TIMED],
         [(RUNBOOK, "            run->timed_wall_ms = now_ms > used_ms ? now_ms - used_ms : 0;\n", "")],
-        world=(38, 100),
+        world=(67, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
 }
@@ -610,21 +610,21 @@ CAUSES = {
         "records are repaired although the region that they name is only failing",
         [LASTING, ASKED],
         [(CORE + "apply/repair.c", "standing_of(state, service, region) != STANDING_DEAD) {", "false) {")],
-        world=(116, 100),
+        world=(37, 150),
         options=("--with", "setbacks,repair"),
     ),
     "unsteered-set-votes": Mutant(
         "with `steer: none`, a replica set without a primary votes the active region down",
         [LASTING],
         [("coordinator/probe/spec_targets.c", "state->feature_level >= 4 && !spec_promotes(mongo);", "false;")],
-        world=(1, 100),
+        world=(5, 150),
         options=("--set", "--with", "steer-none"),
     ),
     "unsteered-set-unpaged": Mutant(
         "with `steer: none`, a replica set without a primary pages nobody",
         [HELPED],
         [(CONCERNS + "concerns.c", "SOON, NO_PRIMARY, ", "SOON, NONE, ")],
-        world=(30, 100),
+        world=(60, 150),
         options=("--with", "steer-none"),
     ),
 }

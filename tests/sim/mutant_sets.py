@@ -27,7 +27,7 @@ SET_MUTANTS = {
         ["steers no more than the spec says (32)"],
         [("coordinator/driver/mongo/promote.c", "    } else if (spec_promotes(&op->target.set)) {",
           "    } else if (op->target.set.used) {")],
-        world=(3, 100),
+        world=(1, 150),
         options=("--set", "--with", "steer-none"),
     ),
     "step-up-alone": Mutant(
@@ -55,7 +55,7 @@ SET_MUTANTS = {
           "    bool has_majority = most.have > 0;"),
          ("coordinator/driver/mongo/scan_conclusions.c", "    if (found != NULL && most.safe < mongo_vote_majority(voters)) {",
           "    if (found != NULL && most.safe > voters) {")],
-        world=(13, 100),
+        world=(2, 150),
         options=("--set",),
     ),
     "older-term-config": Mutant(
@@ -63,7 +63,7 @@ SET_MUTANTS = {
         ["done is done (14)"],
         [("coordinator/driver/mongo/scan_conclusions.c", "            holders.safe += is_of_its_term(member);\n",
           "            (void)is_of_its_term;\n            holders.safe++;\n")],
-        world=(3, 100),
+        world=(1, 150),
         options=("--staged", "rivals", "--with", "set,steer-config"),
     ),
     "earlier-write": Mutant(
@@ -92,14 +92,14 @@ SET_MUTANTS = {
           '    {STEP_ATTEMPTED, ON_ATTEMPT, STEP_ATTEMPTED, ANY, NULL,'),
          (CORE + "pending.c", "    return reading->late ? ACTION_UNKNOWN : ACTION_WAIT;",
           "    return ACTION_ATTEMPT;")],
-        world=(40, 100),
+        world=(29, 150),
         options=("--set", "--with", "steer-config"),
     ),
     "force-undeclared": Mutant(
         "a silent member that nobody has declared dead doesn't count",
         ["nothing is forced but by a person's word"],
         [(CORE + "mongo/judge.c", "    return silent == view->dead;", "    return (view->dead & ~silent) == 0;")],
-        world=(9, 100),
+        world=(42, 150),
         options=("--set",),
     ),
     "force-while-dead-answers": Mutant(
@@ -153,14 +153,14 @@ SET_MUTANTS = {
         [(CORE + "mongo/judge.c",
           "    bool pass = verdict->lag_ms <= mongo->max_lag_ms && verdict->age_ms <= mongo->max_lag_age_ms;",
           "    bool pass = verdict->lag_ms <= UINT64_MAX;")],
-        world=(18, 100),
+        world=(13, 150),
         options=("--set", "--with", "steer-config"),
     ),
     "primary-anywhere": Mutant(
         "a primary in any region is the promotion that was wanted",
         ["switched after a majority write (15)"],
         [("coordinator/driver/mongo/promote.c", "    return is_there;", "    return true;")],
-        world=(17, 100),
+        world=(2, 150),
         options=("--set", "--with", "steer-config"),
     ),
 }

@@ -8,7 +8,7 @@ STEP_MUTANTS = {
         ["leadership doesn't circle"],
         [("coordinator/executor/reach_watch.c", "tested->owed_passes = REACH_PASSES_AFTER_FAILURE;",
           "tested->owed_passes = 1;")],
-        world=(4, 100),
+        world=(7, 150),
         options=("--ready",),
     ),
     "attempt-uncommitted": Mutant(
@@ -28,7 +28,7 @@ STEP_MUTANTS = {
          ("coordinator/executor/task.c",
           "    if (!executor->leads || executor->closing || executor->term != task->term) {",
           "    if (executor->closing) {")],
-        world=(6, 100),
+        world=(10, 150),
     ),
     "lease-new-leader": Mutant(
         "a new leader doesn't wait for what the last one has granted",
@@ -52,7 +52,7 @@ STEP_MUTANTS = {
           '    {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,',
           '    {STEP_ATTEMPTED, ON_REFUSED, STEP_REFUSED, ANY, NULL, "mutant"},\n'
           '    {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,')],
-        world=(8, 100),
+        world=(4, 150),
         options=("--wild",),
     ),
     "upsert": Mutant(
@@ -80,7 +80,7 @@ STEP_MUTANTS = {
           "    }\n"),
          ("coordinator/driver/route53/xml_bodies.c",
           'write_fence(&body, "CREATE"', 'write_fence(&body, "UPSERT"')],
-        world=(5, 100),
+        world=(49, 150),
         options=("--wild",),
     ),
     "fence-unchecked": Mutant(
@@ -95,7 +95,7 @@ STEP_MUTANTS = {
          ("coordinator/executor/intents.c",
           "    if (!ours || !text_equal(there.service, name)) {",
           "    if (step->kind == STEP_KIND_COUNT) {")],
-        world=(25, 100),
+        world=(18, 150),
         options=("--wild",),
     ),
     "burn-with-records": Mutant(
@@ -115,7 +115,7 @@ STEP_MUTANTS = {
           "        change.state_after = &blobs[1];\n"
           "    }\n"
           "    task->sending = action;\n")],
-        world=(13, 100),
+        world=(105, 150),
         options=("--wild",),
     ),
     "fence-apart": Mutant(
@@ -143,7 +143,7 @@ STEP_MUTANTS = {
         [("coordinator/executor/inspector.c",
           "    if (!poller_end_request(&inspector->poller)) {",
           "    if (!poller_end_request(&inspector->poller) && inspector->poller.options.every_ms == 0) {")],
-        world=(18, 100),
+        world=(17, 150),
         options=("--wild",),
     ),
     "dead-cluster-awaited": Mutant(
@@ -159,7 +159,7 @@ STEP_MUTANTS = {
         ["moves lower no capacity (23)"],
         [("coordinator/driver/kubernetes/want.c", "CAPACITY_RAISED && replicas < number",
           "CAPACITY_RAISED && replicas != number")],
-        world=(6, 100),
+        world=(8, 150),
         options=("--with", "capacity"),
     ),
     "early-raise-vetoed": Mutant(
@@ -167,7 +167,7 @@ STEP_MUTANTS = {
         ["no early raise under an override (46)"],
         [(CORE + "early_raise.c", "CORE_VETOED : check_overrides(state, service, region, 0);",
           "CORE_VETOED : CORE_OK;")],
-        world=(7, 100),
+        world=(5, 150),
         options=("--with", "early-raise"),
     ),
     "early-raise-unsent": Mutant(
@@ -191,7 +191,7 @@ STEP_MUTANTS = {
         [("coordinator/driver/kubernetes/want.c", "    if (driver_fence_is_valid(mark)) {\n",
           "    if (want->aim == CAPACITY_LOWERED) {\n    } else if (driver_fence_is_valid(mark)) {\n"),
          ("coordinator/driver/kubernetes/want.c", "    if (old_value != NULL) {\n", "    if (false) {\n")],
-        world=(26, 300),
+        world=(8, 150),
         options=("--staged", "late-requests", "--with", "warm", "--without",
                  "operator,cluster-dead,cluster-slow,cluster-refuses,copies-late,copies-missing,copies-set-back,"
                  "request-lost,reply-lost"),
@@ -200,7 +200,7 @@ STEP_MUTANTS = {
         "a node that has restarted starts the program that its earlier process was to start",
         ["a program starts where the log says (26)", "a program starts once (26)"],
         [("coordinator/executor/local_programs.c", " && step->boot == programs->boot && !step->has_begun;", ";")],
-        world=(1, 100),
+        world=(1, 150),
         options=("--with", "runbooks"),
     ),
     "repair-unread": Mutant(

@@ -16,7 +16,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
          (CORE + "apply/step.c", "    return a->command->term == execution->decide_term &&\n",
           "    return true || a->command->term == execution->decide_term &&\n"),
          (CORE + "apply/decide.c", "    lapse(a, c->service, WORDS_NOT_BEGUN);\n", "")],
-        world=(4, 100),
+        world=(1, 150),
         options=("--staged", "decisions"),
     ),
     "never-decides": Mutant(
@@ -38,14 +38,14 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["a decision is made again from its evidence (21)"],
         [(CORE + "verdict/policy.c", "    c->cited_count = citations->count;\n",
           "    c->cited_count = citations->count - (citations->count > 2);\n")],
-        world=(6, 100),
+        world=(1, 150),
     ),
     "burn-unannounced": Mutant(
         "a fence is burnt before CLOSING is committed",
         ["intent first (11)"],
         [(CORE + "pending.c", "    if (!closing) {\n        *why = cancelled",
           "    if (at->attempts == 0) {\n        *why = cancelled")],
-        world=(13, 100),
+        world=(8, 150),
         options=("--wild",),
     ),
     "needs-ignored": Mutant(
@@ -60,7 +60,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["steps in their order (15)"],
         [(CORE + "execution.c", "        if (needed && !step_satisfies(&execution->steps[i])) {",
           "        if (needed && !step_is(execution->steps[i].kind, CLASS_BURN) && !step_satisfies(&execution->steps[i])) {")],
-        world=(24, 100),
+        world=(25, 150),
     ),
     "failure-passed-over": Mutant(
         "a step starts although one that it needs has failed, and the plan doesn't go on then",
@@ -81,7 +81,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["cooldown (9)", "a failure is followed by a move (22)", "users are brought to a region that can serve them (22)"],
         [(CORE + "verdict/recent_moves.c", "return execution->automatic && execution_kind_moves(",
           "return execution_kind_moves(")],
-        world=(4, 100),
+        world=(3, 150),
     ),
     "max-moves-ignored": Mutant(
         "a service moves by itself as often as it likes",
@@ -90,7 +90,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
           "service_recent_moves(state, c->service) >= spec->policy.max_moves + 99"),
          (CORE + "verdict/gates.c", "    return make_gate_reading(moves < limit, moves, limit);",
           "    return make_gate_reading(moves < limit + 99, moves, limit);")],
-        world=(29, 100),
+        world=(31, 150),
         options=("--with", "setbacks,repair"),
     ),
     "approval-kept": Mutant(
@@ -103,7 +103,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
           "    service->suspect.approved_to = was.approved_to;\n"),
          (CORE + "apply/facts.c", "    memset(&s->suspect, 0, sizeof s->suspect);\n",
           "    s->suspect.open = false;\n")],
-        world=(11, 100),
+        world=(3, 150),
         options=("--with", "advise"),
     ),
     "approval-of-old-epoch": Mutant(
@@ -112,7 +112,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         [(CORE + "apply/operator_commands.c",
           "    if (c->epoch != s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =",
           "    if (c->epoch > s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =")],
-        world=(15, 100),
+        world=(3, 150),
         options=("--with", "advise"),
     ),
     "lease-from-reply": Mutant(
@@ -131,7 +131,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
           "    uint64_t now_ms = clock_wall_ms(observer->clock);\n    struct seen_window kept"),
          ("coordinator/probe/opinions.c", "now_ms - seen->seen_ms",
           "clock_wall_ms(observer->clock) - seen->seen_ms")],
-        world=(3, 100),
+        world=(6, 150),
         options=("--staged", "clock-steps"),
     ),
     "no-read": Mutant(
@@ -141,7 +141,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
           "    case STEP_ATTEMPTED:\n        return EFFECT_ATTEMPT;\n    case STEP_ACCEPTED:"),
          (CORE + "pending.c", "    if (!closing && !cancelled && as_before) {",
           "    if (!closing && !cancelled) {")],
-        world=(7, 100),
+        world=(4, 150),
         options=("--wild",),
     ),
     "no-burn": Mutant(
@@ -151,7 +151,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
           "    return ACTION_BURN;",
           "    *why = \"mutant\";\n    return ACTION_REFUSED;"),
          (CORE + "apply/step.c", "return is_burnt || unsent;", "return true;")],
-        world=(13, 100),
+        world=(170, 150),
         options=("--wild",),
     ),
     "debt-forgotten": Mutant(
@@ -159,7 +159,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["nothing of an older epoch (13, 16)"],
         [(CORE + "apply/operator_commands.c", "if (step_is(step->kind, CLASS_FENCED) && step->attempts > 0) {",
           "if (step->kind == STEP_KIND_COUNT) {")],
-        world=(2, 100),
+        world=(1, 150),
         options=("--staged", "late-requests"),
     ),
     "done-before-insync": Mutant(
@@ -196,7 +196,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["none ends early (8)"],
         [(CORE + "apply/operator_commands.c", "held->until_ms > a->state->time_ms) {",
           "held->until_ms > a->state->time_ms + 10000) {")],
-        world=(14, 100),
+        world=(4, 150),
         options=("--wild",),
     ),
     "owner-unchecked": Mutant(
@@ -204,7 +204,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["who may ask (17)"],
         [(CORE + "apply/apply.c", "!text_equal(by->owner, owner)) {",
           "owner == NULL) {")],
-        world=(7, 100),
+        world=(5, 150),
         options=("--wild",),
     ),
     "old-probes": Mutant(
@@ -219,7 +219,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         "a failed probe is evidence although the next result is overdue",
         ["verdict (5)"],
         [("coordinator/probe/opinions.c", "<= opinion->evidence_until_ms;", "<= opinion->evidence_until_ms + 600000;")],
-        world=(4, 100),
+        world=(6, 150),
         options=("--story", "third"),
     ),
     "failure-from-before-rejoining": Mutant(
@@ -287,7 +287,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["commands are idempotent (17)"],
         [(CORE + "apply/apply.c", "        return origin->sequence == client->sequence  ? CORE_DUPLICATE\n",
           "        return origin->sequence == client->sequence  ? CORE_OK\n")],
-        world=(12, 100),
+        world=(1, 150),
         options=("--wild",),
     ),
     "answers-forgotten": Mutant(
@@ -296,7 +296,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         [(CORE + "apply/apply.c", "    if (oldest->index > state->client_floor) {\n",
           "    if (oldest->index == UINT64_MAX) {\n")],
         small_limits=True,
-        world=(1, 100),
+        world=(14, 150),
         options=("--wild",),
     ),
     "window-off-by-one": Mutant(
@@ -361,7 +361,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/endpoints/routes.c", "started) >= ROUTES_AWAY_MAX_MS) {",
           "started) >= 10 * ROUTES_AWAY_MAX_MS) {")],
-        world=(14, 100),
+        world=(11, 150),
         options=("--staged", "restarts-alone"),
     ),
     "repeated-at-once": Mutant(
@@ -377,7 +377,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/endpoints/routes.c", "    if (!text_equal(record->answers, logged)) {",
           "    if (logged == NULL) {")],
-        world=(3, 100),
+        world=(1, 150),
         options=("--staged", "restarts-alone"),
     ),
     "shown-before-stored": Mutant(
@@ -385,7 +385,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/endpoints/restart.c", "    if (status.durable_log_index < restart->newest_log_index) {",
           "    if (status.last_log_index < restart->newest_log_index) {")],
-        world=(1, 100),
+        world=(3, 150),
         options=("--staged", "restarts-alone"),
     ),
     "silent-without-quorum": Mutant(
@@ -410,14 +410,14 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["one voter changes at a time", "a forced config is not undone (13)", "chain of fences (13)"],
         [(CORE + "execution.c", "    {STEP_ATTEMPTED, ON_RELEASE, STEP_RELEASED, NOT(CLASS_ONCE), NULL,",
           "    {STEP_ATTEMPTED, ON_RELEASE, STEP_RELEASED, ANY, NULL,")],
-        world=(11, 100),
+        world=(6, 150),
         options=("--staged", "late-released"),
     ),
     "rule-before-level": Mutant(
         "a newer version's rule holds before the group is at its level",
         ["one state a command (19)"],
         [(CORE + "apply/operator_commands.c", "    if (state->feature_level >= FEATURE_LEVEL_NEWEST &&\n", "    if (\n")],
-        world=(15, 100),
+        world=(7, 150),
         options=("--wild",),
     ),
     "role-unchecked": Mutant(
@@ -425,7 +425,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["who may ask (17)"],
         [(CORE + "apply/apply.c", "error = origin->role != ROLE_NODE && origin->role >= command_least_role(a->command->kind)",
           "error = origin->role >= ROLE_NONE")],
-        world=(2, 100),
+        world=(1, 150),
         options=("--wild",),
     ),
     "minor-check": Mutant(
@@ -456,7 +456,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         "a switchover that waited for capacity begins although its region is suspected meanwhile",
         ["a preparation holds up nothing (39)"],
         [(CORE + "capacity.c", "    if (s->suspect.open) {", "    if (false) {")],
-        world=(3, 100),
+        world=(8, 150),
         options=("--with", "capacity"),
     ),
     "cold-unprobed": Mutant(
@@ -471,7 +471,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["a failure is followed by a move (22)"],
         [(CORE + "execution.c", "    return others && execution_is_open(execution) && !execution_is_preparing(execution);",
           "    return others && execution_is_open(execution);")],
-        world=(6, 100),
+        world=(236, 150),
         options=("--with", "capacity"),
     ),
     "cancel-awaits-copies": Mutant(
@@ -479,7 +479,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["a cancel waits for no copies (24)"],
         [(CORE + "apply/end.c",
           "has_failed || execution->phase == EXECUTION_CANCELLING;", "has_failed;")],
-        world=(7, 100),
+        world=(33, 150),
         options=("--with", "capacity"),
     ),
     "standby-where-active": Mutant(
@@ -495,7 +495,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
         ["a failure is followed by a move (22)"],
         [(CORE + "plan.c", "add_latch(spec, STEP_DNS, needs, kind, plan);",
           "add_latch(spec, STEP_DNS, needs | step_bit(plan->count - 1), kind, plan);")],
-        world=(2, 100),
+        world=(1, 150),
         options=("--with", "latch"),
     ),
     "program-anywhere": Mutant(
@@ -536,7 +536,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
          ("coordinator/notify/pager.c", "    bool was_begun = page->edition != 0;\n",
           "    if (key->alarm == ALARM_DOWN && pager->echo_until_ms[ALARM_DOWN] != 0) {\n        return;\n    }\n"
           "    bool was_begun = page->edition != 0;\n")],
-        world=(7, 150),
+        world=(5, 150),
         options=("--wild",),
     ),
     "slot-again": Mutant(
