@@ -457,6 +457,7 @@ def test_replacing_a_damaged_snapshot(machine, node):
         wait_until(lambda: machine.stopper.has_stopped() or newest_snapshot(machine.disk.place) > before
                    or fill(node.group, 1), 60, "a new snapshot")
 
+    node.has_damage = True
     fill(node.group, 2 * THRESHOLD)
     sweep_node(node, machine, act, "^link", lambda: remove_old_snapshots(node, machine), ignored=NOT_OF_SNAPSHOTS)
 
