@@ -186,9 +186,7 @@ static void judge_outage(struct sim *sim, const struct state *state, uint32_t s)
     if (due_us < outage->progress_us + NO_PROGRESS_US) {
         due_us = outage->progress_us + NO_PROGRESS_US;
     }
-    /* A node that starts after a veto or rejection takes the outage for paged. */
-    bool is_paged =
-        was_paged(sim, state, s) || outage->undeclined_life[witness->place] != judge_life(witness);
+    bool is_paged = was_paged(sim, state, s);
     /* A node that has caught up times a move from when it learnt of it. Another node has paged. */
     if (is_paged && due_us < outage->learnt_us[witness->place] + NO_PROGRESS_US) {
         due_us = outage->learnt_us[witness->place] + NO_PROGRESS_US;
@@ -208,9 +206,6 @@ static void judge_outage(struct sim *sim, const struct state *state, uint32_t s)
 static void look_at_service(struct sim *sim, const struct state *state, uint32_t s) {
     struct sim_outage *outage = &sim->outages[s];
     uint32_t region = is_paged_mode(state, s) ? find_outage(sim, state, s) : NONE_INDEX;
-    for (uint32_t n = 0; n < sim->node_count && !judge_users_is_declined(sim, state, s); n++) {
-        outage->undeclined_life[n] = judge_life(&sim->nodes[n]);
-    }
     if (region == NONE_INDEX) {
         outage->since_us = 0;
         outage->shown_us = 0;

@@ -45,10 +45,9 @@ void pages_judge_ends(struct sim_pages *pages);
 struct sim_outage {
     uint64_t since_us; /* 0: there is none */
     uint32_t region;
-    uint64_t steps, progress_us;            /* a digest of its move, and when that changed last */
-    uint64_t seen_us[SIM_NODE_MAX];         /* since when each node could have paged; 0: it can't */
-    uint64_t seen_in_life[SIM_NODE_MAX];    /* of that node */
-    uint64_t undeclined_life[SIM_NODE_MAX]; /* each node's life before a veto or rejection */
+    uint64_t steps, progress_us;         /* a digest of its move, and when that changed last */
+    uint64_t seen_us[SIM_NODE_MAX];      /* since when each node could have paged; 0: it can't */
+    uint64_t seen_in_life[SIM_NODE_MAX]; /* of that node */
     uint64_t known_steps[SIM_NODE_MAX],
         learnt_us[SIM_NODE_MAX]; /* the digest, as each node has it */
     uint64_t shown_us;           /* when `status` last said all that it must */
