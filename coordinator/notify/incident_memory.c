@@ -110,6 +110,7 @@ static void save_on_disk(struct alarms *alarms) {
     buffer_init(&text, INCIDENT_TEXT_MAX);
     codec_begin_incidents(&text);
     pager_each(alarms->pager, encode_any, &text);
+    incidents_each_owed(&alarms->incidents, encode_any, &text);
     for (uint32_t i = 0; i < memory->heard.count; i++) {
         codec_encode_incident(&memory->heard.items[i], &text);
     }

@@ -37,6 +37,7 @@ struct watch {
     char region[NAME_SIZE];
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
     bool is_crowded;
+    bool told_once; /* as in the cause that was noted last */
     /* This alarm is the only page of an outage that a person has decided about. */
     bool is_only_page;
     bool has_news;       /* in this round, a cause has a higher `news` than was paged */
@@ -125,9 +126,13 @@ static struct outage_memory *note_outage(struct incidents *incidents,
     }
     outage->noted_ms = now_ms;
     /* If a person has already decided about an outage that a new process sees for the first time,
-     * the outage is older than the process, and an earlier process has paged it. */
-    bool is_inherited =
-        outage->since_ms == now_ms && now_ms - incidents->began_ms < JUST_STARTED_MS;
+     * the outage is older than the process. An earlier process has then paged it, unless that
+     * process has left an incident of which nobody was told (incidents_each_owed). */
+    struct incident_key key = {.alarm = cause->alarm};
+    (void)TEXT_COPY(key.subject, cause->service);
+    bool is_inherited = outage->since_ms == now_ms &&
+                        now_ms - incidents->began_ms < JUST_STARTED_MS &&
+                        !pager_is_untold(incidents->pager, &key);
     /* The alarm `errors` pages in place of `suspect`, so it counts as the outage's page. */
     const struct watch *errors = find_watch(incidents, ALARM_ERRORS, cause->service);
     if (cause->told_once && (is_inherited || (errors != NULL && errors->phase != WATCH_WAITS))) {
@@ -153,6 +158,7 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
         }
     }
     struct watch *watch = note_watch(incidents, cause->alarm, cause->service, now_ms);
+    watch->told_once = cause->told_once;
     if (watch->phase == WATCH_ALONE && cause->news > watch->news) {
         watch->has_news = watch->is_due = true;
         watch->news = cause->news;
@@ -257,7 +263,9 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
 /* Assigns a due watch to its own incident or to its region's incident. The watch keeps waiting if
  * more services of its region may fail shortly. */
 static void assign_incident(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
-    if (watch->region[0] == '\0' || pager_is_open(incidents->pager, &watch->key)) {
+    bool may_be_known = pager_is_open(incidents->pager, &watch->key) &&
+                        !pager_is_untold(incidents->pager, &watch->key);
+    if (watch->region[0] == '\0' || may_be_known) {
         watch->phase = WATCH_ALONE;
         return;
     }
@@ -375,6 +383,18 @@ void incidents_settle(struct incidents *incidents, uint64_t now_ms,
     pager_each(incidents->pager, end_if_over, &ending);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
         watch->is_noted = watch->is_due = false;
+    }
+}
+
+void incidents_each_owed(const struct incidents *incidents,
+                         void (*visit)(void *context, const struct incident *incident),
+                         void *context) {
+    const struct watch *watch;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->told_once && watch->phase == WATCH_WAITS) {
+            visit(context,
+                  &(struct incident){watch->key, true, {INCIDENT_UNTOLD, INCIDENT_UNTOLD}});
+        }
     }
 }
 

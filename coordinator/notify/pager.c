@@ -399,6 +399,15 @@ bool pager_is_open(const struct pager *pager, const struct incident_key *key) {
     return page != NULL && page->incident.holds;
 }
 
+bool pager_is_untold(const struct pager *pager, const struct incident_key *key) {
+    const struct page *page = find_page(pager, key);
+    bool is_untold = page != NULL && page->incident.holds;
+    for (size_t r = 0; is_untold && r < INCIDENT_RECEIVER_COUNT; r++) {
+        is_untold = page->incident.known[r] == INCIDENT_UNTOLD;
+    }
+    return is_untold;
+}
+
 void pager_each(const struct pager *pager,
                 void (*visit)(void *context, const struct incident *incident), void *context) {
     const struct page *page;

@@ -242,6 +242,68 @@ TEST(a_restart_does_not_page_a_vetoed_outage_again, set_up, tear_down) {
     assert_got("");
 }
 
+TEST(a_restart_does_not_repeat_a_page_from_before_the_veto, set_up, tear_down) {
+    inherit(ALARM_DOWN, "shop", INCIDENT_TOLD);
+    add(ALARM_DOWN, "shop")->told_once = true;
+    pass(600000);
+    assert_got("-down/shop ");
+}
+
+TEST(a_restart_sends_the_undelivered_page_of_a_vetoed_outage, set_up, tear_down) {
+    inherit(ALARM_DOWN, "shop", INCIDENT_UNTOLD);
+    add(ALARM_DOWN, "shop")->told_once = true;
+    pass(600000);
+    assert_got("+down/shop ");
+}
+
+static void inherit_incident(void *context, const struct incident *incident) {
+    pager_inherit(context, incident);
+}
+
+/* Replaces the process's memory of its causes by what incident_memory.c would have saved. */
+static void restart_before_any_page(void) {
+    incidents_each_owed(&scene.incidents, inherit_incident, scene.pager);
+    incidents_finish(&scene.incidents);
+    incidents_init(&scene.incidents, scene.pager, scene.now_ms);
+}
+
+static void add_vetoed_outages(unsigned count) {
+    add_many(ALARM_DOWN, 1, count);
+    for (size_t i = 0; i < count; i++) {
+        scene.causes[i].told_once = true;
+        scene.causes[i].page_after_ms = 30000;
+    }
+}
+
+TEST(a_vetoed_outage_pages_once_though_a_restart_cuts_its_wait, set_up, tear_down) {
+    pass(60000);
+    add_vetoed_outages(1);
+    pass(10000);
+    restart_before_any_page();
+    pass(600000);
+    assert_got("+down/s1 ");
+}
+
+TEST(an_owed_page_is_dropped_if_the_outage_ends, set_up, tear_down) {
+    pass(60000);
+    add_vetoed_outages(1);
+    pass(10000);
+    restart_before_any_page();
+    scene.cause_count = 0;
+    pass(60000);
+    assert_got("");
+    assert_false(pager_is_open(scene.pager, &(struct incident_key){ALARM_DOWN, "s1"}));
+}
+
+TEST(owed_pages_of_a_region_share_one_incident, set_up, tear_down) {
+    pass(60000);
+    add_vetoed_outages(6);
+    pass(10000);
+    restart_before_any_page();
+    pass(600000);
+    assert_got("+down/region:" EAST " ");
+}
+
 /* --- a region --- */
 
 TEST(five_services_have_five_incidents, set_up, tear_down) {

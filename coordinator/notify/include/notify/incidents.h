@@ -58,6 +58,13 @@ void incidents_settle(struct incidents *incidents, uint64_t now_ms,
                       bool (*is_over)(void *context, const struct incident_key *key),
                       void *context);
 
+/* Visits the pages that this process still owes for outages about which a person has decided, as
+ * incidents of which no receiver knows. The next process must inherit them, or it would take these
+ * outages for paged. */
+void incidents_each_owed(const struct incidents *incidents,
+                         void (*visit)(void *context, const struct incident *incident),
+                         void *context);
+
 /* Returns the alarms that hold and were paged for the service, or for the group if `service` is "",
  * as bits. */
 uint64_t incidents_alarms(const struct incidents *incidents, const char *service);
