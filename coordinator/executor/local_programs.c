@@ -328,16 +328,24 @@ static bool is_current_step(const struct local_programs *programs, const struct 
     return false;
 }
 
-void local_programs_on_applied(struct local_programs *programs) {
+static void withdraw_starts(struct local_programs *programs, bool keeps_current) {
     struct errand *errand;
     if (programs->errands == NULL) {
         return;
     }
     STAILQ_FOREACH(errand, &programs->errands->list, link) {
-        if (errand->kind == ERRAND_START && !is_current_step(programs, errand)) {
+        if (errand->kind == ERRAND_START && !(keeps_current && is_current_step(programs, errand))) {
             atomic_store(&errand->is_withdrawn, true);
         }
     }
+}
+
+void local_programs_on_applied(struct local_programs *programs) {
+    withdraw_starts(programs, true);
+}
+
+void local_programs_withdraw_all(struct local_programs *programs) {
+    withdraw_starts(programs, false);
 }
 
 /* --- reports --- */

@@ -33,7 +33,7 @@ struct errand {
     char service[NAME_SIZE], from[NAME_SIZE], to[NAME_SIZE];
     const char *move_kind; /* a constant */
     uint64_t epoch;
-    /* Set by the main loop if the step has ended while the errand waits for its turn. */
+    /* Set by the main loop if the program must no longer be started. */
     atomic_bool is_withdrawn;
 };
 

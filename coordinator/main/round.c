@@ -136,6 +136,7 @@ static void act_and_report(struct noctuad *node) {
     }
     replica_read_status(node->replica, &status);
     if (status.is_damaged) {
+        local_programs_withdraw_all(&node->programs);
         return;
     }
     /* 1. Start the runbook programs that the log assigns to this node, and stop those whose steps
@@ -310,7 +311,7 @@ void node_on_restored(void *context) {
     if (node->observer.engine != NULL && !node->stopping) {
         observer_note_rejoining(&node->observer, NULL, node->report.node_id);
         update_observer(node);
-        local_programs_on_applied(&node->programs);
+        local_programs_withdraw_all(&node->programs);
         /* The leader may have no report from this node, if its state was damaged. */
         node_report_soon(node);
         /* The restored snapshot may contain a move that the HTTP port doesn't show yet. */

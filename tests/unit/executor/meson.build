@@ -17,6 +17,7 @@ foreach name : [
   'latch',
   'leader',
   'leases',
+  'local_programs',
   'many',
   'move',
   'name_watch',
