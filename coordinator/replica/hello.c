@@ -74,10 +74,11 @@ static enum peers_refusal check_incarnation(struct replica *replica, const struc
     if (own == 0 && replica->trust == TRUST_DAMAGED &&
         replica_member_of(replica, hello->numeric_id) == REPLICA_STRANGER &&
         !is_incarnation_of_a_member(replica, hello->incarnation)) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "this node's state is damaged, so it can't tell whether node %s is of its "
-                        "group: start a member that this node knows, or replace this node",
-                        hello->node);
+        (void)error_set(
+            reason, ERROR_REFUSED,
+            "this node's state is damaged, so it can't tell whether node %s is of its "
+            "group: start or restart a member that this node knows, or replace this node",
+            hello->node);
         return PEERS_REFUSAL_OTHER;
     }
     if (own == 0 || hello->incarnation == 0 || hello->incarnation == own) {

@@ -254,7 +254,7 @@ static bool switched_clean(const struct execution *execution) {
 }
 
 /* While Route 53 fails, an adoption after a recovery switches without its fence. The lost group's
- * request may then still arrive, until the zone has a newer fence. */
+ * request may then still arrive. Once the zone has a newer fence, judge_chain rejects it. */
 static void note_unfenced_zones(struct sim *sim, const struct state *state, uint32_t s) {
     const struct execution *execution = &state->services[s].execution;
     struct judged_service *kept = &sim->judged->services[s];

@@ -42,8 +42,8 @@ static struct command *new_command(enum command_kind kind) {
     return command;
 }
 
-/* Somebody's own plan: one zone after the other, or one that may fail. The step at the latch stays
- * as planned, because no version of Noctua plans a move that depends on its latch. */
+/* Somebody's own plan: one zone after the other, or one that may fail. The step at the latch may
+ * always fail, because no version of Noctua plans a move that depends on its latch. */
 static void change_plan(struct sim *sim, struct plan *plan) {
     uint64_t dns = 0;
     for (uint32_t i = 0; i < plan->count; i++) {

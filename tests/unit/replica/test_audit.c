@@ -166,6 +166,11 @@ TEST(test_a_damaged_node_links_only_with_the_group_of_its_members) {
     assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_NONE);
     hello.incarnation--;
     assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_OTHER);
+    /* A configured node that isn't a member vouches for nobody. */
+    replica->peers[replica->peer_count++] =
+        (struct peer){.config.id = 98, .incarnation = hello.incarnation};
+    assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_OTHER);
+    replica->peer_count--;
     hello.incarnation = 0;
     assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_OTHER);
     group_finish(group);
