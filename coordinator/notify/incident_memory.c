@@ -1,7 +1,7 @@
 /* Keeps open incidents beyond the process and the leader that began them, because an incident must
  * end even if these are gone. Each node saves its open incidents on its disk, for its next process.
  * The leader also sends its incidents to the other nodes, which inherit them when the leader
- * changes. */
+ * changes. A node also saves the pages that it still owes (incidents_each_owed). */
 #include <stdlib.h>
 #include <string.h>
 

@@ -114,6 +114,14 @@ static struct outage_memory *find_outage(const struct incidents *incidents, cons
     return outage;
 }
 
+/* Whether the cause has an open incident that no receiver has confirmed. */
+static bool is_page_owed(const struct incidents *incidents, const struct incident_cause *cause) {
+    struct incident_key key = {.alarm = cause->alarm};
+    (void)TEXT_COPY(key.subject, cause->service);
+    return pager_is_open(incidents->pager, &key) &&
+           pager_known(incidents->pager, &key) != INCIDENT_TOLD;
+}
+
 /* Records that the cause's service is in an outage now. */
 static struct outage_memory *note_outage(struct incidents *incidents,
                                          const struct incident_cause *cause, uint64_t now_ms) {
@@ -127,12 +135,10 @@ static struct outage_memory *note_outage(struct incidents *incidents,
     outage->noted_ms = now_ms;
     /* If a person has already decided about an outage that a new process sees for the first time,
      * the outage is older than the process. An earlier process has then paged it, unless that
-     * process has left an incident of which nobody was told (incidents_each_owed). */
-    struct incident_key key = {.alarm = cause->alarm};
-    (void)TEXT_COPY(key.subject, cause->service);
+     * process has left the page owed. */
     bool is_inherited = outage->since_ms == now_ms &&
                         now_ms - incidents->began_ms < JUST_STARTED_MS &&
-                        !pager_is_untold(incidents->pager, &key);
+                        !is_page_owed(incidents, cause);
     /* The alarm `errors` pages in place of `suspect`, so it counts as the outage's page. */
     const struct watch *errors = find_watch(incidents, ALARM_ERRORS, cause->service);
     if (cause->told_once && (is_inherited || (errors != NULL && errors->phase != WATCH_WAITS))) {
@@ -245,6 +251,10 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
         if (!belongs_to_crowd(watch, crowd)) {
             continue;
         }
+        /* The region's page replaces a page that an earlier process owed for the service. */
+        if (pager_known(incidents->pager, &watch->key) == INCIDENT_UNTOLD) {
+            pager_end(incidents->pager, &watch->key);
+        }
         watch->phase = WATCH_GROUPED;
         watch->grouped_ms = crowd->grouped_count > 0 ? crowd->grouped_ms : now_ms;
         buffer_append_format(&names, "%s%s", names.size_bytes == 0 ? "" : " ", watch->key.subject);
@@ -263,9 +273,8 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
 /* Assigns a due watch to its own incident or to its region's incident. The watch keeps waiting if
  * more services of its region may fail shortly. */
 static void assign_incident(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
-    bool may_be_known = pager_is_open(incidents->pager, &watch->key) &&
-                        !pager_is_untold(incidents->pager, &watch->key);
-    if (watch->region[0] == '\0' || may_be_known) {
+    /* If a receiver may know the service's own incident, the service keeps that incident. */
+    if (watch->region[0] == '\0' || pager_known(incidents->pager, &watch->key) != INCIDENT_UNTOLD) {
         watch->phase = WATCH_ALONE;
         return;
     }

@@ -399,13 +399,13 @@ bool pager_is_open(const struct pager *pager, const struct incident_key *key) {
     return page != NULL && page->incident.holds;
 }
 
-bool pager_is_untold(const struct pager *pager, const struct incident_key *key) {
+enum incident_known pager_known(const struct pager *pager, const struct incident_key *key) {
     const struct page *page = find_page(pager, key);
-    bool is_untold = page != NULL && page->incident.holds;
-    for (size_t r = 0; is_untold && r < INCIDENT_RECEIVER_COUNT; r++) {
-        is_untold = page->incident.known[r] == INCIDENT_UNTOLD;
+    enum incident_known most = INCIDENT_UNTOLD;
+    for (size_t r = 0; page != NULL && page->incident.holds && r < INCIDENT_RECEIVER_COUNT; r++) {
+        most = page->incident.known[r] > most ? page->incident.known[r] : most;
     }
-    return is_untold;
+    return most;
 }
 
 void pager_each(const struct pager *pager,

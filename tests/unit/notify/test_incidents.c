@@ -251,9 +251,11 @@ TEST(a_restart_does_not_repeat_a_page_from_before_the_veto, set_up, tear_down) {
 
 TEST(a_restart_sends_the_undelivered_page_of_a_vetoed_outage, set_up, tear_down) {
     inherit(ALARM_DOWN, "shop", INCIDENT_UNTOLD);
+    inherit(ALARM_DOWN, "blog", INCIDENT_MAYBE_TOLD);
     add(ALARM_DOWN, "shop")->told_once = true;
+    add(ALARM_DOWN, "blog")->told_once = true;
     pass(600000);
-    assert_got("+down/shop ");
+    assert_got("+down/shop +down/blog ");
 }
 
 static void inherit_incident(void *context, const struct incident *incident) {
@@ -265,6 +267,12 @@ static void restart_before_any_page(void) {
     incidents_each_owed(&scene.incidents, inherit_incident, scene.pager);
     incidents_finish(&scene.incidents);
     incidents_init(&scene.incidents, scene.pager, scene.now_ms);
+}
+
+static bool is_down_open(const char *service) {
+    struct incident_key key = {.alarm = ALARM_DOWN};
+    assert_true(TEXT_COPY(key.subject, service));
+    return pager_is_open(scene.pager, &key);
 }
 
 static void add_vetoed_outages(unsigned count) {
@@ -289,10 +297,11 @@ TEST(an_owed_page_is_dropped_if_the_outage_ends, set_up, tear_down) {
     add_vetoed_outages(1);
     pass(10000);
     restart_before_any_page();
+    assert_true(is_down_open("s1"));
     scene.cause_count = 0;
     pass(60000);
     assert_got("");
-    assert_false(pager_is_open(scene.pager, &(struct incident_key){ALARM_DOWN, "s1"}));
+    assert_false(is_down_open("s1"));
 }
 
 TEST(owed_pages_of_a_region_share_one_incident, set_up, tear_down) {
@@ -302,6 +311,7 @@ TEST(owed_pages_of_a_region_share_one_incident, set_up, tear_down) {
     restart_before_any_page();
     pass(600000);
     assert_got("+down/region:" EAST " ");
+    assert_false(is_down_open("s1")); /* or the next process would owe the page again */
 }
 
 /* --- a region --- */

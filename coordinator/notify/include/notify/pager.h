@@ -53,8 +53,8 @@ void pager_send(struct pager *pager);
 
 /* Whether the incident was begun or inherited, and hasn't ended. */
 bool pager_is_open(const struct pager *pager, const struct incident_key *key);
-/* Whether the incident is open, and its beginning can't have reached any receiver. */
-bool pager_is_untold(const struct pager *pager, const struct incident_key *key);
+/* Returns the most that any receiver knows of the incident; INCIDENT_UNTOLD if it isn't open. */
+enum incident_known pager_known(const struct pager *pager, const struct incident_key *key);
 /* Visits the open incidents, and those whose end is still being delivered. `visit` may call
  * pager_end. */
 void pager_each(const struct pager *pager,
