@@ -192,7 +192,7 @@ void node_publish_soon(struct noctuad *node);
 /* These functions are the members of struct replica_callbacks. */
 void node_on_applied(void *context, uint64_t index, const struct command *command,
                      enum core_error result, uint64_t proposed_ms);
-void node_on_restored(void *context);
+void node_on_restored(void *context, bool was_damaged);
 void node_on_leadership(void *context, bool leads, uint64_t term);
 void node_on_report(void *context, const struct report *report);
 void node_on_leader_report(void *context, const struct report *report);

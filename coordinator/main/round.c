@@ -298,7 +298,7 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     node_publish_soon(node);
 }
 
-void node_on_restored(void *context) {
+void node_on_restored(void *context, bool was_damaged) {
     struct noctuad *node = context;
     /* Everything that was derived from the spec is made again, because the former state may have
      * had a damaged spec under the same index. */
@@ -311,7 +311,11 @@ void node_on_restored(void *context) {
     if (node->observer.engine != NULL && !node->stopping) {
         observer_note_rejoining(&node->observer, NULL, node->report.node_id);
         update_observer(node);
-        local_programs_withdraw_all(&node->programs);
+        if (was_damaged) {
+            local_programs_withdraw_all(&node->programs);
+        } else {
+            local_programs_on_applied(&node->programs);
+        }
         /* The leader may have no report from this node, if its state was damaged. */
         node_report_soon(node);
         /* The restored snapshot may contain a move that the HTTP port doesn't show yet. */

@@ -230,6 +230,7 @@ static void fail_snapshot(struct replica *replica, const struct error *error) {
 
 bool replica_restore_state(struct replica *replica, const void *bytes, size_t size_bytes) {
     struct error error;
+    bool was_damaged = replica->trust == TRUST_DAMAGED;
     if (snapshot_decode(bytes, size_bytes, replica->state, &error) != ERROR_OK) {
         fail_snapshot(replica, &error);
     } else {
@@ -241,7 +242,7 @@ bool replica_restore_state(struct replica *replica, const void *bytes, size_t si
         replica_check_own_storage(replica);
     }
     if (!replica->failed && replica->callbacks.on_restored != NULL) {
-        replica->callbacks.on_restored(replica->callbacks.context);
+        replica->callbacks.on_restored(replica->callbacks.context, was_damaged);
     }
     return !replica->failed && replica->trust != TRUST_DAMAGED;
 }

@@ -65,7 +65,7 @@ TEST(test_a_start_is_withdrawn_if_its_run_ends, ADOPTED) {
 
 /* The step is the same after the repair, but the waiting start has a copy of the damaged command.
  */
-TEST(test_a_start_from_a_doubtful_state_is_withdrawn, ADOPTED) {
+TEST(test_a_start_from_a_damaged_state_is_withdrawn, ADOPTED) {
     struct group *group = *state;
     assert_false(starts_despite(group->state, RUN_OPEN, local_programs_withdraw_all));
 }

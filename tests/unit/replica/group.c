@@ -142,7 +142,8 @@ static void on_report(void *context, const struct report *report) {
     }
 }
 
-static void on_restored(void *context) {
+static void on_restored(void *context, bool was_damaged) {
+    (void)was_damaged;
     struct group_node *node = context;
     node->restored_count++;
     node->last_index = 0;

@@ -61,8 +61,8 @@ struct local_programs {
 void local_programs_run(struct local_programs *programs);
 /* Withdraws each start that still waits for that thread, if its step has ended meanwhile. */
 void local_programs_on_applied(struct local_programs *programs);
-/* Withdraws every start that still waits, because the state that it was copied from may have been
- * damaged. The node reports that the program never began, and the leader starts it anew. */
+/* Withdraws every start that still waits, because the state that it was copied from is damaged.
+ * The leader starts the program anew, or ends the step as unknown if it was reported as running. */
 void local_programs_withdraw_all(struct local_programs *programs);
 /* Returns whether the node's report should wait, because there is no news yet of some program. A
  * report would have to say that the program runs, and the leader would then no longer start a

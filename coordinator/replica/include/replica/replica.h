@@ -77,8 +77,9 @@ struct replica_callbacks {
                       size_t size_bytes);
     /* The link to that node broke: what was passed to it may be lost, and so may its answers. */
     void (*on_link_lost)(void *context, uint64_t id);
-    /* A snapshot has replaced the whole state. Discard whatever was derived from the old state. */
-    void (*on_restored)(void *context);
+    /* A snapshot has replaced the whole state. Discard whatever was derived from the old state.
+     * `was_damaged` says whether the old state had been found damaged. */
+    void (*on_restored)(void *context, bool was_damaged);
     /* Called at most once, when the replica has failed (see the top of this file). */
     void (*on_failed)(void *context, const struct error *error);
     /* The report of the node that this one follows. May be NULL. Valid during the call. */
