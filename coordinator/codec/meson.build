@@ -1,4 +1,4 @@
-# The only ones that use FEATURE_LEVEL_NEWEST (core/state.h).
+# The only ones that use FEATURE_LEVEL_NEWEST (core/features.h).
 codec_level_sources = files('backup_codec.c', 'state_codec.c', 'state_tables.c')
 codec_sources = codec_level_sources + files(
   'command_codec.c',

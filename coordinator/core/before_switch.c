@@ -48,7 +48,7 @@ uint32_t before_switch_from(const struct service *service, uint32_t to) {
  * whether a move or a person started it. Returns NONE_INDEX for other runs, and below level 4. */
 static uint32_t before_switch_service_of(const struct state *state, const struct run *run) {
     uint32_t service = state_find_service(state, run->service);
-    bool is_before_switch = state->feature_level >= 4 && service != NONE_INDEX &&
+    bool is_before_switch = state_has(state, FEATURE_WRITABLE_REGIONS) && service != NONE_INDEX &&
                             text_equal(run->runbook, state->spec.services[service].before_switch);
     return is_before_switch ? service : NONE_INDEX;
 }
@@ -218,7 +218,7 @@ void before_switch_begin(struct apply *a, uint32_t service, struct step *step) {
      * was sent to a target. The step can then no longer end with a result that says that nothing
      * was changed. */
     step->attempts = 1;
-    if (state->feature_level >= 4) {
+    if (state_has(state, FEATURE_WRITABLE_REGIONS)) {
         update_writable_regions(state, service, run);
     }
 }

@@ -52,9 +52,9 @@ static bool checks_skip_region(const struct spec_service *spec, uint32_t region)
 bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
-    return state->feature_level >= 3 && s->adopted && region != s->active && !spec->mongo.used &&
-           scales_down_to_zero(spec) && spec_may_serve(&state->spec, service, region) &&
-           checks_skip_region(spec, region);
+    return state_has(state, FEATURE_COLD_STANDBY) && s->adopted && region != s->active &&
+           !spec->mongo.used && scales_down_to_zero(spec) &&
+           spec_may_serve(&state->spec, service, region) && checks_skip_region(spec, region);
 }
 
 uint32_t capacity_warming_region(const struct state *state, uint32_t service) {
@@ -135,7 +135,7 @@ uint32_t capacity_still_raised(const struct service *service, uint32_t region) {
 
 bool capacity_may_continue(const struct state *state, uint32_t service, enum execution_kind kind,
                            uint32_t to) {
-    return state->feature_level >= 3 && to == state->services[service].active &&
+    return state_has(state, FEATURE_LASTING_RAISE) && to == state->services[service].active &&
            (kind == EXECUTION_REPAIR || kind == EXECUTION_READMIT || kind == EXECUTION_ADOPT);
 }
 
@@ -198,7 +198,7 @@ void capacity_forget_old_raises(struct state *state) {
 enum core_error apply_peak(struct apply *a) {
     const struct command_peak *c = &a->command->peak;
     struct state *state = a->state;
-    if (state->feature_level < 2) {
+    if (!state_has(state, FEATURE_CAPACITY)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->spec_index != state->spec_index) {

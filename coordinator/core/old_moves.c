@@ -67,7 +67,7 @@ static bool has_only_debts_of_repair(const struct service *service) {
 bool old_move_passes_zone_debts(const struct state *state, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &state->spec.services[service];
     bool by_latch = spec_has_latch(spec) && (to == spec->latch.region || to == spec->home);
-    return state->feature_level >= 3 &&
+    return state_has(state, FEATURE_LATCH_PASSES_DEBTS) &&
            (by_latch || has_only_debts_of_repair(&state->services[service]));
 }
 
@@ -88,7 +88,7 @@ void old_move_count(struct apply *a, uint32_t service) {
     if (execution->begun_index == 0 || execution->withdrawn) {
         return;
     }
-    if (execution->automatic || a->state->feature_level < 2) {
+    if (execution->automatic || !state_has(a->state, FEATURE_AUTOMATIC_COOLDOWN)) {
         /* Committed time advances only with TICK entries, so it may be days behind. If no TICK has
          * come during a person's move, the move's end is therefore stored as MOVE_END_UNTIMED_MS,
          * and the next TICK fills in the real time. */

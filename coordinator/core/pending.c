@@ -135,7 +135,7 @@ bool step_is_of_set(const struct state *state, uint32_t service, uint32_t step) 
 
 bool state_holds_runs(const struct state *state, uint32_t service, bool run_moves) {
     const struct execution *execution = &state->services[service].execution;
-    bool holds = run_moves || state->feature_level < 3;
+    bool holds = run_moves || !state_has(state, FEATURE_RUNS_PASS_DNS);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool of_dns = step->kind == STEP_DNS ||
@@ -256,9 +256,9 @@ bool step_has_lost_to_debt(const struct state *state, uint32_t service, uint32_t
     const struct service *s = &state->services[service];
     const struct step *at = &s->execution.steps[step];
     struct fence there;
-    if (state->feature_level < 4 || !step_is_latch(at) || at->phase != STEP_ATTEMPTED ||
-        s->execution.phase == EXECUTION_CANCELLING || text_equal(fence, at->fence_before) ||
-        !fence_parse(fence, state->cluster, &there)) {
+    if (!state_has(state, FEATURE_FAILOVER_PASSES_DEBTS) || !step_is_latch(at) ||
+        at->phase != STEP_ATTEMPTED || s->execution.phase == EXECUTION_CANCELLING ||
+        text_equal(fence, at->fence_before) || !fence_parse(fence, state->cluster, &there)) {
         return false;
     }
     char eid[EID_SIZE];

@@ -17,7 +17,7 @@ static void note_missed(struct apply *a, uint32_t service, uint32_t runbook, uin
     (void)TEXT_COPY(event->subject, a->state->spec.services[service].runbooks[runbook].name);
     (void)TEXT_COPY(event->detail, why);
     event->value = count;
-    if (a->state->feature_level >= 3) {
+    if (state_has(a->state, FEATURE_CALENDAR)) {
         record->missed += count;
         record->missed_ms = last_ms;
     }
@@ -73,7 +73,7 @@ static void record_schedule_slot(struct apply *a, uint32_t service, uint32_t run
          * Below feature level 3, the slot's time stands for "now". That is wrong for a yearly
          * runbook, whose last slot can be months before its last success. So from level 3 on, the
          * leader's clock is used. */
-        uint64_t now_ms = a->state->feature_level >= 3 ? a->command->wall_ms : c->slot_ms;
+        uint64_t now_ms = state_has(a->state, FEATURE_CALENDAR) ? a->command->wall_ms : c->slot_ms;
         if (record->good_wall_ms > now_ms + DAY_MS) {
             record->good_wall_ms = c->slot_ms;
         }
@@ -81,7 +81,7 @@ static void record_schedule_slot(struct apply *a, uint32_t service, uint32_t run
         count_missed(a, service, runbook);
     }
     record->slot_ms = c->slot_ms;
-    if (c->choice == SLOT_BEGUN && a->state->feature_level >= 3) {
+    if (c->choice == SLOT_BEGUN && state_has(a->state, FEATURE_CALENDAR)) {
         record->begun_ms = c->slot_ms;
     }
 }
@@ -97,7 +97,7 @@ static void record_after_slot(struct apply *a, uint32_t service, uint32_t runboo
 enum core_error apply_slot(struct apply *a) {
     const struct command_slot *c = &a->command->slot;
     uint32_t runbook;
-    if (a->state->feature_level < 2) {
+    if (!state_has(a->state, FEATURE_RUNBOOKS)) {
         return CORE_NOT_SUPPORTED;
     }
     uint32_t service = state_find_service(a->state, c->service);
@@ -129,7 +129,7 @@ void slots_note_move(struct apply *a, uint32_t service) {
     struct service *s = &a->state->services[service];
     const struct spec_service *spec = &a->state->spec.services[service];
     enum execution_kind kind = s->execution.kind;
-    if (a->state->feature_level >= 3 && execution_kind_moves(kind)) {
+    if (state_has(a->state, FEATURE_MOVE_RUNBOOKS) && execution_kind_moves(kind)) {
         (void)TEXT_COPY(s->left, region_name(a->state, s->execution.from));
     }
     for (uint32_t i = 0; i < spec->runbook_count; i++) {

@@ -56,7 +56,7 @@ static uint32_t find_run_to_replace(const struct state *state,
 
 uint32_t run_find_place(const struct state *state, const struct spec_runbook *runbook,
                         bool by_schedule) {
-    if (state->feature_level < 3) {
+    if (!state_has(state, FEATURE_RUNBOOK_DETAILS)) {
         return state->run_count < RUN_KEPT_MAX ? state->run_count
                                                : find_run_to_replace(state, rank_ended);
     }

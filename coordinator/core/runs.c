@@ -257,7 +257,7 @@ enum core_error apply_run(struct apply *a) {
     const struct command_run *c = &a->command->run;
     const struct command_origin *origin = &a->command->origin;
     uint32_t service, runbook;
-    if (a->state->feature_level < 2) {
+    if (!state_has(a->state, FEATURE_RUNBOOKS)) {
         return CORE_NOT_SUPPORTED;
     }
     enum core_error error = find_owned_service(a, c->service, &service);
@@ -310,8 +310,9 @@ static void retry_step(const struct apply *a, struct run *run, struct run_step *
  * the person declares that node dead. */
 static bool may_retry_or_skip(const struct apply *a, const struct run *run) {
     const struct node *silent = run_silent_node(a->state, run);
-    return run->phase == RUN_ASKS || (a->state->feature_level >= 3 && silent != NULL &&
-                                      silent->id == a->command->run_choice.dead_node_id);
+    return run->phase == RUN_ASKS ||
+           (state_has(a->state, FEATURE_PROGRAM_NODES) && silent != NULL &&
+            silent->id == a->command->run_choice.dead_node_id);
 }
 
 enum core_error apply_run_choice(struct apply *a) {
@@ -429,7 +430,7 @@ static void ask_question(struct apply *a, struct run *run) {
 static enum core_error start_step(struct apply *a, struct run *run, struct run_step *step) {
     uint32_t s = state_find_service(a->state, run->service);
     const struct service *service = &a->state->services[s];
-    bool names_node = a->state->feature_level >= 3 && step->what.kind == RUN_PROGRAM;
+    bool names_node = state_has(a->state, FEATURE_PROGRAM_NODES) && step->what.kind == RUN_PROGRAM;
     uint32_t node = state_find_node(a->state, a->command->run_step.node_id);
     if (run->phase != RUN_OPEN || (step->phase != RUN_STEP_WAITING && !may_start_again(a, step))) {
         return CORE_PHASE;

@@ -15,7 +15,7 @@
  * would not run at all until the clocks had caught up. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms) {
-    if (state->feature_level < 3) {
+    if (!state_has(state, FEATURE_CALENDAR)) {
         return record->slot_ms != 0 && record->slot_ms <= slot_ms + DAY_MS;
     }
     return record->slot_ms == slot_ms ||

@@ -62,14 +62,14 @@ static const char *keep_first(const char *found, bool is_used, const char *featu
 
 static const char *find_new_value_of_check(const struct spec_service *service,
                                            const struct spec_check *check, uint32_t level) {
-    if (level == 3 && check->type == CHECK_CLOUDWATCH) {
+    if (level_adds(level, FEATURE_METRIC_CHECKS) && check->type == CHECK_CLOUDWATCH) {
         return "`cloudwatch` of a check";
     }
-    if (level == 4 && check->timeout_ms >= check->interval_ms) {
+    if (level_adds(level, FEATURE_SLOW_CHECKS) && check->timeout_ms >= check->interval_ms) {
         return "a check's `timeout` that isn't shorter than its `interval`";
     }
-    if (level == 4 && service->mode != MODE_OBSERVE && check->critical &&
-        check->interval_ms > QUICK_INTERVAL_MAX_MS) {
+    if (level_adds(level, FEATURE_SLOW_CHECKS) && service->mode != MODE_OBSERVE &&
+        check->critical && check->interval_ms > QUICK_INTERVAL_MAX_MS) {
         return "a critical check's `interval` over 5s";
     }
     return NULL;
@@ -78,11 +78,13 @@ static const char *find_new_value_of_check(const struct spec_service *service,
 /* Looks for a field of the service whose value was first allowed at exactly this feature level,
  * although the field itself is older. Returns words that name the value, or NULL. */
 static const char *find_new_value(const struct spec_service *service, uint32_t level) {
-    const char *found = level == 2 && spec_has_latch(service) ? "`latch`" : NULL;
+    const char *found =
+        level_adds(level, FEATURE_LATCH) && spec_has_latch(service) ? "`latch`" : NULL;
     for (uint32_t i = 0; found == NULL && i < service->check_count; i++) {
         found = find_new_value_of_check(service, &service->checks[i], level);
     }
-    for (uint32_t i = 0; level == 3 && i < service->capacity_count; i++) {
+    for (uint32_t i = 0; level_adds(level, FEATURE_KUBERNETES_ROLE) && i < service->capacity_count;
+         i++) {
         /* The key `role` in a Kubernetes capacity's settings needs level 3, because the driver of
          * an older leader refuses settings with a key that it doesn't know. */
         const struct spec_capacity *capacity = &service->capacity[i];
@@ -90,11 +92,12 @@ static const char *find_new_value(const struct spec_service *service, uint32_t l
         found = keep_first(found, capacity->kind == KIND_KUBERNETES && has_role,
                            "`role` of `kubernetes`");
     }
-    for (uint32_t i = 0; level == 3 && i < service->runbook_count; i++) {
+    for (uint32_t i = 0; level_adds(level, FEATURE_CALENDAR) && i < service->runbook_count; i++) {
         found =
             keep_first(found, service->runbooks[i].schedule.week == LAST_WEEK, RUNBOOK_CALENDAR);
     }
-    for (uint32_t i = 0; level == 4 && i < service->backup_count; i++) {
+    for (uint32_t i = 0; level_adds(level, FEATURE_BACKUP_DETAILS) && i < service->backup_count;
+         i++) {
         found = keep_first(found, service->backups[i].schedule.kind != SCHEDULE_NONE,
                            "`at` of a backup");
     }

@@ -19,7 +19,6 @@
 
 /* The file is also written without a change, because its time shows how long the node was away. */
 #define STORE_EVERY_MS 5000
-#define CHECKSUM_LEVEL 4 /* older versions would refuse a file with a checksum */
 
 struct restart {
     struct restart_options options;
@@ -203,7 +202,8 @@ bool restart_store_routes(struct restart *restart, const struct facts *facts) {
         return false;
     }
     restart->age_ms = facts_age_ms(facts);
-    restart->has_checksum = facts->state->feature_level >= CHECKSUM_LEVEL;
+    /* Older versions would refuse a file with a checksum. */
+    restart->has_checksum = state_has(facts->state, FEATURE_CHECKSUMS);
     restart->published = (struct routes_time){facts->wall_ms, facts->now_ms};
     if (!restart->is_stored || facts->now_ms - restart->stored_ms >= STORE_EVERY_MS) {
         write_routes_file(restart);

@@ -172,7 +172,7 @@ void task_propose_outcome(struct task *task, uint32_t service, enum step_phase o
 
 void task_propose_refusal(struct task *task, uint32_t service, enum step_cause cause,
                           const char *detail) {
-    bool is_recorded = executor_state(task->executor)->feature_level >= 4;
+    bool is_recorded = state_has(executor_state(task->executor), FEATURE_STEP_CAUSES);
     propose_outcome(task, service, STEP_REFUSED, is_recorded ? cause : STEP_CAUSE_UNRECORDED,
                     detail);
 }

@@ -25,7 +25,7 @@ uint32_t node_file_find_unheard(const struct facts *facts) {
 
 /* Ends the cure with the command that accepts the regions, unless it would be refused now. */
 static void advise_accepting(const struct facts *facts, struct node_file_trouble *ret) {
-    if (facts->state->feature_level < 4) {
+    if (!state_has(facts->state, FEATURE_REGION_CORRECTION)) {
         (void)TEXT_APPEND(ret->cure, "upgrade all nodes first");
     } else if (document_is_cut_off(facts) || node_file_find_unheard(facts) != NONE_INDEX) {
         (void)TEXT_APPEND(ret->cure, "accept the region once all nodes answer");

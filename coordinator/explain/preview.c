@@ -139,7 +139,7 @@ static void begin_preview(const struct facts *facts, uint32_t service, uint32_t 
 static void adopt_above_fences(const struct facts *facts, struct move_preview *preview) {
     struct policy_input own_input;
     uint64_t newest = document_policy_input(facts, &own_input)->fence_epochs[preview->service];
-    if (newest >= preview->epoch && facts->state->feature_level >= 2) {
+    if (newest >= preview->epoch && state_has(facts->state, FEATURE_ADOPT_ABOVE_FENCES)) {
         preview->epoch = newest + 1;
     }
     preview->gates[GATE_TARGET_READY].result = GATE_NOT_APPLICABLE;

@@ -1,5 +1,5 @@
 # What the simulator runs as it is; the rest deals with processes, files and messages. The first knows nothing
-# of the newest feature level (core/state.h): so the version after this one shares it.
+# of the newest feature level (core/features.h): so the version after this one shares it.
 noctuad_simulated_sources = files(
   'drivers.c',
   'event_log.c',

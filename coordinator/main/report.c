@@ -31,15 +31,16 @@ static void report_links(struct noctuad *node, const struct replica_status *stat
             }
         }
         if (lost_ms != 0) {
-            report->lost_links[report->lost_link_count++] = (struct lost_link){
-                state->nodes[n].id, now_ms - lost_ms, !is_in_peers && state->feature_level >= 4};
+            report->lost_links[report->lost_link_count++] =
+                (struct lost_link){state->nodes[n].id, now_ms - lost_ms,
+                                   !is_in_peers && state_has(state, FEATURE_REGION_CORRECTION)};
         }
     }
 }
 
 static void report_reach(struct noctuad *node, const struct replica_status *status,
                          struct report *report) {
-    report->tells_reach = node->state->feature_level >= 3;
+    report->tells_reach = state_has(node->state, FEATURE_REACH);
     report->pages = report->tells_reach && config_has_alarm(&node->config);
     report->lost_link_count = 0;
     report->route_count = 0;
@@ -66,7 +67,7 @@ static void begin_report(struct noctuad *node, const struct replica_status *stat
     /* Older versions compare the nodes' states by this hash, and not by audits (replica/audit.c).
      * Computing it takes milliseconds for a large state, so add it only if no log entry was applied
      * since the last report. */
-    if (state->feature_level < 4 && report->applied_index == state->applied_index) {
+    if (!state_has(state, FEATURE_AUDITS) && report->applied_index == state->applied_index) {
         replica_digest(node->replica, &report->digest_index, report->digest);
     }
     report->applied_index = state->applied_index;
@@ -84,12 +85,19 @@ static void report_own_troubles(const struct noctuad *node, struct report *repor
     uint32_t level = node->state->feature_level;
     int64_t days = tls_identity_days_left(node->identity, report->wall_ms);
     report->certificate_days = days < 0 ? 0 : (uint32_t)days;
-    (void)TEXT_COPY(report->certificate_trouble, level >= 4 ? node->certificate_trouble : "");
-    (void)TEXT_COPY(report->unread_secret, level >= 2 ? node->alarms.unread_secret : "");
-    report->unwritable_latches = level >= 2 ? latch_watch_unwritable(node->latch_watch) : 0;
-    report->disk_is_full = level >= 3 && replica_disk_is_full(node->replica);
-    report->has_other_members = level >= 4 && replica_has_other_members(node->replica);
-    report->abstains_without = level >= 3 ? control_needed_regions(&node->config, node->state) : 0;
+    (void)TEXT_COPY(report->certificate_trouble,
+                    level_has(level, FEATURE_REPORTED_CAUSES) ? node->certificate_trouble : "");
+    (void)TEXT_COPY(report->unread_secret,
+                    level_has(level, FEATURE_UNREAD_SECRETS) ? node->alarms.unread_secret : "");
+    report->unwritable_latches =
+        level_has(level, FEATURE_LATCH) ? latch_watch_unwritable(node->latch_watch) : 0;
+    report->disk_is_full =
+        level_has(level, FEATURE_REPORTED_TROUBLES) && replica_disk_is_full(node->replica);
+    report->has_other_members =
+        level_has(level, FEATURE_REGION_CORRECTION) && replica_has_other_members(node->replica);
+    report->abstains_without = level_has(level, FEATURE_REPORTED_TROUBLES)
+                                   ? control_needed_regions(&node->config, node->state)
+                                   : 0;
 }
 
 void node_send_report(struct noctuad *node) {

@@ -61,9 +61,11 @@ static void end_old_key(struct alarms *alarms, enum alarm alarm) {
  * and must then end that leader's keys. */
 static void note_old_keys(struct alarms *alarms, const struct facts *facts) {
     uint32_t level = facts->state->feature_level;
-    /* A new group goes from level 1 straight to the newest. */
-    bool is_mixed = facts->was_caught_up && level == 2;
-    if (is_mixed || (alarms->upgrade_ms != 0 && (!facts->was_caught_up || level < 3))) {
+    /* The previous version's level is the last without the feature. A new group goes from level 1
+     * straight to the newest. */
+    bool is_mixed = facts->was_caught_up && level_adds(level + 1, FEATURE_INCIDENTS);
+    if (is_mixed || (alarms->upgrade_ms != 0 &&
+                     (!facts->was_caught_up || !level_has(level, FEATURE_INCIDENTS)))) {
         alarms->upgrade_ms = facts->now_ms;
     }
     for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {

@@ -177,7 +177,7 @@ static void accept_regions(struct operator_request *request, const struct facts 
         answer(request);
         return;
     }
-    if (state->feature_level < 4) {
+    if (!state_has(state, FEATURE_REGION_CORRECTION)) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_SUPPORTED",
                      "correcting a region needs feature level 4, and the group is at %" PRIu32
                      ": upgrade and start every node first (%s)",

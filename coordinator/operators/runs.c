@@ -203,7 +203,7 @@ static bool take_dead_node(struct operator_request *request, const struct facts 
         return true;
     }
     const struct node *silent = run_silent_node(facts->state, run);
-    bool can_declare = facts->state->feature_level >= 3;
+    bool can_declare = state_has(facts->state, FEATURE_PROGRAM_NODES);
     if (wanted->dead_node[0] == '\0') {
         if (!can_declare || document_unsure_node(facts, run) == NULL) {
             return true;

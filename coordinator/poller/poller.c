@@ -32,7 +32,7 @@ uint64_t poller_now_ms(const struct poller *poller) {
 
 void poller_run(struct poller *poller) {
     if (is_active(poller) && !poller->is_busy &&
-        poller_state(poller)->feature_level >= poller->schedule.least_feature_level) {
+        state_has(poller_state(poller), poller->schedule.feature)) {
         poller->ops->poll(poller);
     }
 }
@@ -108,8 +108,8 @@ void poller_begin(struct poller *poller, const struct poller_schedule *schedule)
     assert((schedule->pace == POLL_TICKING) == (schedule->tick_ms != 0));
     /* A poller with POLL_SELF_PACED schedules its next `poll` from within the current one. If one
      * `poll` were skipped because the feature level is too low, it would never be called again. So
-     * such a poller must not require a feature level. */
-    assert(schedule->pace != POLL_SELF_PACED || schedule->least_feature_level == 0);
+     * such a poller must not require a feature. */
+    assert(schedule->pace != POLL_SELF_PACED || schedule->feature == FEATURE_NONE);
     poller->schedule = *schedule;
     if (has_timer(poller)) {
         (void)uv_timer_init(poller->options.loop, &poller->timer);

@@ -36,7 +36,7 @@ void observer_share_rosters(struct observer *observer, bool leads) {
     if (!observer_has_current_spec(observer)) {
         return;
     }
-    bool may_propose = leads && state->feature_level >= 3 && observer->roster_proposals == 0;
+    bool may_propose = leads && state_has(state, FEATURE_ROSTER) && observer->roster_proposals == 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct roster *committed = &state->services[s].roster;
         struct roster read;
@@ -44,7 +44,7 @@ void observer_share_rosters(struct observer *observer, bool leads) {
         if (!may_propose || !probe_mongo_read_roster(observer->sets, s, &read)) {
             continue;
         }
-        if (state->feature_level < 4) {
+        if (!state_has(state, FEATURE_ROSTER_DETAILS)) {
             memset(read.members, 0, sizeof read.members);
         }
         if (memcmp(&read, committed, sizeof read) != 0) {
@@ -60,11 +60,15 @@ void observer_report_sets(const struct observer *observer, struct report *report
             memset(&report->mongo[s], 0, sizeof report->mongo[s]);
         }
         /* An older leader would refuse a report with these fields. */
-        report->login_faults[s] = level < 4 ? 0 : probe_mongo_login_fault(observer->sets, s);
-        for (uint32_t i = 0; level < 3 && i < report->mongo[s].member_count; i++) {
+        report->login_faults[s] = level_has(level, FEATURE_REPORTED_CAUSES)
+                                      ? probe_mongo_login_fault(observer->sets, s)
+                                      : 0;
+        for (uint32_t i = 0;
+             !level_has(level, FEATURE_REPORTED_TROUBLES) && i < report->mongo[s].member_count;
+             i++) {
             report->mongo[s].members[i].unheard = 0;
         }
-        if (level < 3) {
+        if (!level_has(level, FEATURE_SET_SAFEGUARDS)) {
             report->mongo[s].default_w = 0;
             report->mongo[s].fence_epoch = 0;
         }

@@ -55,7 +55,7 @@ bool observer_has_open_window(const struct observer *observer) {
  * from before the node rejoined the group doesn't count, because the node's own network may have
  * caused that failure. */
 static bool failure_stands(const struct observer *observer, const struct probe_opinion *opinion) {
-    return observer->state->feature_level >= 4 && opinion->has_evidence &&
+    return state_has(observer->state, FEATURE_LASTING_EVIDENCE) && opinion->has_evidence &&
            opinion->last_start_index >= observer->rejoined_index &&
            clock_boottime_ms(observer->clock) <= opinion->evidence_until_ms;
 }
@@ -75,7 +75,7 @@ static void note_mask(struct observer *observer, uint64_t now_ms) {
  * failure is no evidence afterwards (invariant 5). */
 static bool failed_under_mask(const struct observer *observer,
                               const struct probe_opinion *opinion) {
-    return observer->state->feature_level >= 4 &&
+    return state_has(observer->state, FEATURE_LASTING_EVIDENCE) &&
            opinion->evidence_start_ms < observer->unmasked_ms;
 }
 
@@ -98,7 +98,7 @@ static void fill_errors(const struct observer *observer, uint32_t service,
         !has_outlasted_window(observer, service, opinion->evidence_start_ms)) {
         ret->first_index = ret->last_index = 0;
     }
-    if (state->feature_level < 3 || opinion->errors_check[0] == '\0') {
+    if (!state_has(state, FEATURE_ERRORS) || opinion->errors_check[0] == '\0') {
         return;
     }
     ret->errors = opinion->errors;
@@ -182,13 +182,14 @@ static enum source_silence silence_of(const struct probe_debounce *source, uint3
     if (source->state != PROBE_UNKNOWN || probe_result_kind(code) != PROBE_KIND_VOID) {
         return SILENCE_NONE;
     }
-    if (level >= 4 && code == PROBE_BAD_QUERY) {
+    if (level_has(level, FEATURE_REPORTED_CAUSES) && code == PROBE_BAD_QUERY) {
         return source->last.http_status == 200 ? SILENCE_NO_NUMBER : SILENCE_QUERY_REFUSED;
     }
-    if (level >= 4 && code == PROBE_LONG_ANSWER) {
+    if (level_has(level, FEATURE_REPORTED_CAUSES) && code == PROBE_LONG_ANSWER) {
         return SILENCE_LONG_ANSWER;
     }
-    if (level >= 4 && code == PROBE_AUTH && source->last.lacks_right) {
+    if (level_has(level, FEATURE_REPORTED_CAUSES) && code == PROBE_AUTH &&
+        source->last.lacks_right) {
         return SILENCE_NO_RIGHT;
     }
     /* The void codes that the table lacks are this node's own problems. */
@@ -242,7 +243,7 @@ void observer_report(struct observer *observer, struct report *report) {
         }
         compare_regions(state, s, report->opinions[s]);
     }
-    if (state->feature_level >= 3 && observer_has_current_spec(observer)) {
+    if (state_has(state, FEATURE_METRIC_CHECKS) && observer_has_current_spec(observer)) {
         probe_engine_each(observer->engine, note_check,
                           &(struct check_notes){&state->spec, report, state->feature_level});
     }

@@ -114,7 +114,7 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
     ret->rise = mongo->rise;
     ret->critical = true;
     /* The service would use the same set, with or without a primary, in any other region. */
-    ret->is_common = state->feature_level >= 4 && !spec_promotes(mongo);
+    ret->is_common = state_has(state, FEATURE_COMMON_PRIMARY) && !spec_promotes(mongo);
     /* While the primary is being handed over, the region that the service leaves has no primary to
      * show. */
     ret->excused = region == active ? PROBE_OK : PROBE_NO_PRIMARY;

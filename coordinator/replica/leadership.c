@@ -245,7 +245,7 @@ void replica_on_link(uint64_t id, bool up, const struct peer_hello *hello, void 
         peer->feature_level = hello->feature_level;
         peer->incarnation = hello->incarnation;
         peer->takes_audits =
-            hello->feature_level >= PEERS_AUDITS_LEVEL && replica_knows_audits(replica);
+            level_has(hello->feature_level, FEATURE_AUDITS) && replica_knows_audits(replica);
         replica_greet(replica, peer, hello);
     } else if (!replica_is_mute(replica) && replica->callbacks.on_link_lost != NULL) {
         replica->callbacks.on_link_lost(replica->callbacks.context, id);

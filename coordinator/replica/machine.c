@@ -157,8 +157,7 @@ static int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *entry, 
     if (apply_entry(replica, entry, &error) != ERROR_OK) {
         fail_entry(replica, &error);
     }
-    if (replica->has_unchecked_snapshot &&
-        replica->state->feature_level >= SNAPSHOT_CHECKSUM_LEVEL) {
+    if (replica->has_unchecked_snapshot && state_has(replica->state, FEATURE_CHECKSUMS)) {
         replica_renew_snapshot(replica);
     }
     return 0;
@@ -176,8 +175,7 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
     }
     /* A checksum would make an unproven state look sound. */
     if (replica->trust == TRUST_DAMAGED ||
-        (replica->trust == TRUST_UNPROVEN &&
-         replica->state->feature_level >= SNAPSHOT_CHECKSUM_LEVEL)) {
+        (replica->trust == TRUST_UNPROVEN && state_has(replica->state, FEATURE_CHECKSUMS))) {
         return RAFT_BUSY;
     }
     /* libraft 0.22.1 marks an applied change of the members as committed only one step later
@@ -199,7 +197,7 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
         buffer_finish(&bytes);
         return RAFT_INVALID;
     }
-    replica->has_unchecked_snapshot = replica->state->feature_level < SNAPSHOT_CHECKSUM_LEVEL;
+    replica->has_unchecked_snapshot = !state_has(replica->state, FEATURE_CHECKSUMS);
     struct raft_buffer *snapshot = allocate_zeroed(sizeof *snapshot);
     snapshot->len = bytes.size_bytes;
     snapshot->base = buffer_take(&bytes);

@@ -177,11 +177,11 @@ static void receive_lease(struct replica *replica, struct peer *peer, const uint
 
 static const struct {
     enum peers_message type;
-    uint32_t feature_level; /* a peer with a lower level would close the link */
+    enum feature feature; /* a peer without it would close the link */
 } passed_kinds[] = {
-    [REPLICA_REQUEST] = {PEERS_MESSAGE_PASSED, PEERS_PASSES_LEVEL},
-    [REPLICA_ANSWER] = {PEERS_MESSAGE_ANSWERED, PEERS_PASSES_LEVEL},
-    [REPLICA_INCIDENTS] = {PEERS_MESSAGE_INCIDENTS, PEERS_INCIDENTS_LEVEL},
+    [REPLICA_REQUEST] = {PEERS_MESSAGE_PASSED, FEATURE_PASSED_REQUESTS},
+    [REPLICA_ANSWER] = {PEERS_MESSAGE_ANSWERED, FEATURE_PASSED_REQUESTS},
+    [REPLICA_INCIDENTS] = {PEERS_MESSAGE_INCIDENTS, FEATURE_INCIDENTS},
 };
 
 static void receive_passed(struct replica *replica, uint64_t id, enum peers_message type,
@@ -298,7 +298,7 @@ enum error_code replica_pass(struct replica *replica, uint64_t id, enum replica_
     if (peer == NULL || !peer->up || replica_is_mute(replica)) {
         return ERROR_UNAVAILABLE;
     }
-    if (peer->feature_level < passed_kinds[kind].feature_level) {
+    if (!level_has(peer->feature_level, passed_kinds[kind].feature)) {
         return ERROR_UNSUPPORTED;
     }
     replica_send(replica, id, passed_kinds[kind].type, bytes, size_bytes);

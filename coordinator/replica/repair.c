@@ -107,7 +107,8 @@ void replica_repair_peer(struct replica *replica, struct peer *peer) {
 
 void replica_record_repair(struct replica *replica, struct peer *peer) {
     struct command command;
-    if (peer->unrecorded_index == 0 || !may_act(replica) || replica->state->feature_level < 4) {
+    if (peer->unrecorded_index == 0 || !may_act(replica) ||
+        !state_has(replica->state, FEATURE_DAMAGE)) {
         return;
     }
     memset(&command, 0, sizeof command);

@@ -491,7 +491,7 @@ bool replica_restore_state(struct replica *replica, const void *bytes, size_t si
 /* audit.c */
 /* False only in tests that play an older version. */
 static inline bool replica_knows_audits(const struct replica *replica) {
-    return replica->feature_level >= PEERS_AUDITS_LEVEL;
+    return level_has(replica->feature_level, FEATURE_AUDITS);
 }
 /* Returns whether this node may report to the leader, and show its state as the group's. */
 bool replica_trusts_state(struct replica *replica);

@@ -33,7 +33,6 @@
 #define MARKS_MAGIC UINT64_C(0x6e6f63747561504d)
 #define MARK_WORDS 6                         /* id, UUID (two), boot, term, held */
 #define MARKS_WORDS (PEERS_MAX * MARK_WORDS) /* unused words are zero */
-#define NOTES_LEVEL 2                        /* versions of this feature level take notes */
 
 _Static_assert(MARKS_WORDS <= SLOTS_WORD_MAX, "all peers fit into a slot");
 
@@ -162,8 +161,8 @@ void replica_greet(struct replica *replica, struct peer *peer, const struct peer
         memcpy(peer->mark.storage, hello->storage_uuid, STORAGE_UUID_BYTES);
     }
     peer->boot = hello->boot;
-    peer->takes_notes =
-        hello->feature_level >= NOTES_LEVEL && replica->feature_level >= NOTES_LEVEL;
+    peer->takes_notes = level_has(hello->feature_level, FEATURE_PEER_NOTES) &&
+                        level_has(replica->feature_level, FEATURE_PEER_NOTES);
     peer->told = (struct wire_note){0};
     if (!replica_is_mute(replica)) {
         send_note(replica, peer);

@@ -40,7 +40,7 @@ enum snapshot_condition snapshot_check(const void *bytes, size_t size_bytes) {
 
 enum error_code snapshot_encode(const struct state *state, struct buffer *out,
                                 struct error *error) {
-    bool has_checksum = state->feature_level >= SNAPSHOT_CHECKSUM_LEVEL;
+    bool has_checksum = state_has(state, FEATURE_CHECKSUMS);
     if (has_checksum && buffer_append_room(out, SNAPSHOT_HEAD_BYTES) == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for a snapshot");
     }

@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "core/state.h"
 
-#define SNAPSHOT_CHECKSUM_LEVEL 4
 #define SNAPSHOT_HASH_BYTES 32
 #define SNAPSHOT_HEAD_BYTES (2 + SNAPSHOT_HASH_BYTES) /* of a snapshot with a checksum */
 

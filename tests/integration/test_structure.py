@@ -104,6 +104,18 @@ def product_code():
             if path.suffix in (".c", ".h", ".def", ".proto", ".build")}
 
 
+def test_no_feature_level_is_compared_with_a_number():
+    """A number doesn't say which rule is meant. Name the rule in core/features.def, and ask state_has or level_has."""
+    level, compares = r"\b(?:\w+_)?level\b", r"\s*(?:[<>]=?|[=!]=)\s*"
+    forms = [rf"{level}\)*{compares}\(*\d",
+             rf"{level}\)*{compares}\([^;?]*\?\s*\d",
+             rf"\b\d+[uU]?{compares}\(*(?:\w+(?:\([^()]*\))?(?:->|\.))*{level}",
+             r"\b(?:state_has|level_has|level_adds)\((?:[^(),]|\([^()]*\))*,\s*\d"]
+    found = [f"{path}: {match[0]}" for path, text in product_code().items()
+             for match in re.finditer("|".join(forms), text)]
+    assert not found, "\n".join(found)
+
+
 def test_a_kind_of_zone_stays_in_its_folder():
     """Outside the drivers, only the files that the manual lists name it. So the executor doesn't, and
     neither does the code that all zones share. aws/ and the table of partitions are left out: they know the address

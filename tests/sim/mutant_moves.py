@@ -376,7 +376,7 @@ DEAD_DESTINATION = {
     "debts-hold-cut-over": Mutant(
         "the cut-over of a failover waits for debts at zones",
         IDLE + ["steps in their order (15)"],
-        [(CORE + "plan.c", "(state->feature_level >= 4 || old_move_passes", "(old_move_passes")],
+        [(CORE + "plan.c", "state_has(state, FEATURE_FAILOVER_PASSES_DEBTS) ||", "false ||")],
         world=(24, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
@@ -616,7 +616,8 @@ CAUSES = {
     "unsteered-set-votes": Mutant(
         "with `steer: none`, a replica set without a primary votes the active region down",
         [LASTING],
-        [("coordinator/probe/spec_targets.c", "state->feature_level >= 4 && !spec_promotes(mongo);", "false;")],
+        [("coordinator/probe/spec_targets.c",
+          "state_has(state, FEATURE_COMMON_PRIMARY) && !spec_promotes(mongo);", "false;")],
         world=(5, 150),
         options=("--set", "--with", "steer-none"),
     ),

@@ -239,8 +239,8 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
     "slow-probes-never-count": Mutant(
         "a failed probe is evidence only if it began after the last TICK",
         ["status keeps its promise (34)"],
-        [("coordinator/probe/opinions.c", "feature_level >= 4 && opinion->has_evidence",
-          "feature_level >= 99 && opinion->has_evidence")],
+        [("coordinator/probe/opinions.c", "FEATURE_LASTING_EVIDENCE) && opinion->has_evidence",
+          "FEATURE_LASTING_EVIDENCE) && false && opinion->has_evidence")],
         world=(6, 100),
         options=("--story", "paces"),
     ),
@@ -416,7 +416,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
     "rule-before-level": Mutant(
         "a newer version's rule holds before the group is at its level",
         ["one state a command (19)"],
-        [(CORE + "apply/operator_commands.c", "    if (state->feature_level >= FEATURE_LEVEL_NEWEST &&\n", "    if (\n")],
+        [(CORE + "apply/operator_commands.c", "state_has(state, FEATURE_LONG_REASONS) &&", "")],
         world=(7, 150),
         options=("--wild",),
     ),

@@ -275,7 +275,7 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
         state->recovery.is_halting = false;
         error = CORE_INVARIANT;
     }
-    if (error == CORE_OK && state->feature_level >= 3) {
+    if (error == CORE_OK && state_has(state, FEATURE_LEDGER)) {
         ledger_follow(&a, known_events);
     }
     return error;

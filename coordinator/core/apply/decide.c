@@ -108,7 +108,7 @@ static enum core_error check_evidence(const struct apply *a) {
         return CORE_LIMIT;
     }
     uint32_t confirmed = 0;
-    uint64_t confirm_ms = state->feature_level >= 3
+    uint64_t confirm_ms = state_has(state, FEATURE_STEADY_REGIONS)
                               ? steady_confirm_ms(state, c->service)
                               : state->spec.services[c->service].policy.confirm_ms;
     for (uint32_t i = 0; i < c->cited_count; i++) {
@@ -173,8 +173,9 @@ bool leaders_gates_pass(const struct state *state, const struct command_decide *
             return false;
         }
     }
-    bool has_old_rules = state->spec.services[c->service].mongo.used && state->feature_level >= 3 &&
-                         c->mongo.feature_level < 3;
+    bool has_old_rules = state->spec.services[c->service].mongo.used &&
+                         state_has(state, FEATURE_SET_SAFEGUARDS) &&
+                         !level_has(c->mongo.feature_level, FEATURE_SET_SAFEGUARDS);
     return c->mongo.dead == 0 && c->mongo.readmit[0] == '\0' && !has_old_rules &&
            !mongo_is_old_side(&state->services[c->service], &c->mongo) &&
            replica_set_gates_pass(state, c->service, c->to, 0, &c->mongo);
@@ -236,7 +237,7 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
     assert(plan->count <= STEP_MAX);
     struct service *s = &a->state->services[service];
     execution_give_way(a, service, ENDING_GAVE_WAY);
-    if (a->state->feature_level >= 3) {
+    if (state_has(a->state, FEATURE_LASTING_RAISE)) {
         s->raise = capacity_last_raise(a->state, service);
     }
     uint32_t from = execution_kind_moves(kind) ? move_origin(s, to) : s->active;
@@ -268,7 +269,7 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
             memcpy(step->debt_eid, s->debts[step->debt].eid, sizeof step->debt_eid);
         }
     }
-    execution->has_stages = a->state->feature_level >= 4 && execution_kind_moves(kind);
+    execution->has_stages = state_has(a->state, FEATURE_MOVE_RULE) && execution_kind_moves(kind);
     if (execution->has_stages) {
         const struct spec_service *spec = &a->state->spec.services[service];
         execution->is_beyond_latch =
@@ -318,7 +319,7 @@ static enum core_error check_decide(const struct apply *a) {
  * the event has already left the ring buffer state->events. */
 static const struct event *find_approval(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    if (state->feature_level < 2 || !s->suspect.approved ||
+    if (!state_has(state, FEATURE_APPROVER) || !s->suspect.approved ||
         state->spec.services[service].mode != MODE_ADVISE) {
         return NULL;
     }
@@ -389,7 +390,7 @@ bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t t
  * knows, and the adoption must exceed them. */
 static bool epoch_is_right(const struct state *state, const struct service *service,
                            const struct command_move *c) {
-    bool may_jump = c->kind == EXECUTION_ADOPT && state->feature_level >= 2;
+    bool may_jump = c->kind == EXECUTION_ADOPT && state_has(state, FEATURE_ADOPT_ABOVE_FENCES);
     return c->epoch > service->epoch &&
            c->epoch - service->epoch <= (may_jump ? ADOPT_EPOCHS_MAX : 1);
 }
@@ -455,7 +456,7 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
     if (c->kind == EXECUTION_READMIT && mongo_readmit_refusal(state, service, &c->mongo) != NULL) {
         return CORE_GATE;
     }
-    bool is_old_side = state->feature_level >= 4 && mongo_is_old_side(s, &c->mongo);
+    bool is_old_side = state_has(state, FEATURE_OLD_SIDE_GATE) && mongo_is_old_side(s, &c->mongo);
     if (execution_kind_moves(c->kind) &&
         (is_old_side || !operator_gates_pass(state, service, to, c->skipped_gates) ||
          !replica_set_gates_pass(state, service, to, c->skipped_gates, &c->mongo))) {

@@ -41,7 +41,8 @@ static bool changes_region(const struct node *old, const struct configured_node 
 static bool node_is_kept(const struct state *state, const struct node *old,
                          const struct configured_node *new) {
     static const uint8_t unknown[sizeof old->storage];
-    bool may_correct = state->feature_level >= 4 && text_is_name(new->region, NAME_SIZE - 1);
+    bool may_correct =
+        state_has(state, FEATURE_REGION_CORRECTION) && text_is_name(new->region, NAME_SIZE - 1);
     return (may_correct || !changes_region(old, new)) &&
            (memcmp(old->storage, unknown, sizeof unknown) == 0 ||
             memcmp(old->storage, new->storage, sizeof unknown) == 0);
@@ -153,7 +154,8 @@ enum core_error apply_nodes(struct apply *a) {
         }
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        for (uint32_t r = 0; state->feature_level >= 4 && r < state->spec.region_count; r++) {
+        for (uint32_t r = 0; state_has(state, FEATURE_MOVE_RULE) && r < state->spec.region_count;
+             r++) {
             /* The list of nodes has changed, so the same opinions may now add up to a different
              * majority. Recompute the region's standing. */
             standing_note_votes(state, s, r);
@@ -208,10 +210,11 @@ enum core_error apply_feature(struct apply *a) {
     if (level <= a->state->feature_level || level > FEATURE_LEVEL_NEWEST) {
         return CORE_NOT_SUPPORTED;
     }
-    if (a->state->feature_level < 2 && level >= 2) {
+    if (!state_has(a->state, FEATURE_AUTOMATIC_COOLDOWN) &&
+        level_has(level, FEATURE_AUTOMATIC_COOLDOWN)) {
         forget_moves_by_people(a->state);
     }
-    if (a->state->feature_level < 3 && level >= 3) {
+    if (!state_has(a->state, FEATURE_LASTING_RAISE) && level_has(level, FEATURE_LASTING_RAISE)) {
         capacity_forget_old_raises(a->state);
     }
     a->state->feature_level = level;
@@ -323,8 +326,8 @@ enum core_error apply_opinion(struct apply *a) {
         (unsigned)c->errors >= OPINION_ERRORS_COUNT) {
         return CORE_MALFORMED;
     }
-    if (state->feature_level < 3 &&
-        (c->errors != ERRORS_FEW || c->is_better || c->failing_ms != 0)) {
+    if ((!state_has(state, FEATURE_ERRORS) && (c->errors != ERRORS_FEW || c->is_better)) ||
+        (!state_has(state, FEATURE_LEDGER) && c->failing_ms != 0)) {
         return CORE_NOT_SUPPORTED;
     }
     struct node *node = &state->nodes[n];
@@ -557,7 +560,7 @@ void automation_halt(struct apply *a) {
 
 enum core_error apply_damage(struct apply *a) {
     uint32_t n = state_find_node(a->state, a->command->halt.node_id);
-    if (a->state->feature_level < 4) {
+    if (!state_has(a->state, FEATURE_DAMAGE)) {
         return CORE_NOT_SUPPORTED;
     }
     if (n == NONE_INDEX) {
@@ -578,9 +581,10 @@ enum core_error apply_roster(struct apply *a) {
     const struct command_roster *c = &a->command->roster;
     static const struct roster_member none[MONGO_MEMBER_MAX];
     struct state *state = a->state;
-    /* A roster (the recorded list of a replica set's members) needs feature level 3. It needs level
-     * 4 if it also has details about the members, such as their region tags. */
-    if (state->feature_level < (memcmp(c->roster.members, none, sizeof none) == 0 ? 3 : 4)) {
+    /* A roster is the recorded list of a replica set's members. It may also have details about
+     * them, such as their region tags. */
+    bool has_details = memcmp(c->roster.members, none, sizeof none) != 0;
+    if (!state_has(state, has_details ? FEATURE_ROSTER_DETAILS : FEATURE_ROSTER)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->spec_index != state->spec_index) {

@@ -107,7 +107,7 @@ static void note_traffic(struct apply *a, uint32_t service, struct outage_record
         return;
     }
     outage->awaits_traffic = false;
-    if (a->state->feature_level < 4) {
+    if (!state_has(a->state, FEATURE_SERVED_OUTAGES)) {
         outage->ttl_ms += traffic == TRAFFIC_BY_LATCH ? LATCH_FOLLOWS_MS : 0;
         return;
     }
@@ -170,7 +170,7 @@ static void update_outage(struct apply *a, uint32_t service) {
     note_traffic(a, service, outage);
     if (!can_serve_users(a->state, service)) {
         outage->may_end_wall_ms = 0;
-    } else if (a->state->feature_level < 4) {
+    } else if (!state_has(a->state, FEATURE_SERVED_OUTAGES)) {
         if (!outage->awaits_traffic) {
             end_outage(a, outage, a->command->wall_ms);
         }
@@ -233,7 +233,7 @@ static uint64_t find_end_wall_ms(const struct command *command,
  * But no outage ends while the votes say that the active region can't serve users. */
 enum core_error apply_outage(struct apply *a) {
     const struct command_outage *c = &a->command->outage;
-    if (a->state->feature_level < 4) {
+    if (!state_has(a->state, FEATURE_SERVED_OUTAGES)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->service >= a->state->spec.service_count) {

@@ -225,7 +225,7 @@ enum core_error apply_override(struct apply *a) {
 /* Only the test build of the next version has this rule: an override needs a reason of at least 8
  * characters. It applies from that version's feature level on. */
 #ifdef NOCTUA_NEXT
-    if (state->feature_level >= FEATURE_LEVEL_NEWEST &&
+    if (state_has(state, FEATURE_LONG_REASONS) &&
         strnlen(a->command->origin.reason, REASON_SIZE) < 8) {
         return CORE_MALFORMED;
     }

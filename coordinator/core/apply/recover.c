@@ -12,7 +12,6 @@
 #include "core/before_switch.h"
 #include "words.h"
 
-#define RECOVER_LEVEL 4
 #define INCARNATION_SPREAD 1000
 
 static bool is_under_way(const struct execution *execution) {
@@ -135,7 +134,7 @@ static void keep_only_node(struct apply *a) {
 enum core_error apply_recover(struct apply *a) {
     const struct command_recover *c = &a->command->recover;
     struct state *state = a->state;
-    if (state->feature_level < RECOVER_LEVEL) {
+    if (!state_has(state, FEATURE_RECOVER)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->incarnation <= state->incarnation || c->incarnation > TIME_MAX_MS || c->node.id == 0 ||
@@ -162,8 +161,8 @@ enum core_error recovery_apply(struct state *state, const struct command_recover
                                uint64_t wall_ms) {
     struct command command = {
         .kind = COMMAND_FEATURE, .term = state->leader_term, .wall_ms = wall_ms};
-    if (state->feature_level < RECOVER_LEVEL) {
-        command.feature.level = RECOVER_LEVEL;
+    if (!state_has(state, FEATURE_RECOVER)) {
+        command.feature.level = feature_first_level(FEATURE_RECOVER);
         (void)state_apply(state, state->applied_index + 1, &command);
     }
     command.kind = COMMAND_RECOVER;

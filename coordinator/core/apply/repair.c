@@ -91,7 +91,7 @@ enum core_error repair_refusal(const struct state *state, uint32_t service, uint
         return refuse_repair(CORE_GATE, "a released step has left a debt", ret_why);
     }
     enum core_error error = check_repair_conditions(state, service, region, ret_why);
-    if (error == CORE_OK && state->feature_level >= 4 &&
+    if (error == CORE_OK && state_has(state, FEATURE_MOVE_RULE) &&
         standing_of(state, service, region) != STANDING_DEAD) {
         return refuse_repair(CORE_NOT_CONFIRMED, "that region hasn't been down for `confirm` yet",
                              ret_why);
@@ -106,7 +106,7 @@ enum core_error repair_refusal(const struct state *state, uint32_t service, uint
 
 static enum core_error check_repair(const struct state *state, const struct command_repair *c) {
     const char *why;
-    if (state->feature_level < 3) {
+    if (!state_has(state, FEATURE_REPAIR)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->service >= state->spec.service_count) {

@@ -290,7 +290,7 @@ void state_install_spec(struct state *state, const struct spec *spec) {
              * set, even if the set's name is the same. */
             memset(&service->roster, 0, sizeof service->roster);
         }
-        if (state->feature_level >= 3) {
+        if (state_has(state, FEATURE_STEER)) {
             reset_set_fence_if_changed(service, &old->mongo, &new->mongo);
         }
     }

@@ -36,7 +36,7 @@ static enum core_error check_fence(const struct apply *a, const struct service *
     if (!same_service && step->kind != STEP_ADOPT) {
         return CORE_NO_FENCE;
     }
-    if (a->state->feature_level >= 3 && step->zone == TARGET_NUMBER_OF_SET &&
+    if (state_has(a->state, FEATURE_STEER) && step->zone == TARGET_NUMBER_OF_SET &&
         mongo_fence_keeper(a->state, a->command->step.service, a->command->step.fence) !=
             NONE_INDEX) {
         return CORE_NO_FENCE;
@@ -154,7 +154,7 @@ static void blob_drop(struct state *state, uint32_t *index) {
 /* Returns true if two blobs (buffers in the state) are free. A step needs one for its target's
  * content as it was read, and one for the content that the step will write. */
 static bool has_two_blobs_free(const struct state *state) {
-    uint32_t most = state->feature_level >= 2 ? BLOB_MAX : BLOB_LEVEL_1_MAX;
+    uint32_t most = state_has(state, FEATURE_MORE_BLOBS) ? BLOB_MAX : BLOB_LEVEL_1_MAX;
     uint32_t count = 0;
     for (uint32_t i = 0; i < most && count < 2; i++) {
         count += !state->blobs[i].used;
@@ -198,7 +198,7 @@ static enum core_error check_intent(const struct apply *a, const struct service 
 }
 
 static bool adopts_set(const struct state *state, const struct step *step) {
-    return state->feature_level >= 3 && step->kind == STEP_ADOPT &&
+    return state_has(state, FEATURE_STEER) && step->kind == STEP_ADOPT &&
            step->zone == TARGET_NUMBER_OF_SET;
 }
 
@@ -411,7 +411,7 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
         /* This step takes no OUTCOME entry. It ends when the run of its runbook ends. */
         return CORE_PHASE;
     }
-    if (c->cause != STEP_CAUSE_UNRECORDED && a->state->feature_level < 4) {
+    if (c->cause != STEP_CAUSE_UNRECORDED && !state_has(a->state, FEATURE_STEP_CAUSES)) {
         return CORE_NOT_SUPPORTED;
     }
     if (!outcome_is_proved(a->state, c->service, c->step, c)) {
@@ -432,7 +432,8 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
                : c->outcome == STEP_REFUSED ? EVENT_STEP_REFUSED
                                             : EVENT_STEP_UNKNOWN,
                step);
-    if (a->state->feature_level >= 3 && step->kind == STEP_CAPACITY && row->to == STEP_REFUSED) {
+    if (state_has(a->state, FEATURE_COLD_STANDBY) && step->kind == STEP_CAPACITY &&
+        row->to == STEP_REFUSED) {
         /* The step that waits for the destination's copies has failed, so the move can never
          * switch, and users stay in the old region. If the move is automatic, mark it as given up
          * by Noctua (withdrawn). */
@@ -462,7 +463,8 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
     }
     if ((row->to == STEP_UNKNOWN || row->to == STEP_REFUSED) &&
         step_is_overtaken(a->state, c->service, c->step, c->fence) &&
-        (a->state->feature_level < 2 || is_of_later_incarnation(a->state, c->fence))) {
+        (!state_has(a->state, FEATURE_ADOPT_ABOVE_FENCES) ||
+         is_of_later_incarnation(a->state, c->fence))) {
         /* Another group has taken over the targets, so this group must stop acting. */
         automation_halt(a);
     }

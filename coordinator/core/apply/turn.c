@@ -53,7 +53,7 @@ enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to) {
 }
 
 static enum core_error check_turn(const struct state *state, const struct command_decide *c) {
-    if (state->feature_level < 4) {
+    if (!state_has(state, FEATURE_MOVE_RULE)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->service >= state->spec.service_count) {

@@ -3,6 +3,8 @@
  * core/mongo_count.h. */
 #include "core/mongo_count.h"
 
+#include "core/features.h"
+
 uint32_t mongo_vote_majority(uint32_t voters) {
     return voters / 2 + 1;
 }
@@ -34,7 +36,8 @@ uint32_t mongo_members_of(const struct mongo_facts *facts, uint32_t region) {
 }
 
 struct mongo_premise mongo_premise_of(const struct mongo_view *view, uint32_t left_out) {
-    return (struct mongo_premise){.left_out = left_out, .ignores_delays = view->feature_level < 3};
+    bool ignores_delays = !level_has(view->feature_level, FEATURE_SET_SAFEGUARDS);
+    return (struct mongo_premise){.left_out = left_out, .ignores_delays = ignores_delays};
 }
 
 bool mongo_survivor_votes(const struct mongo_member *member, struct mongo_premise premise) {

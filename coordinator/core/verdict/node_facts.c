@@ -84,7 +84,7 @@ static bool opinion_is_committed(const struct report_opinion *reported,
 static uint32_t failing_ms_of(const struct policy_round *r, uint32_t n,
                               const struct report_opinion *reported) {
     uint64_t ms = reported->failing_ms + (r->input->now_ms - r->input->received_ms[n]);
-    bool is_recorded = r->state->feature_level >= 3 && reported->value == OPINION_DOWN;
+    bool is_recorded = state_has(r->state, FEATURE_LEDGER) && reported->value == OPINION_DOWN;
     return is_recorded && ms <= UINT32_MAX ? (uint32_t)ms : 0;
 }
 

@@ -106,8 +106,8 @@ static uint64_t tick_age_ms(const struct policy_round *r) {
 }
 
 static bool tick_is_too_old_to_decide(const struct policy_round *r) {
-    return tick_age_ms(r) >
-           (r->state->feature_level >= 4 ? TICK_FOR_DECISION_MS : TICK_IN_WINDOW_MS);
+    return tick_age_ms(r) > (state_has(r->state, FEATURE_LASTING_EVIDENCE) ? TICK_FOR_DECISION_MS
+                                                                           : TICK_IN_WINDOW_MS);
 }
 
 /* Returns true if no TICK entry may be proposed now, because an automatic move is decided (or is
@@ -164,7 +164,7 @@ static uint32_t longest_interval_ms(const struct spec_service *spec) {
  * from all reports, even those from before the last TICK entry, which a decision couldn't use. */
 static bool window_is_about_to_end(const struct state *state, uint32_t service,
                                    const struct citations *citations) {
-    uint64_t ahead_ms = state->feature_level >= 4
+    uint64_t ahead_ms = state_has(state, FEATURE_LASTING_EVIDENCE)
                             ? REPORT_INTERVAL_MS
                             : longest_interval_ms(&state->spec.services[service]);
     struct votes votes;
@@ -418,7 +418,7 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
     bool confirmed = citations.majority_age_ms >= steady_confirm_ms(state, s);
     if (failing == 0) {
         propose_decide(r, s, to, &citations, gates);
-    } else if (state->feature_level >= 4 && others == GATE_BIT(GATE_MODE) &&
+    } else if (state_has(state, FEATURE_LASTING_EVIDENCE) && others == GATE_BIT(GATE_MODE) &&
                (failing & evidence) != 0) {
         /* The service's mode forbids an automatic move, so a NOTE entry should record that. The
          * note should also show the evidence for the failure. But the nodes' reports are older than
@@ -493,7 +493,7 @@ void policy_next(const struct state *state, const struct policy_input *input,
         propose_tick(&r);
     }
     struct command_slot slot;
-    if (state->feature_level >= 2 && schedule_due(state, input, &slot)) {
+    if (state_has(state, FEATURE_RUNBOOKS) && schedule_due(state, input, &slot)) {
         struct command *command = add_proposal(&r, COMMAND_SLOT);
         if (command != NULL) {
             command->slot = slot;

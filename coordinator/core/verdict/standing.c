@@ -41,7 +41,7 @@ enum standing standing_of(const struct state *state, uint32_t service, uint32_t 
 
 static bool is_becoming_dead(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
-    return state->feature_level >= 4 && s->back_ms[region] == STEADY_DOWN &&
+    return state_has(state, FEATURE_MOVE_RULE) && s->back_ms[region] == STEADY_DOWN &&
            s->down_ms[region] != DOWN_FOR_LONG;
 }
 
@@ -62,7 +62,7 @@ void standing_note_votes(struct state *state, uint32_t service, uint32_t region)
     assert(service < SERVICE_MAX);
     assert(region < REGION_MAX);
     struct service *s = &state->services[service];
-    if (state->feature_level < 3) {
+    if (!state_has(state, FEATURE_STEADY_REGIONS)) {
         return;
     }
     if (steady_is_voted_down(state, service, region)) {

@@ -192,7 +192,7 @@ static json_t *run_choices(const struct facts *facts, const struct run *run) {
     if (document_is_cut_off(facts)) {
         return json_array();
     }
-    const struct node *unsure = run_is_open(run) && facts->state->feature_level >= 3
+    const struct node *unsure = run_is_open(run) && state_has(facts->state, FEATURE_PROGRAM_NODES)
                                     ? document_unsure_node(facts, run)
                                     : NULL;
     json_t *rows = json_array();

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/features.h"
 #include "core/limits.h"
 #include "yaml/tree.h"
 
@@ -201,10 +202,10 @@ static const char *find_receiver_of_level_3(const struct yaml_node *root) {
 static const char *find_new_form(const struct yaml_node *root, const struct spec *spec,
                                  uint32_t level) {
     const char *form = spec_beyond_level(spec, level);
-    if (form == NULL && level < 2) {
+    if (form == NULL && !level_has(level, FEATURE_URI_FORMS)) {
         form = find_uri_of_level_2(spec);
     }
-    if (form == NULL && level < 3) {
+    if (form == NULL && !level_has(level, FEATURE_NOTIFY_DETAILS)) {
         form = find_receiver_of_level_3(root);
     }
     return form;

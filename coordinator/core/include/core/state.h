@@ -11,65 +11,12 @@
 #include <stdint.h>
 
 #include "core/execution.h"
+#include "core/features.h"
 #include "core/gate.h"
 #include "core/ledger.h"
 #include "core/limits.h"
 #include "core/run.h"
 #include "core/spec.h"
-
-/* Feature levels: commands and rules above the committed level are neither proposed nor applied. A
- * rule of level 2 is written `state->feature_level >= 2 && ...`. Each level adds the following:
- *   1  the first release
- *   2  corrected rules: the cooldown counts automatic moves only; an adoption goes on above fences
- *      that are newer than the group; a check's `headers`; capacity; messages about moves;
- *      runbooks; records of all services at once; the latch
- *   3  ROSTER: the members of replica sets
- *      reports include a full disk, the regions of the `control` hosts (with which a node tests
- *      its own network), and members' missing heartbeats
- *      TOLD about runs; `delay`, `components` and lists of addresses in `notify`
- *      a cold standby (a region scaled to zero replicas) passes target_healthy, and the step
- *      `capacity` waits for its checks
- *      `role` of a Deployment or StatefulSet
- *      checks that ask Prometheus or CloudWatch; reports list silent sources and certificates
- *      reports list lost links and systems that the node can't reach (core/reach.h)
- *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, and detection of
- *      members that a forced config left out and that still run as a separate set
- *      `steer` of a replica set; `adopt` leaves the fence of another service in a set alone
- *      automatic moves go to steady regions only; false alarms lengthen `confirm`
- *      `backups`; the ledger (core/ledger.h); an opinion tells how long its probes have failed
- *      `errors` of a check; opinions include errors
- *      a failover by the latch doesn't wait for debts at zones; runs don't wait for DNS
- *      `switchover_needs_dns`
- *      REPAIR: `foreign_change: repair`
- *      runbooks: more open runs, `on`, `by`, `inputs`; a program that never began starts after a
- *      restart; a person declares a step's node dead; reports list missing programs
- *      a repair, readmission or adoption continues a move's scaling up; the state remembers how
- *      many replicas the move asked for
- *      `before_switch`, `after`; schedules by dates and time zones; missed runs are counted; a
- *      schedule counts anew as soon as the clocks go back
- *   4  a failed probe is evidence after a later TICK, too, until the next result is due
- *      a critical check's `interval` up to 30 s; a check's `timeout` as long as its `interval`, or
- *      longer
- *      `outage` of a runbook's step
- *      `public_url`; reports tell what its requests found
- *      several days in `at`; `at` of a backup, and `min_size` in bytes; reports say why a program
- *      can't be started
- *      ROSTER tells each member's horizons and region, and whether it can be elected
- *      one rule for a move (core/move.h): standings (the recent health of regions); TURN (undoes or
- *      redirects a move); failovers bypass zone debts; the state remembers what `before_switch` may
- *      have left behind; a repair needs a dead region
- *      OUTAGE: an outage ends when the leader has seen users served
- *      RAISE: `prepare: suspected`
- *      NODES may correct a node's region; reports say how `peers` differs from the group
- *      RECOVER: a new group from a survivor's data or a backup
- *      DAMAGE; checksums in snapshots
- *   5  only in the tests' build that plays the next version: a minimum length for reasons */
-#define FEATURE_LEVEL_FIRST 1
-#ifdef NOCTUA_NEXT
-#define FEATURE_LEVEL_NEWEST 5
-#else
-#define FEATURE_LEVEL_NEWEST 4
-#endif
 
 enum opinion_value {
     OPINION_UNKNOWN,
@@ -529,6 +476,11 @@ struct state {
 
     struct last_recovery recovery;
 };
+
+/* Whether the group's committed feature level has the feature. */
+static inline bool state_has(const struct state *state, enum feature feature) {
+    return level_has(state->feature_level, feature);
+}
 
 /* Whether Noctua may act on a service. */
 static inline bool service_is_managed(const struct service *service) {

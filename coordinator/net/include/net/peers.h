@@ -76,11 +76,6 @@ enum peers_refusal {
 
 const char *peers_refusal_text(enum peers_refusal refusal);
 
-/* The least feature_level in a hello of a node that knows PASSED and ANSWERED. */
-#define PEERS_PASSES_LEVEL 2
-#define PEERS_INCIDENTS_LEVEL 3 /* the same for INCIDENTS */
-#define PEERS_AUDITS_LEVEL 4    /* the same for AUDIT and STATE */
-
 /* The messages that owners exchange; values are of enum frame_type. Limits: net/frame.h. */
 enum peers_message {
     PEERS_MESSAGE_RAFT = 16,
@@ -88,12 +83,12 @@ enum peers_message {
     PEERS_MESSAGE_REPORT = 18,
     PEERS_MESSAGE_NOTE = 19,
     PEERS_MESSAGE_LEASE = 20,
-    /* Send these two only to a peer whose HELLO has at least PEERS_PASSES_LEVEL. An older peer
-     * would close the link. */
+    /* Send these two only to a peer whose HELLO has a level with FEATURE_PASSED_REQUESTS
+     * (core/features.def). An older peer would close the link. */
     PEERS_MESSAGE_PASSED = 21,
     PEERS_MESSAGE_ANSWERED = 22,
-    PEERS_MESSAGE_INCIDENTS = 23, /* likewise, PEERS_INCIDENTS_LEVEL */
-    PEERS_MESSAGE_AUDIT = 24,     /* likewise, PEERS_AUDITS_LEVEL */
+    PEERS_MESSAGE_INCIDENTS = 23, /* likewise, FEATURE_INCIDENTS */
+    PEERS_MESSAGE_AUDIT = 24,     /* likewise, FEATURE_AUDITS */
     PEERS_MESSAGE_STATE = 25
 };
 

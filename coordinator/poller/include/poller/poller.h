@@ -19,6 +19,7 @@
 #include <uv.h>
 
 #include "base/clock.h"
+#include "core/features.h"
 #include "core/proposer.h"
 
 struct poller;
@@ -67,7 +68,7 @@ struct poller_schedule {
     uint32_t first_ms;
 
     uint32_t tick_ms;
-    uint32_t least_feature_level;
+    enum feature feature; /* `poll` is called only if the group has this feature */
 };
 
 struct poller {
