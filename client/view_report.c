@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/execution.h"
 #include "core/gate.h"
 #include "views.h"
 
@@ -272,17 +273,15 @@ static const struct meaning check_results[] = {
     {0},
 };
 
-static const struct meaning step_purposes[] = {
-    {"dns", "sends users to the new region"},
-    {"capacity", "waits for the service to start in the new region"},
-    {"before_switch", "runs the service's own preparations"},
-    {"settle", "clears up after an earlier operation"},
-    {"prefer", "moves the database"},
-    {"promote", "moves the database"},
-    {"force", "moves the database"},
-    {"write", "tests the database"},
-    {0},
-};
+/* Returns what the step with this name does, or NULL. A name begins with its kind's word. */
+static const char *purpose_of_step(const char *name) {
+    for (unsigned kind = 0; kind < STEP_KIND_COUNT; kind++) {
+        if (text_starts_with(name, step_kinds[kind].word)) {
+            return step_kinds[kind].purpose;
+        }
+    }
+    return NULL;
+}
 
 /* Returns why a gate forbids a move, as the end of a sentence. */
 static const char *reason_of_gate(enum gate gate) {
@@ -451,7 +450,7 @@ static void say_holds(const struct page *page, const json_t *document) {
     bool was_held = !field_is_null(outage, "held_step");
     bool was_unserved = !field_is_null(outage, "unserved");
     if (was_held) {
-        const char *purpose = find_meaning(step_purposes, field_text(outage, "held_step"));
+        const char *purpose = purpose_of_step(field_text(outage, "held_step"));
         say(page, "The move was held at the step \"%s\"%s%s. The step reported: %s",
             field_text(outage, "held_step"), purpose == NULL ? "" : ", which ",
             purpose == NULL ? "" : purpose, field_text(outage, "held_error"));

@@ -29,8 +29,25 @@ bool execution_kind_may_name(enum execution_kind kind, uint32_t to, uint32_t act
 }
 
 const struct step_row step_kinds[STEP_KIND_COUNT] = {
-#define X(number, NAME, word, class, stage, target, ...)                                           \
-    [number] = {word, CLASS_##class, STAGE_##stage, TARGET_##target, __VA_ARGS__},
+/* Every column is a named parameter, so that the preprocessor refuses a row that lacks one. */
+#define X(number, NAME, word, class, stage, target, move_stage, part, usual_ms, now, then,         \
+          purpose, has_states, may_promote, needs_steady, holds_switch, may_be_slow, may_delay)    \
+    [number] = {word,                                                                              \
+                CLASS_##class,                                                                     \
+                STAGE_##stage,                                                                     \
+                TARGET_##target,                                                                   \
+                MOVE_##move_stage,                                                                 \
+                PART_##part,                                                                       \
+                usual_ms,                                                                          \
+                now,                                                                               \
+                then,                                                                              \
+                purpose,                                                                           \
+                has_states,                                                                        \
+                may_promote,                                                                       \
+                needs_steady,                                                                      \
+                holds_switch,                                                                      \
+                may_be_slow,                                                                       \
+                may_delay},
 #include "core/steps.def"
 #undef X
 };

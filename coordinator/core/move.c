@@ -16,27 +16,12 @@
 
 /* --- how far a move has come --- */
 
-enum move_stage move_stage_of(enum step_kind kind) {
-    switch (kind) {
-    case STEP_LEASE:
-    case STEP_PREFER:
-    case STEP_FORCE:
-    case STEP_PROMOTE:
-    case STEP_BEFORE_SWITCH:
-    case STEP_SWITCH:
-        return MOVE_CUTS_OVER;
-    case STEP_DNS:
-        return MOVE_REDIRECTS;
-    default:
-        return MOVE_PREPARES;
-    }
-}
-
 bool move_has_cut_over(const struct execution *execution) {
     bool has = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        has = has || (move_stage_of(step->kind) == MOVE_CUTS_OVER && step->start_index != 0);
+        has =
+            has || (step_kinds[step->kind].move_stage == MOVE_CUTS_OVER && step->start_index != 0);
     }
     return has;
 }
@@ -172,7 +157,7 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
     if (!execution->has_stages) {
         return old_move_hold_of(state, service, kind);
     }
-    if (!follows_standings(execution) || move_stage_of(kind) == MOVE_PREPARES) {
+    if (!follows_standings(execution) || step_kinds[kind].move_stage == MOVE_PREPARES) {
         return HOLD_NONE;
     }
     enum standing origin = standing_of(state, service, execution->from);
@@ -192,9 +177,7 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
                    ? HOLD_SICK
                    : HOLD_NONE;
     case STANDING_RETURNED:
-        return execution->automatic && (kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)
-                   ? HOLD_RETURNED
-                   : HOLD_NONE;
+        return execution->automatic && step_kinds[kind].needs_steady ? HOLD_RETURNED : HOLD_NONE;
     default:
         return may_go_to_down_region(state, service, kind, origin) ? HOLD_NONE : HOLD_DOWN;
     }

@@ -13,9 +13,9 @@ enum move_hold old_move_hold_of(const struct state *state, uint32_t service, enu
     const struct execution *execution = &s->execution;
     const struct step *change = execution_find_step(execution, STEP_SWITCH);
     const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
-    if ((kind != STEP_SWITCH && kind != STEP_BEFORE_SWITCH) || !execution->automatic ||
-        !execution_is_open(execution) || execution->phase == EXECUTION_CANCELLING ||
-        change == NULL || change->phase != STEP_WAITING) {
+    if (!step_kinds[kind].needs_steady || !execution->automatic || !execution_is_open(execution) ||
+        execution->phase == EXECUTION_CANCELLING || change == NULL ||
+        change->phase != STEP_WAITING) {
         return HOLD_NONE;
     }
     bool is_down = steady_is_voted_down(state, service, execution->to);

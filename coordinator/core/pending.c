@@ -18,7 +18,7 @@ static bool new_steps_are_held(const struct state *state, const struct service *
 }
 
 bool attempt_is_held(const struct state *state, uint32_t service, const struct step *step) {
-    return move_stage_of(step->kind) == MOVE_REDIRECTS &&
+    return step_kinds[step->kind].move_stage == MOVE_REDIRECTS &&
            move_hold_of(state, service, step->kind) != HOLD_NONE;
 }
 
@@ -138,8 +138,9 @@ bool state_holds_runs(const struct state *state, uint32_t service, bool run_move
     bool holds = run_moves || !state_has(state, FEATURE_RUNS_PASS_DNS);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        bool of_dns = step->kind == STEP_DNS ||
-                      (step->kind == STEP_SETTLE && !step_is_of_set(state, service, i));
+        enum step_target target = step_kinds[step->kind].target;
+        bool of_dns =
+            target == TARGET_ZONE || (target == TARGET_DEBT && !step_is_of_set(state, service, i));
         bool of_capacity = step_kinds[step->kind].stage == STAGE_CAPACITY;
         holds = holds || (!step_is_ended(step->phase) && !of_dns && !of_capacity);
     }

@@ -394,6 +394,8 @@ struct plan_facts {
     /* Both are bitmasks of steps. of_latch has the steps that work on the latch. zone_debts has the
      * steps that settle a debt at a DNS zone. */
     uint64_t of_latch, zone_debts;
+    /* Bitmasks of the steps in STAGE_FENCES, and of the steps whose kind has `holds_switch`. */
+    uint64_t of_fences, holding_switch;
 };
 
 /* Adds step `i` to the summary of the plan in `facts`. Returns false if a step of this kind can't
@@ -442,6 +444,8 @@ static bool add_step_to_facts(const struct plan *plan, uint32_t i, const struct 
     facts->targets[kind] |= UINT32_C(1) << target;
     facts->steps[kind] |= step_bit(i);
     facts->of_latch |= of_latch ? step_bit(i) : 0;
+    facts->of_fences |= step_kinds[kind].stage == STAGE_FENCES ? step_bit(i) : 0;
+    facts->holding_switch |= step_kinds[kind].holds_switch ? step_bit(i) : 0;
     return true;
 }
 
@@ -468,7 +472,8 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
                             enum execution_kind kind, bool passes_zones) {
     const uint64_t *steps = facts->steps;
     uint64_t may_fail = kind == EXECUTION_PREPARE ? 0 : facts->of_latch;
-    uint64_t marks = (steps[STEP_ADOPT] | steps[STEP_UNMARK]) & ~may_fail;
+    uint64_t marks = facts->of_fences & ~may_fail;
+    uint64_t holding_switch = facts->holding_switch & ~(facts->of_fences & may_fail);
     for (uint32_t i = 0; i < plan->count; i++) {
         uint64_t needs = plan->steps[i].needs;
         enum step_stage stage = step_kinds[plan->steps[i].kind].stage;
@@ -494,9 +499,7 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
         if (stage != STAGE_FIRST && !needs_all(needs, steps[STEP_SETTLE] & ~others)) {
             return false;
         }
-        if (stage == STAGE_SWITCH &&
-            !needs_all(needs,
-                       marks | steps[STEP_LEASE] | steps[STEP_WRITE] | steps[STEP_BEFORE_SWITCH])) {
+        if (stage == STAGE_SWITCH && !needs_all(needs, holding_switch)) {
             /* The switch must wait for the fences, the end of the old lease, the test write and
              * `before_switch`. */
             return false;

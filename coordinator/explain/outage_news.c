@@ -58,9 +58,8 @@ static void note_check(const struct facts *facts, uint32_t service, struct outag
 
 /* Returns true if users wait for the step. */
 static bool may_hold_move(const struct service *s, const struct step *step) {
-    if (step->phase == STEP_DONE || step->kind == STEP_LEASE ||
-        step_kinds[step->kind].target == TARGET_COPIES) {
-        return false; /* the step `capacity` waits for the steps `scale`, and has their errors */
+    if (step->phase == STEP_DONE || !step_kinds[step->kind].may_delay) {
+        return false;
     }
     if (step->kind == STEP_DNS) {
         return !step_is_latch(step) || service_latch_moves_users(s);

@@ -208,29 +208,6 @@ struct promise promise_of_failover(const struct facts *facts, uint32_t service, 
     return promise_add_up(&times);
 }
 
-/* Returns the part to which a step belongs. Returns PART_COUNT for a step that users don't wait
- * for, or only through another step. */
-static enum promise_part part_of_step(enum step_kind kind) {
-    switch (kind) {
-    case STEP_SETTLE:
-        return PART_DEBTS;
-    case STEP_LEASE:
-        return PART_LEASE;
-    case STEP_FORCE:
-    case STEP_PROMOTE:
-    case STEP_WRITE:
-        return PART_PROMOTION;
-    case STEP_BEFORE_SWITCH:
-        return PART_RUNBOOK;
-    case STEP_CAPACITY:
-        return PART_COPIES;
-    case STEP_SWITCH:
-        return PART_SWITCH;
-    default:
-        return PART_COUNT;
-    }
-}
-
 /* Returns the times of a move that has been decided. `kinds` has a bit for each kind of step that
  * the move still has to take. */
 static struct promise_times times_of_steps(const struct facts *facts, uint32_t service, uint32_t to,
@@ -238,7 +215,7 @@ static struct promise_times times_of_steps(const struct facts *facts, uint32_t s
     struct promise_times times = times_of_state(facts, service, to, kind);
     bool is_due[PART_COUNT + 1] = {false};
     for (unsigned step = 0; step < STEP_KIND_COUNT; step++) {
-        is_due[part_of_step((enum step_kind)step)] |= (kinds >> step & 1) != 0;
+        is_due[step_kinds[step].part] |= (kinds >> step & 1) != 0;
     }
     for (unsigned part = 0; part <= PART_SWITCH; part++) {
         times.ms[part] = is_due[part] ? times.ms[part] : 0;
@@ -361,7 +338,7 @@ bool promise_of_move(const struct facts *facts, uint32_t service, struct promise
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        enum promise_part part = part_of_step(step->kind);
+        enum promise_part part = step_kinds[step->kind].part;
         if (step_satisfies(step)) {
             continue;
         }

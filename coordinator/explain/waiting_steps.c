@@ -23,11 +23,9 @@ static bool waits(const struct execution *execution, uint32_t i) {
 static bool should_be_quick(const struct state *state, uint32_t s, uint32_t i) {
     const struct execution *execution = &state->services[s].execution;
     enum step_kind kind = execution->steps[i].kind;
-    bool takes_time = step_is(kind, CLASS_WAIT) || step_kinds[kind].stage == STAGE_CAPACITY ||
-                      kind == STEP_READMIT;
     bool is_held =
         execution->steps[i].phase == STEP_WAITING && move_hold_of(state, s, kind) != HOLD_NONE;
-    return !takes_time && !is_held && !execution_is_preparing(execution);
+    return !step_kinds[kind].may_be_slow && !is_held && !execution_is_preparing(execution);
 }
 
 static uint32_t find_waiting(const struct state *state, uint32_t s) {

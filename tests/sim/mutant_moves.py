@@ -168,21 +168,22 @@ QUESTION = {
     "returned-gets-switch": Mutant(
         "an automatic move switches to a region that has just come back",
         [SENT],
-        [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_BEFORE_SWITCH")],
+        [(MOVE, "step_kinds[kind].needs_steady", "kind == STEP_BEFORE_SWITCH")],
         world=(20, 150),
         options=("--with", "setbacks,before-switch,lease,third-region,two-services", "--without-standings"),
     ),
     "returned-gets-runbook": Mutant(
         "an automatic move runs `before_switch` for a region that has just come back",
         [TAKEN, ASKED],
-        [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_SWITCH")],
+        [(MOVE, "step_kinds[kind].needs_steady", "kind == STEP_SWITCH")],
         world=(88, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "returned-holds-people": Mutant(
         "a person's move waits for a region that has just come back",
         IDLE + [COSTS],
-        [(MOVE, "return execution->automatic && (kind == STEP_BEFORE_SWITCH", "return (kind == STEP_BEFORE_SWITCH")],
+        [(MOVE, "return execution->automatic && step_kinds[kind].needs_steady",
+          "return step_kinds[kind].needs_steady")],
         world=(74, 150),
         options=("--with", "setbacks,before-switch,lease,third-region,two-services"),
     ),
@@ -246,8 +247,8 @@ QUESTION = {
     "asked-within-promotion": Mutant(
         "the question is asked again after a promotion has begun",
         ["a promotion that has begun is not held (35)"],
-        [(CORE + "pending.c", "return move_stage_of(step->kind) == MOVE_REDIRECTS &&",
-          "return (move_stage_of(step->kind) == MOVE_REDIRECTS || step->kind == STEP_PROMOTE) &&")],
+        [(CORE + "pending.c", "return step_kinds[step->kind].move_stage == MOVE_REDIRECTS &&",
+          "return (step_kinds[step->kind].move_stage == MOVE_REDIRECTS || step->kind == STEP_PROMOTE) &&")],
         world=(13, 100),
         options=("--with", "setbacks,steer-config,lease"),
     ),
@@ -278,7 +279,7 @@ QUESTION = {
         IDLE + ["liveness (16, 22)"],
         [(MOVE, "    if (!execution->has_stages) {\n        return old_move_hold_of",
           "    if (!execution_kind_moves(execution->kind) && !execution->automatic &&\n"
-          "        move_stage_of(kind) != MOVE_PREPARES &&\n"
+          "        step_kinds[kind].move_stage != MOVE_PREPARES &&\n"
           "        !standing_is_alive(standing_of(state, service, execution->to))) {\n"
           "        return HOLD_DOWN;\n    }\n    if (!execution->has_stages) {\n        return old_move_hold_of")],
         world=(14, 150),

@@ -25,9 +25,7 @@ static bool can_never_start(const struct execution *execution, uint32_t step) {
 }
 
 bool step_may_promote(const struct step *step) {
-    bool promotes = step->kind == STEP_PREFER || step->kind == STEP_PROMOTE ||
-                    step->kind == STEP_FORCE || step->kind == STEP_BEFORE_SWITCH;
-    return promotes && step->attempts > 0 && step->phase != STEP_REFUSED;
+    return step_kinds[step->kind].may_promote && step->attempts > 0 && step->phase != STEP_REFUSED;
 }
 
 static enum execution_result compute_execution_result(const struct execution *execution) {

@@ -477,9 +477,20 @@ static json_t *replica_set_target(const struct spec_service *spec, enum step_kin
         return document_format("%s (reconfig)", name);
     case STEP_WRITE:
         return document_text(spec->mongo.write_check[0] != '\0' ? spec->mongo.write_check : name);
-    default:
-        return document_format("%s (tags)", name);
+    case STEP_SETTLE:
+    case STEP_ADOPT:
+    case STEP_SWITCH:
+    case STEP_DNS:
+    case STEP_LEASE:
+    case STEP_UNMARK:
+    case STEP_SCALE:
+    case STEP_CAPACITY:
+    case STEP_LOWER:
+    case STEP_BEFORE_SWITCH:
+    case STEP_KIND_COUNT:
+        break;
     }
+    return document_format("%s (tags)", name);
 }
 
 json_t *document_step_target(const struct state *state, uint32_t service, enum step_kind kind,

@@ -31,9 +31,21 @@ static json_t *text_before_step(const struct facts *facts, const struct move_pre
     case STEP_SCALE:
     case STEP_LOWER:
         return document_copies_now(facts, preview->service, capacity, preview->to);
-    default:
-        return document_text(preview->kind == EXECUTION_REPAIR ? "as found" : from);
+    case STEP_ADOPT:
+    case STEP_SWITCH:
+    case STEP_DNS:
+    case STEP_UNMARK:
+    case STEP_PREFER:
+    case STEP_PROMOTE:
+    case STEP_WRITE:
+    case STEP_FORCE:
+    case STEP_READMIT:
+    case STEP_CAPACITY:
+    case STEP_BEFORE_SWITCH:
+    case STEP_KIND_COUNT:
+        break;
     }
+    return document_text(preview->kind == EXECUTION_REPAIR ? "as found" : from);
 }
 
 /* Returns a short text for the state of the target of step `i` after the step has run, such as the
@@ -94,10 +106,11 @@ static json_t *plan_steps(const struct facts *facts, const struct move_preview *
 uint64_t document_usual_step_ms(const struct spec_service *spec, enum step_kind kind,
                                 uint32_t target) {
     uint64_t usual_ms = step_kinds[kind].usual_ms;
-    if (kind != STEP_ADOPT && kind != STEP_UNMARK && kind != STEP_DNS) {
+    if (step_kinds[kind].target != TARGET_ZONE && step_kinds[kind].target != TARGET_EACH) {
         return usual_ms;
     }
-    /* For these steps, steps.def has the time of Route 53. Other targets are faster. */
+    /* For steps that may work on a zone, steps.def has the time of Route 53. Other targets are
+     * faster. */
     uint64_t target_ms = target == TARGET_NUMBER_OF_SET ? step_kinds[STEP_PREFER].usual_ms
                          : target < spec->zone_count    ? promise_zone_ms(&spec->zones[target])
                                                         : usual_ms;

@@ -14,6 +14,7 @@
 #include "core/gate.h"
 #include "core/limits.h"
 #include "core/mongo.h"
+#include "core/promise_part.h"
 
 enum execution_kind {
 #define X(number, NAME, ...) EXECUTION_##NAME = (number),
@@ -118,15 +119,25 @@ enum step_target {
     TARGET_COPIES /* one of the service's capacities */
 };
 
-/* Describes one kind of step. Each row of steps.def becomes one of these structs. */
+/* What a step of a move means for users. core/move.h has the rules that depend on it. */
+enum move_stage {
+    MOVE_PREPARES,  /* steps that users don't notice: scaling, settling debts, a test write */
+    MOVE_CUTS_OVER, /* steps that stop the service or move it to the destination */
+    MOVE_REDIRECTS  /* steps that send users to the destination */
+};
+
+/* Describes one kind of step. Each row of steps.def becomes one of these structs, and that file
+ * explains the fields. */
 struct step_row {
     const char *word;
     enum step_class class;
     enum step_stage stage;
     enum step_target target;
-    bool has_states;
+    enum move_stage move_stage;
+    enum promise_part part;
     uint32_t usual_ms;
-    const char *now, *then;
+    const char *now, *then, *purpose;
+    bool has_states, may_promote, needs_steady, holds_switch, may_be_slow, may_delay;
 };
 
 extern const struct step_row step_kinds[STEP_KIND_COUNT];

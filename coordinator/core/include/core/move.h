@@ -8,14 +8,6 @@
 #include "core/command.h"
 #include "core/standing.h"
 
-enum move_stage {
-    MOVE_PREPARES,  /* steps that users don't notice: scaling, settling debts, a test write */
-    MOVE_CUTS_OVER, /* steps that stop the service or move it to the destination */
-    MOVE_REDIRECTS  /* steps that send users to the destination */
-};
-
-enum move_stage move_stage_of(enum step_kind kind);
-
 /* Why a step has to wait. */
 enum move_hold {
     HOLD_NONE,

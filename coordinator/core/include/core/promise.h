@@ -7,6 +7,7 @@
 #ifndef CORE_PROMISE_H
 #define CORE_PROMISE_H
 
+#include "core/promise_part.h"
 #include "core/state.h"
 
 /* The time that Route 53's health checkers need to notice a change of the latch's object
@@ -15,24 +16,6 @@
 
 /* The time of a part that Noctua can't know. Such a part comes on top of the sum. */
 #define PROMISE_UNKNOWN UINT64_MAX
-
-/* The parts, in the order in which users wait for them. */
-enum promise_part {
-    PART_DETECTION, /* probes fail, a leader is elected, and the decision is committed */
-    PART_CONFIRM,   /* the confirm window */
-    PART_APPROVAL,  /* in mode `advise`, a person approves the move */
-    PART_DEBTS,     /* the requests of an earlier move are made impossible */
-    PART_LEASE,     /* the old region's lease runs out */
-    PART_PROMOTION, /* the replica set gets its new primary, which takes a test write */
-    PART_RUNBOOK,   /* the runbook `before_switch` */
-    PART_COPIES,    /* enough copies start in the new region */
-    PART_SWITCH,    /* the active region changes, and the changes of the records are sent */
-    PART_SERVER,    /* an own zone's primary server, which has died with the region, returns */
-    PART_DNS,       /* those changes reach all name servers */
-    PART_TTL,       /* resolvers forget the old answer */
-    PART_BALANCERS, /* without DNS records, load balancers notice the switch on the HTTP port */
-    PART_COUNT
-};
 
 /* How long each part takes by itself. */
 struct promise_times {
