@@ -266,6 +266,13 @@ static DEFINE_TABLE(roster_command_table, struct command_roster, roster_command,
     ROW_MESSAGE(struct command_roster, roster, roster_table),
 );
 
+static DEFINE_TABLE(ruling_command_table, struct command_ruling, ruling_command,
+    ROW_INDEX(struct command_ruling, spec_index),
+    ROW_INDEX(struct command_ruling, epoch),
+    ROW_NUMBER(struct command_ruling, service, SERVICE_MAX - 1),
+    ROW_MESSAGE(struct command_ruling, ruling, ruling_table),
+);
+
 static DEFINE_TABLE(raise_command_table, struct command_raise, raise_command,
     ROW_INDEX(struct command_raise, suspect_index),
     ROW_NUMBER(struct command_raise, service, SERVICE_MAX - 1),

@@ -113,6 +113,10 @@ DEFINE_TABLE(execution_table, struct execution, execution,
     ROW_BOOL(struct execution, is_beyond_latch),
     ROW_BOOL(struct execution, after_recovery),
     ROW_BOOL(struct execution, overrules),
+    ROW_BOOL(struct execution, is_ruled),
+    ROW_BOOL(struct execution, has_evidence),
+    ROW_BOOL(struct execution, hands_over),
+    ROW_BOOL(struct execution, has_untouched_zones),
 );
 
 static DEFINE_TABLE(debt_table, struct debt, debt,
@@ -202,6 +206,32 @@ static DEFINE_TABLE(service_before_table, struct service_before, service_before,
     ROW_BOOL(struct service_before, was_half_moved),
 );
 
+static DEFINE_TABLE(region_notes_table, struct region_notes, region_notes,
+    ROW_ANY(struct region_notes, lack),
+    ROW_TIME(struct region_notes, due_ms),
+    ROW_BOOL(struct region_notes, has_answered),
+    ROW_TIME(struct region_notes, failed_ms),
+    ROW_TIME(struct region_notes, excused_ms),
+);
+
+DEFINE_TABLE(ruling_table, struct ruling, ruling,
+    ROW_TIME(struct ruling, time_ms),
+    ROW_INDEX(struct ruling, epoch),
+    ROW_NUMBER(struct ruling, users, REGION_MAX - 1),
+    ROW_BOOL(struct ruling, is_lost),
+    ROW_NUMBER(struct ruling, to, REGION_MAX - 1),
+    ROW_ENUM(struct ruling, allowance, ALLOWANCE_COUNT),
+    ROW_ANY(struct ruling, reason),
+    ROW_TIME(struct ruling, differs_ms),
+    ROW_TIME(struct ruling, turn_ms),
+    ROW_BOOL(struct ruling, is_turn_due),
+    ROW_ANY(struct ruling, waived),
+    ROW_TIME(struct ruling, trial_ms),
+    ROW_PLACES(struct ruling, regions, region_notes_table),
+    ROW_INDEX(struct ruling, suspect_index),
+    ROW_NUMBER(struct ruling, chosen, UINT64_C(1) << (REGION_MAX - 1)),
+);
+
 DEFINE_TABLE(service_table, struct service, service,
     ROW_NAME(struct service, name),
     ROW_BOOL(struct service, adopted),
@@ -244,6 +274,10 @@ DEFINE_TABLE(service_table, struct service, service,
     ROW_NUMBER(struct service, raised_early, (UINT64_C(1) << REGION_MAX) - 1),
     ROW_PLACES_NUMBERS(struct service, early_copies, COPIES_MAX),
     ROW_MESSAGE(struct service, before, service_before_table),
+    ROW_MESSAGE(struct service, ruling, ruling_table),
+    ROW_PLACES_NUMBERS(struct service, fruitless_ms, TIME_MAX_MS),
+    ROW_BOOL(struct service, was_exempt),
+    ROW_NUMBER(struct service, unfenced, (UINT64_C(1) << REGION_MAX) - 1),
 );
 
 DEFINE_TABLE(override_table, struct override, override,
@@ -293,6 +327,7 @@ static DEFINE_TABLE(move_table, struct move, move_row,
     ROW_ANY(struct move, lost_writes),
     ROW_BOOL(struct move, wrote_alone),
     ROW_ENUM(struct move, ending, MOVE_ENDING_COUNT),
+    ROW_ANY(struct move, cause),
 );
 
 static DEFINE_TABLE(spec_revision_table, struct spec_revision, spec_revision,
@@ -343,6 +378,8 @@ static DEFINE_TABLE(run_table, struct run, run,
     ROW_TIME(struct run, timed_wall_ms),
     ROW_TIME(struct run, paused_wall_ms),
     ROW_BOOL(struct run, of_undo),
+    ROW_BOOL(struct run, never_asks),
+    ROW_BOOL(struct run, doubts_from),
 );
 
 static DEFINE_TABLE(recovery_table, struct last_recovery, recovery,

@@ -19,6 +19,7 @@ extern const struct bind_table cited_report_table;
 extern const struct bind_table blob_table;
 extern const struct bind_table left_out_table;
 extern const struct bind_table roster_table;
+extern const struct bind_table ruling_table;
 extern const struct bind_table origin_table;
 extern const struct bind_table run_input_table;
 extern const struct bind_table outage_notes_table;

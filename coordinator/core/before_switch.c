@@ -13,7 +13,11 @@
 #include "base/text.h"
 #include "core/pending.h"
 #include "apply/apply.h"
+#include "core/steady.h"
 #include "words.h"
+
+/* An election and an EXPIRE show a dead node within this time. */
+#define SILENCE_SHOWS_MS 15000
 
 /* --- the regions that may be writable --- */
 
@@ -41,6 +45,7 @@ uint32_t before_switch_stray_region(const struct service *service) {
 
 uint32_t before_switch_from(const struct service *service, uint32_t to) {
     uint32_t others = service->writable & ~region_bit(to);
+    others = others == 0 && to == service->active ? service->unfenced : others;
     return (others & region_bit(service->active)) != 0 ? service->active : first_region_in(others);
 }
 
@@ -51,6 +56,14 @@ static uint32_t before_switch_service_of(const struct state *state, const struct
     bool is_before_switch = state_has(state, FEATURE_WRITABLE_REGIONS) && service != NONE_INDEX &&
                             text_equal(run->runbook, state->spec.services[service].before_switch);
     return is_before_switch ? service : NONE_INDEX;
+}
+
+/* Whether a program probably can't reach the store in the run's old region. */
+static bool is_from_out_of_reach(const struct state *state, uint32_t service,
+                                 const struct run *run) {
+    uint32_t from = spec_find_region(&state->spec, run->from);
+    return state_has(state, FEATURE_UNFENCED_STORES) && from != NONE_INDEX &&
+           (steady_is_voted_down(state, service, from) || region_is_silent(state, from));
 }
 
 /* Updates the set of regions in which a database may be writable. Called when a run of
@@ -66,9 +79,36 @@ static void update_writable_regions(struct state *state, uint32_t service, const
     uint32_t from = region_bit(spec_find_region(&state->spec, run->from));
     uint32_t to = region_bit(spec_find_region(&state->spec, run->to));
     if (run->phase == RUN_DONE && (run_is_before_switch(run) || to == region_bit(s->active))) {
+        bool doubts = run->doubts_from ||
+                      (!run_is_before_switch(run) && is_from_out_of_reach(state, service, run));
         set_writable(s, (writable_regions(s) & ~from) | to, s->active);
+        s->unfenced = ((s->unfenced & ~from) | (doubts ? from : 0)) & ~to;
     } else {
         set_writable(s, writable_regions(s) | from | to, s->active);
+    }
+}
+
+void before_switch_note_health(struct apply *a) {
+    struct state *state = a->state;
+    for (uint32_t i = 0; i < state->run_count && state_has(state, FEATURE_UNFENCED_STORES); i++) {
+        struct run *run = &state->runs[i];
+        bool is_just_done =
+            run->phase == RUN_DONE && a->command->wall_ms < run->ended_wall_ms + SILENCE_SHOWS_MS;
+        uint32_t service =
+            run_is_open(run) || is_just_done ? before_switch_service_of(state, run) : NONE_INDEX;
+        uint32_t from =
+            service == NONE_INDEX ? NONE_INDEX : spec_find_region(&state->spec, run->from);
+        if (from == NONE_INDEX) {
+            continue;
+        }
+        bool is_silent = region_is_silent(state, from);
+        if (run_is_open(run)) {
+            /* A switchover's runbook may stop the old application on purpose. */
+            run->doubts_from = run->doubts_from || is_silent ||
+                               (run->of_failover && steady_is_voted_down(state, service, from));
+        } else if (is_silent && from != state->services[service].active) {
+            state->services[service].unfenced |= region_bit(from);
+        }
     }
 }
 
@@ -210,8 +250,10 @@ void before_switch_begin(struct apply *a, uint32_t service, struct step *step) {
     (void)TEXT_COPY(run->from, region_name(state, from != NONE_INDEX ? from : execution->from));
     (void)TEXT_COPY(run->to, region_name(state, execution->to));
     run->epoch = execution->epoch;
-    run->of_failover = execution->kind == EXECUTION_FAILOVER;
-    run->of_undo = execution->turn == TURN_UNDO;
+    run->of_failover = execution->kind == EXECUTION_FAILOVER && !execution->hands_over;
+    run->of_undo = execution->turn == TURN_UNDO && !execution->hands_over;
+    run->never_asks = execution->is_ruled && step->continue_on_failure;
+    run->doubts_from = is_from_out_of_reach(state, service, run);
     run->timeout_ms = spec->runbooks[runbook].timeout_ms;
     run->timed_wall_ms = a->command->wall_ms;
     /* The run may change a database. So count it as one attempt of the step, like a request that

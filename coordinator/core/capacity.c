@@ -12,6 +12,7 @@
 #include "core/policy.h"
 #include "core/restart_strategy.h"
 #include "old_moves.h"
+#include "core/level4_moves.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {
     assert(service < SERVICE_MAX);
@@ -49,12 +50,16 @@ static bool checks_skip_region(const struct spec_service *spec, uint32_t region)
     return checks > 0 && skipping == checks;
 }
 
-bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region) {
+bool capacity_rests_cold(const struct state *state, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
+    return state_has(state, FEATURE_COLD_STANDBY) && !spec->mongo.used &&
+           scales_down_to_zero(spec) && spec_may_serve(&state->spec, service, region) &&
+           checks_skip_region(spec, region);
+}
+
+bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
-    return state_has(state, FEATURE_COLD_STANDBY) && s->adopted && region != s->active &&
-           !spec->mongo.used && scales_down_to_zero(spec) &&
-           spec_may_serve(&state->spec, service, region) && checks_skip_region(spec, region);
+    return s->adopted && region != s->active && capacity_rests_cold(state, service, region);
 }
 
 uint32_t capacity_warming_region(const struct state *state, uint32_t service) {
@@ -63,15 +68,20 @@ uint32_t capacity_warming_region(const struct state *state, uint32_t service) {
     return moves && capacity_is_cold(state, service, execution->to) ? execution->to : NONE_INDEX;
 }
 
+bool capacity_is_being_left(const struct service *service, uint32_t region) {
+    const struct execution *execution = &service->execution;
+    return execution->has_stages && execution_is_open(execution) && region != execution->to &&
+           (region == execution->from || region == move_users_region(service));
+}
+
 uint32_t capacity_probed_regions(const struct state *state, uint32_t service) {
-    const struct execution *execution = &state->services[service].execution;
-    bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
+    const struct service *s = &state->services[service];
+    uint32_t warming = capacity_warming_region(state, service);
     uint32_t regions = 0;
-    for (uint32_t r = 0; moves && r < state->spec.region_count; r++) {
-        bool is_left = execution->has_stages &&
-                       (r == execution->from || r == move_users_region(&state->services[service]));
-        regions |=
-            (uint32_t)((r == execution->to || is_left) && capacity_is_cold(state, service, r)) << r;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        bool is_probed =
+            r == warming || capacity_is_being_left(s, r) || s->ruling.regions[r].due_ms != 0;
+        regions |= (uint32_t)(is_probed && capacity_is_cold(state, service, r)) << r;
     }
     return regions;
 }
@@ -83,35 +93,15 @@ bool capacity_awaits_checks(const struct state *state, uint32_t service) {
            !votes_say_alive(state, service, region);
 }
 
-static bool gate_fails(const struct state *state, uint32_t service, enum gate gate) {
-    const struct execution *execution = &state->services[service].execution;
-    return !operator_gates_pass(state, service, execution->to,
-                                execution->skipped_gates | ~GATE_BIT(gate));
-}
-
 const char *capacity_objection(const struct state *state, uint32_t service) {
-    const struct service *s = &state->services[service];
-    const struct execution *execution = &s->execution;
-    uint32_t skip = execution->skipped_gates;
-    bool prepares = execution_is_preparing(execution);
-    if (capacity_awaits_checks(state, service) &&
-        (prepares || old_move_keeps_users(state, service))) {
-        return "the cold standby's checks don't pass, so users stay in the active region";
+    const struct execution *execution = &state->services[service].execution;
+    if (!execution->is_ruled) {
+        return level4_capacity_objection(state, service);
     }
-    if (!prepares) {
-        return NULL;
-    }
-    if (s->suspect.open) {
-        return "the active region is suspected: only a failover leaves it";
-    }
-    if (!operator_gates_pass(state, service, execution->to, skip)) {
-        return gate_fails(state, service, GATE_TARGET_HEALTHY)
-                   ? "the region that is to take over isn't healthy any more"
-               : gate_fails(state, service, GATE_TARGET_READY)
-                   ? "the region that is to take over has no room (max_active)"
-                   : "too many released steps may still take effect";
-    }
-    enum core_error error = check_overrides(state, service, execution->to, skip);
+    enum core_error error =
+        execution_is_preparing(execution)
+            ? check_overrides(state, service, execution->to, execution->skipped_gates)
+            : CORE_OK;
     return error == CORE_OK ? NULL : core_error_text(error);
 }
 

@@ -1,16 +1,14 @@
 /* Decides from committed state which region may hold a service's lease. See core/lease.h. */
 #include "core/lease.h"
+#include "core/level4_moves.h"
 
 #include <assert.h>
 
-/* Whether the origin still gets its lease although a move is open. In a switchover, and in a
- * failover because of errors, the origin is alive, so it keeps the lease until the cut-over
- * begins. */
+/* Whether the active region still gets its lease although a move is open. */
 static bool keeps_lease(const struct execution *execution) {
     const struct step *lease = execution_find_step(execution, STEP_LEASE);
-    bool leaves_living = execution->kind == EXECUTION_SWITCHOVER || execution->of_errors;
-    return execution_is_preparing(execution) || (execution->has_stages && leaves_living &&
-                                                 lease != NULL && lease->phase == STEP_WAITING);
+    return execution->is_ruled ? lease != NULL && lease->phase == STEP_WAITING
+                               : level4_keeps_lease(execution);
 }
 
 uint64_t lease_epoch(const struct service *service) {

@@ -19,7 +19,7 @@ static bool new_steps_are_held(const struct state *state, const struct service *
 
 bool attempt_is_held(const struct state *state, uint32_t service, const struct step *step) {
     return step_kinds[step->kind].move_stage == MOVE_REDIRECTS &&
-           move_hold_of(state, service, step->kind) != HOLD_NONE;
+           !move_may_take_step(state, service, step->kind);
 }
 
 /* Returns what the leader must do next for step `i`, or EFFECT_KIND_COUNT if there is nothing to do
@@ -31,7 +31,7 @@ static enum effect_kind effect_of(const struct state *state, const struct servic
     switch (step->phase) {
     case STEP_WAITING:
         if (new_steps_are_held(state, service) || !step_can_start(&service->execution, i) ||
-            move_hold_of(state, service_index, step->kind) != HOLD_NONE) {
+            !move_may_take_step(state, service_index, step->kind)) {
             return EFFECT_KIND_COUNT;
         }
         return step_is(step->kind, CLASS_ENTRY) ? EFFECT_SWITCH : EFFECT_INTEND;
@@ -370,7 +370,7 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         return ACTION_CLOSE;
     }
     if (!closing && !cancelled && as_before && attempt_is_held(state, service, at)) {
-        *why = "the new region is down, so the request isn't repeated now";
+        *why = "the move is held, so the request isn't repeated now";
         return ACTION_WAIT;
     }
     if (!closing && !cancelled && as_before) {

@@ -11,6 +11,7 @@
 #include "core/capacity.h"
 #include "core/debts.h"
 #include "core/lease.h"
+#include "core/move.h"
 #include "old_moves.h"
 #include "plan_rules.h"
 
@@ -124,11 +125,19 @@ static uint64_t add_fence_steps(const struct spec_service *spec, enum execution_
     return marks;
 }
 
-/* Appends the steps that send users to the new region: one for each zone, and one for the latch.
- * They don't wait for each other. */
-static void add_traffic(const struct spec_service *spec, enum execution_kind kind, uint64_t needs,
-                        struct plan *plan) {
-    for (uint32_t i = 0; i < spec->zone_count; i++) {
+/* Whether the plan is that of an undo whose zones still lead to the users' region. It leaves the
+ * zones alone, because their API may be the reason for the undo. */
+static bool leaves_zones_alone(const struct service *service, enum execution_kind kind,
+                               uint32_t to) {
+    return kind == EXECUTION_FAILOVER && move_may_be_replaced(service) &&
+           service->execution.has_untouched_zones && to == move_users_region(service);
+}
+
+/* Appends the steps that send users to the new region: one for each of the first `zone_count`
+ * zones, and one for the latch. They don't wait for each other. */
+static void add_traffic(const struct spec_service *spec, enum execution_kind kind,
+                        uint32_t zone_count, uint64_t needs, struct plan *plan) {
+    for (uint32_t i = 0; i < zone_count; i++) {
         (void)add_step(plan, STEP_DNS, number_suffix(i), i, needs);
     }
     if (kind != EXECUTION_PREPARE) {
@@ -377,7 +386,8 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
         before |= add_step(ret, STEP_SWITCH, "", NONE_INDEX, before | lease | capacity);
     }
     if (!of_marks) {
-        add_traffic(spec, kind, before & ~lease, ret);
+        bool leaves_zones = leaves_zones_alone(&state->services[service], kind, to);
+        add_traffic(spec, kind, leaves_zones ? 0 : spec->zone_count, before & ~lease, ret);
     }
     wait_for_own_debts(ret, &debts);
     continue_raise(state, service, kind, to, ret);
@@ -576,12 +586,12 @@ static uint32_t capacity_target_bits(const struct spec_service *spec, bool stand
 /* Whether the plan's steps `dns`, `adopt` and `unmark` work on exactly the right targets. The kind
  * of execution decides which of the zones, the replica set and the latch they must change. */
 static bool fences_are_sound(const struct spec_service *spec, const struct plan_facts *facts,
-                             enum execution_kind kind) {
+                             enum execution_kind kind, bool leaves_zones) {
     uint32_t zones = (UINT32_C(1) << spec->zone_count) - 1;
     uint32_t latch = spec_has_latch(spec) ? UINT32_C(1) << TARGET_NUMBER_OF_LATCH : 0;
     uint32_t marks = zones | latch |
                      (spec_writes_config(&spec->mongo) ? UINT32_C(1) << TARGET_NUMBER_OF_SET : 0);
-    uint32_t dns = execution_kinds[kind].records ? zones | latch : 0;
+    uint32_t dns = execution_kinds[kind].records ? (leaves_zones ? 0 : zones) | latch : 0;
     uint32_t adopt = kind == EXECUTION_ADOPT ? marks : 0;
     if (kind == EXECUTION_PREPARE) {
         /* `noctuactl dns prepare` always writes the latch's S3 object. It changes the DNS records
@@ -634,6 +644,8 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
            (facts.steps[STEP_LEASE] != 0) ==
                (!stands_by && lease_must_run_out(state, service, to)) &&
            (waived || facts.targets[STEP_SETTLE] == (stands_by ? 0 : all_debts)) &&
-           fences_are_sound(spec, &facts, kind) && promotion_is_sound(plan, &facts, promotion) &&
+           fences_are_sound(spec, &facts, kind,
+                            leaves_zones_alone(&state->services[service], kind, to)) &&
+           promotion_is_sound(plan, &facts, promotion) &&
            needs_are_sound(plan, &facts, kind, passes_zone_debts(state, service, kind, to));
 }

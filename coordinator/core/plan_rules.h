@@ -61,22 +61,30 @@ uint32_t services_at_region(const struct state *state, uint32_t service, uint32_
 /* Whether the region can take this service too, without exceeding its `max_active`. */
 bool destination_has_room(const struct state *state, uint32_t service, uint32_t region);
 bool destination_is_healthy(const struct state *state, uint32_t service, uint32_t region);
+bool destination_has_values(const struct state *state, uint32_t service, uint32_t region);
+bool destination_passes_as_cold(const struct state *state, uint32_t service, uint32_t region);
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
+enum gate policy_read_turn_gates(const struct state *state, const struct policy_input *input,
+                                 uint32_t service, uint32_t to,
+                                 struct gate_reading gates[GATE_COUNT]);
 
 /* --- verdict/recent_moves.c --- */
-/* The next three functions record an automatic move for the limits `max_moves` and `cooldown`. They
- * are for moves that were opened at feature level 4 or later (execution->has_stages).
- *
- * move_note_step is called when a step has started. If the move's cut-over has begun, it adds the
- * move, once, to the number of moves that `max_moves` limits. */
-void move_note_step(struct state *state, uint32_t service);
 /* Called when the switch is done, or when a DNS zone or the latch has accepted a change. If users
- * are now sent to the destination, the service's `cooldown` (the wait before the next automatic
- * move) starts. */
+ * are now sent to the destination, calls bounds_note_arrival. */
 void move_note_redirect(struct state *state, uint32_t service);
-/* Called when the move's last step has ended. Restarts the service's `cooldown`, so that the wait
- * before the next automatic move is measured from the end of this move. */
-void move_note_end(struct state *state, uint32_t service);
+/* Notes that the users are in the active region. If an automatic move has brought them there, it
+ * counts for `max_moves`, and the `cooldown` starts. */
+void bounds_note_arrival(struct state *state, uint32_t service);
+/* Called when a move has ended. Remembers a cut-over that has moved no users. */
+void bounds_note_end(struct state *state, uint32_t service);
+/* Whether a failover is exempt from `cooldown` and `max_moves` now, because the users' region is
+ * down and hasn't answered since they arrived. A failure may follow the users, so no two moves in a
+ * row are exempt. */
+bool bounds_exempt_move(const struct state *state, uint32_t service);
+/* Whether FRUITLESS_MAX cut-overs were given up within the last hour. */
+bool bounds_were_fruitless(const struct state *state, uint32_t service);
+/* Returns the time until which those cut-overs forbid another, or 0. */
+uint64_t bounds_fruitless_end_ms(const struct state *state, uint32_t service);
 /* Adds one move to the service's recent moves, whose number the spec's key `max_moves` limits. */
 void service_note_move(struct state *state, uint32_t service);
 /* Returns the time at which the service's last `cooldown` started, or 0 if there was no automatic

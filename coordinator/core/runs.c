@@ -100,10 +100,10 @@ void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_p
 }
 
 /* Whether the run belongs to a move's step `before_switch`, and a person must decide how to go on
- * if the run fails. That is so in a switchover, and in a failover that undoes another move. Any
- * other failover goes on without asking. */
+ * if the run fails. That is so in a switchover, and in an undo of feature level 4. Any other
+ * move goes on without asking. */
 static bool move_waits_for_person(const struct run *run) {
-    return run_is_before_switch(run) && (!run->of_failover || run->of_undo);
+    return run_is_before_switch(run) && (!run->of_failover || run->of_undo) && !run->never_asks;
 }
 
 /* Returns what the run does after its step has ended as FAILED or UNKNOWN. Normally the step's key

@@ -49,6 +49,9 @@
 #define WORDS_ENDED "the new region can't take the users, and nothing was promoted"
 #define WORDS_UNDO "undoes the move to a region that has failed: "
 #define WORDS_REDIRECT "redirects the move from a region that has failed: "
+#define WORDS_NOT_NEEDED "users are better off where they are, and nothing was promoted"
+#define WORDS_RETURN "brings the service back to its users, instead of moving it to "
+#define WORDS_REPLACES "replaces the move to "
 #define WORDS_MOVE_ENDED "the move has ended"
 #define WORDS_RECOVERED "the group was lost, and has been recovered"
 

@@ -487,14 +487,20 @@ void task_await_capacity(struct task *task, uint32_t service) {
                           missing[0] == '\0' ? "" : "; ", state->spec.regions[execution->to].name);
         rising += !late;
     }
-    bool users_never_left = execution->turn == TURN_UNDO &&
-                            move_users_region(&state->services[service]) == execution->to;
+    const struct service *s = &state->services[service];
+    bool users_never_left = execution->turn == TURN_UNDO && move_users_region(s) == execution->to;
+    bool is_allowed = execution->is_ruled && move_allowance(s) == ALLOW_ALL;
     task_begin(task);
     if (prepares && hopeless > 0) {
         task_propose_outcome(task, service, STEP_REFUSED, missing);
-    } else if (rising > 0 && !users_never_left) {
+    } else if (rising > 0 && !users_never_left && !is_allowed) {
         (void)TEXT_COPY(task->trouble, missing);
         task_end(task, TASK_WAIT_MS);
+    } else if (execution->is_ruled && prepares && capacity_awaits_checks(state, service)) {
+        task_propose_outcome(task, service, STEP_REFUSED, CAPACITY_CHECKS_FAIL);
+    } else if (execution->is_ruled && hopeless > 0) {
+        task->trouble[0] = '\0';
+        task_propose_short(task, service, STEP_CAUSE_TOO_FEW, missing);
     } else {
         end_waiting(task, service, late,
                     all_ready && missing[0] == '\0' ? "all copies are ready" : missing);

@@ -219,7 +219,8 @@ static void stop_asking(struct watched *watched) {
  * because the name servers' answers can't change until the move has changed the records. The
  * exception is a service with a latch, which can change the answers sooner. Such a service is
  * queried as soon as the move's switch has happened. So is a service whose outage ends with the
- * right answer, which may come before Route 53 calls the change in sync.
+ * right answer, which may come before Route 53 calls the change in sync, and a service whose change
+ * has got no reply.
  *
  * Returns false if the queries are due, but must wait for a socket. */
 static bool ask_if_due(struct watched *watched) {
@@ -236,7 +237,9 @@ static bool ask_if_due(struct watched *watched) {
     bool by_latch = spec_has_latch(&state->spec.services[watched->service]) &&
                     service->active == service->execution.to;
     uint64_t now = poller_now_ms(&watch->poller);
-    bool is_due = outage_awaits_users(&service->outage)
+    bool may_have_arrived = service->execution.is_ruled && execution_is_open(&service->execution) &&
+                            service->users_behind != 0 && !service->execution.has_untouched_zones;
+    bool is_due = outage_awaits_users(&service->outage) || may_have_arrived
                       ? now >= watched->began_ms + OUTAGE_AGAIN_MS
                       : now >= watched->answers_due_ms && (!watched->moment.is_moving || by_latch);
     if (watched->asking != NULL || !is_due) {

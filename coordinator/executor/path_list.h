@@ -27,6 +27,8 @@ struct target_path {
     /* The time at which a request of a step or poller was sent on this path, if that request is
      * still unanswered. Otherwise 0. The path's own tests aren't recorded here. */
     uint64_t request_ms;
+    /* When the path last worked. 0 if it never has, or if a test has failed since. */
+    uint64_t answered_ms;
 
     /* How many more tests in a row must pass before this node may tell the leader that the path
      * works here. A failed test sets it to REACH_PASSES_AFTER_FAILURE. */

@@ -10,6 +10,7 @@
 #include "driver/capacity.h"
 #include "path_list.h"
 #include "target.h"
+#include "core/rule.h"
 
 /* The most tests that one run of the poller may start for targets that aren't DNS zones. */
 #define OTHER_TESTS_AT_ONCE 4
@@ -29,6 +30,9 @@
  * due within this time counts as due. */
 #define TIMER_SLACK_MS 50
 
+/* The rule for moves begins no cut-over on an older answer of a zone's API. */
+#define DNS_FRESH_MS 10000
+
 /* A driver that forwards each request to the real driver of its kind. */
 struct watched_driver {
     struct driver driver;
@@ -43,6 +47,7 @@ struct reach_watch {
     struct target_path *paths;
     uint64_t zone_tested_ms;   /* when the last test of a zone began */
     uint64_t zone_answered_ms; /* when Route 53 last answered any request */
+    uint64_t needing_dns;      /* the services whose zones are tested often, as bits */
     /* For kinds of capacity with a quota: when the next test in each region may begin. */
     uint64_t next_test_ms[TARGET_KIND_COUNT][REGION_MAX];
 };
@@ -108,6 +113,7 @@ static void end_request(const struct request *request, bool is_answered) {
     if (is_answered && target_kinds[found->kind].is_rationed) {
         watch->zone_answered_ms = now_ms;
         found->is_doubted = false;
+        found->answered_ms = now_ms;
         reach_note_working(&found->route, now_ms, watch->poller.options.every_ms);
     } else if (contradicts_last_test) {
         found->is_doubted = true;
@@ -244,6 +250,7 @@ static void end_test(const struct request *request, const struct error *error) {
     found->lacks_object =
         error != NULL && error->code == ERROR_NOT_FOUND && found->route.kind == ROUTE_CAPACITY;
     note_proof(found, error == NULL, now_ms);
+    found->answered_ms = error == NULL ? now_ms : 0;
     if (error == NULL && target_kinds[found->kind].is_rationed) {
         watch->zone_answered_ms = now_ms;
     }
@@ -317,12 +324,13 @@ static bool is_in_use(const struct state *state, const struct target_path *liste
 
 /* Returns the next network path to test, or NULL if no test is due. If `rationed` is true, it
  * chooses among the paths to targets with a rate limit (Route 53), and otherwise among the other
- * paths. A path whose last result is in doubt comes first, then the path that has been due for
- * longest. */
+ * paths. The paths whose last result is in doubt take turns first, then the path that has been due
+ * for longest. */
 static struct target_path *choose_next_test(const struct reach_watch *watch,
                                             const struct state *state, bool rationed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     struct target_path *chosen = NULL;
+    struct target_path *doubted = NULL;
     for (struct target_path *listed = watch->paths; listed != NULL; listed = listed->next) {
         const struct reach_record *route = &listed->route;
         if (target_kinds[listed->kind].is_rationed != rationed || route->is_busy ||
@@ -333,15 +341,16 @@ static struct target_path *choose_next_test(const struct reach_watch *watch,
             now_ms + TIMER_SLACK_MS < watch->next_test_ms[listed->kind][route->region]) {
             continue;
         }
-        if (listed->is_doubted && now_ms + TIMER_SLACK_MS >= route->began_ms + DOUBT_AGAIN_MS) {
-            return listed;
+        if (listed->is_doubted && now_ms + TIMER_SLACK_MS >= route->began_ms + DOUBT_AGAIN_MS &&
+            (doubted == NULL || route->began_ms < doubted->route.began_ms)) {
+            doubted = listed;
         }
         if (reach_test_is_due(route, now_ms + TIMER_SLACK_MS) &&
             (chosen == NULL || route->due_ms < chosen->route.due_ms)) {
             chosen = listed;
         }
     }
-    return chosen;
+    return doubted != NULL ? doubted : chosen;
 }
 
 static bool is_turn_of_zone(const struct reach_watch *watch, const struct state *state,
@@ -384,12 +393,27 @@ static void update_list(struct reach_watch *watch, const struct state *state) {
     }
 }
 
+/* Returns the services for which the leader's rule needs to know whether DNS can follow a move. */
+static uint64_t find_services_needing_dns(const struct reach_watch *watch,
+                                          const struct state *state) {
+    uint64_t services = 0;
+    for (uint32_t s = 0; watch->poller.leads && s < state->spec.service_count; s++) {
+        services |= (uint64_t)rule_needs_dns(state, s) << s;
+    }
+    return services;
+}
+
 static void run_due_tests(struct poller *poller) {
     struct reach_watch *watch = (struct reach_watch *)poller;
     const struct state *state = poller_state(&watch->poller);
     update_list(watch, state);
+    watch->needing_dns = find_services_needing_dns(watch, state);
     for (struct target_path *listed = watch->paths; listed != NULL; listed = listed->next) {
         note_silence(watch, listed);
+        if (listed->route.kind == ROUTE_ZONE &&
+            (listed->route.services & watch->needing_dns) != 0) {
+            listed->is_doubted = true;
+        }
     }
     struct target_path *next = choose_next_test(watch, state, true);
     if (next != NULL && is_turn_of_zone(watch, state, next)) {
@@ -404,7 +428,35 @@ static void run_due_tests(struct poller *poller) {
     }
 }
 
+/* A switchover's cut-over waits for a current reading of its zones, so don't wait for the timer. */
+static void hurry_for_rule(struct poller *poller) {
+    struct reach_watch *watch = (struct reach_watch *)poller;
+    if ((find_services_needing_dns(watch, poller_state(poller)) & ~watch->needing_dns) != 0) {
+        poller_run(poller);
+    }
+}
+
 /* --- reports --- */
+
+void reach_watch_read_dns(const struct reach_watch *watch, uint32_t service,
+                          struct service_readings *ret) {
+    uint64_t now_ms = poller_now_ms(&watch->poller);
+    bool is_current = poller_has_current_spec(&watch->poller);
+    ret->zones_are_unread = !is_current;
+    for (const struct target_path *listed = watch->paths; is_current && listed != NULL;
+         listed = listed->next) {
+        const struct reach_record *route = &listed->route;
+        if ((route->services >> service & 1) == 0) {
+            continue;
+        }
+        if (route->kind == ROUTE_ZONE) {
+            ret->zones_fail |= route->is_reported;
+            ret->zones_are_unread |=
+                listed->answered_ms == 0 || now_ms - listed->answered_ms > DNS_FRESH_MS;
+        }
+        ret->latch_fails |= route->kind == ROUTE_LATCH && route->is_reported;
+    }
+}
 
 void reach_watch_compare_report(struct reach_watch *watch, const struct report *report,
                                 bool of_leader) {
@@ -468,7 +520,8 @@ static void free_paths(struct poller *poller) {
 
 struct reach_watch *reach_watch_create(const struct poller_options *options,
                                        struct driver *const drivers[TARGET_KIND_COUNT]) {
-    static const struct poller_ops ops = {.poll = run_due_tests, .finish = free_paths};
+    static const struct poller_ops ops = {
+        .poll = run_due_tests, .on_applied = hurry_for_rule, .finish = free_paths};
     struct reach_watch *watch = poller_create(sizeof *watch, &ops, options);
     memcpy(watch->drivers, drivers, sizeof watch->drivers);
     return watch;

@@ -251,7 +251,7 @@ static void end_as_done(struct task *task, uint32_t service, const struct driver
     }
     (void)snprintf(detail, sizeof detail,
                    "the server took the update, but its records differ: %.200s", diff);
-    task_propose_skipped(task, service, text_clean(detail));
+    task_propose_short(task, service, STEP_CAUSE_SKIPPED, text_clean(detail));
 }
 
 static void carry_out_action(struct task *task, uint32_t service,

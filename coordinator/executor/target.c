@@ -124,7 +124,7 @@ static void fill_change(const struct state *state, uint32_t service, const struc
     const struct execution *execution = &state->services[service].execution;
     const struct mongo_view *view = &execution->mongo;
     struct mongo_verdict verdict;
-    ret->may_depose = execution->kind == EXECUTION_FAILOVER;
+    ret->may_depose = execution->kind == EXECUTION_FAILOVER && !execution->hands_over;
     switch (step->kind) {
     case STEP_FORCE:
         ret->change = DRIVER_SET_FORCE;

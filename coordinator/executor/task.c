@@ -177,8 +177,9 @@ void task_propose_refusal(struct task *task, uint32_t service, enum step_cause c
                     detail);
 }
 
-void task_propose_skipped(struct task *task, uint32_t service, const char *detail) {
-    propose_outcome(task, service, STEP_DONE, STEP_CAUSE_SKIPPED, detail);
+void task_propose_short(struct task *task, uint32_t service, enum step_cause cause,
+                        const char *detail) {
+    propose_outcome(task, service, STEP_DONE, cause, detail);
 }
 
 void task_keep_fence(struct task *task, const struct driver_reading *reading) {

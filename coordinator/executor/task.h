@@ -244,8 +244,10 @@ void task_propose_outcome(struct task *task, uint32_t service, enum step_phase o
  * people are given. */
 void task_propose_refusal(struct task *task, uint32_t service, enum step_cause cause,
                           const char *detail);
-/* Ends the step as done, although the name server has skipped a record. `detail` says which. */
-void task_propose_skipped(struct task *task, uint32_t service, const char *detail);
+/* Ends the step as done, although it fell short, for example because the name server has skipped a
+ * record. */
+void task_propose_short(struct task *task, uint32_t service, enum step_cause cause,
+                        const char *detail);
 /* Remembers in the task which fence the target had in `reading`. A later burn of the fence is sent
  * on the condition that the target still has that fence. The step's OUTCOME entry records the fence
  * too. */

@@ -1,6 +1,6 @@
 /* Describes for people how far an open move has come, and what happens next (see explain/course.h).
- * This file decides nothing. It uses core/move.h and related headers to predict what state_apply
- * and the executor will do, so it must be updated whenever their rules change. */
+ * This file decides and predicts nothing. It puts the committed ruling (core/ruling.h) and the
+ * move's steps into words. */
 #include "explain/course.h"
 
 #include <assert.h>
@@ -13,6 +13,7 @@
 #include "core/before_switch.h"
 #include "core/capacity.h"
 #include "core/lease.h"
+#include "core/level4_moves.h"
 #include "core/move.h"
 #include "core/pending.h"
 #include "core/steady.h"
@@ -45,7 +46,8 @@ static bool only_prepares(const struct state *state, uint32_t service) {
                   !steady_is_voted_down(state, service, s->active) && !s->half_moved &&
                   (!has_lease_policy(state, service) || lease_region(state, service) == s->active);
     return execution_is_preparing(execution) ||
-           (serves && execution->to != s->active && is_step_open(execution, STEP_CAPACITY) &&
+           (serves && execution->to != s->active &&
+            (execution->is_ruled || is_step_open(execution, STEP_CAPACITY)) &&
             !move_has_cut_over(execution) && !move_has_promoted(execution));
 }
 
@@ -73,9 +75,15 @@ bool course_may_be_replaced(const struct state *state, uint32_t service) {
         (execution->kind == EXECUTION_FAILOVER && !execution->automatic)) {
         return false;
     }
-    return (s->suspect.open && !move_holds_failover(s, true)) ||
-           (!standing_is_alive(standing_of(state, service, execution->to)) &&
-            !standing_is_starting(state, service, execution->to));
+    if (s->suspect.open && !move_holds_failover(s, true)) {
+        return true;
+    }
+    if (execution->is_ruled && s->ruling.epoch == execution->epoch &&
+        s->ruling.to != execution->to && !move_turn_only_ends(s, s->ruling.to)) {
+        return true;
+    }
+    return !standing_is_alive(standing_of(state, service, execution->to)) &&
+           !standing_is_starting(state, service, execution->to);
 }
 
 /* --- where the users are --- */
@@ -137,6 +145,8 @@ struct course_context {
     const char *from, *to; /* the names of the origin and the destination */
     /* The length of the service's confirm window, formatted for people. */
     char confirm[DURATION_TEXT_SIZE];
+    const struct ruling *ruling; /* NULL unless the rule has judged this move */
+    enum reason reason;          /* why the move may not go on */
     struct course *course;
 };
 
@@ -145,11 +155,20 @@ static void advise_command(struct course *course, const char *purpose, const cha
     (void)TEXT_COPY(course->command, command);
 }
 
-static void say_destination_down(const struct course_context *context) {
-    bool is_cold =
-        context->execution->to == capacity_warming_region(context->state, context->service);
-    concern_say(context->course->why, "%s %s", context->to,
-                is_cold ? "doesn't pass its checks" : "is down");
+static enum course_wait wait_of(enum reason reason) {
+    return reason == REASON_ERRORS                                 ? COURSE_SICK
+           : reason == REASON_RETURNED                             ? COURSE_RETURNED
+           : reason == REASON_DOWN || reason == REASON_NOT_STARTED ? COURSE_DOWN
+                                                                   : COURSE_UNFIT;
+}
+
+static void say_reason(const struct course_context *context) {
+    if (context->reason == REASON_ERRORS) {
+        document_say_errors(context->facts, context->service, context->execution->to,
+                            context->course->why);
+    } else {
+        concern_say(context->course->why, "%s %s", context->to, reason_text(context->reason));
+    }
 }
 
 /* `held` is a pause, a veto or a maintenance that blocks the move. Appends to course->why who
@@ -179,7 +198,7 @@ static const struct override *find_override(const struct course_context *context
         return state_override(context->state, gate == GATE_PAUSED ? OVERRIDE_PAUSE : OVERRIDE_VETO,
                               name, NULL);
     }
-    const uint32_t regions[] = {context->course->turn_to, context->s->active};
+    const uint32_t regions[] = {context->course->turn_to, move_users_region(context->s)};
     const struct override *held = NULL;
     for (size_t i = 0; gate == GATE_TARGET_MAINTENANCE && held == NULL && i < 2; i++) {
         held = state_override(context->state, OVERRIDE_MAINTENANCE, name,
@@ -205,6 +224,18 @@ static void find_turn(const struct course_context *context) {
     }
 }
 
+/* Appends how Noctua replaces the move if the service is to be in `region`. */
+static void say_turn(const struct course_context *context, uint32_t region) {
+    const char *name = document_region_name(context->state, region);
+    if (move_turn_only_ends(context->s, region)) {
+        concern_say(context->course->next, "Noctua ends the move");
+    } else if (region == move_users_region(context->s)) {
+        concern_say(context->course->next, "Noctua undoes the move, back to %s,", name);
+    } else {
+        concern_say(context->course->next, "Noctua redirects the move to %s", name);
+    }
+}
+
 /* Describes the turn that is due: Noctua wants to undo the move, or to redirect it to another
  * region. If a gate or a missing approval blocks the turn, the description says so. */
 static void describe_turn(const struct course_context *context) {
@@ -214,8 +245,8 @@ static void describe_turn(const struct course_context *context) {
     bool knows_all_gates = context->facts->policy != NULL ||
                            !context->state->spec.services[context->service].mongo.used;
     const char *when = knows_all_gates ? " now" : " unless a gate of the replica set blocks that";
-    say_destination_down(context);
-    course->wait = COURSE_DOWN;
+    say_reason(context);
+    course->wait = wait_of(context->reason);
     if (course->turn_gate == GATE_MODE) {
         course->wait = COURSE_APPROVAL;
         when = " when you approve";
@@ -231,15 +262,13 @@ static void describe_turn(const struct course_context *context) {
                         turn_region);
         }
     }
-    concern_say(course->next,
-                course->turn_to == context->s->active ? "Noctua undoes the move, back to %s,%s"
-                                                      : "Noctua redirects the move to %s%s",
-                turn_region, when);
+    say_turn(context, course->turn_to);
+    concern_say(course->next, "%s", when);
 }
 
-/* Looks through the move's steps that are still to come, and finds the first step that must wait
- * because of the regions' recent health, for example because the destination is down. Returns why
- * that step waits, or HOLD_NONE if no step does.
+/* Looks through the move's steps that are still to come, and finds the first step that state_apply
+ * would refuse because of the regions' recent health, for example because the destination is down.
+ * Returns why that step waits, or HOLD_NONE if no step does.
  *
  * While a promotion or the runbook `before_switch` is under way, the steps behind it aren't
  * examined. The destination may be failing its checks only because that promotion or runbook hasn't
@@ -265,42 +294,22 @@ static enum move_hold find_hold(const struct course_context *context) {
     return HOLD_NONE;
 }
 
-/* Returns whether the service may run in a region other than the active one and the destination. */
-static bool has_third_region(const struct course_context *context) {
-    bool found = false;
-    for (uint32_t r = 0; r < context->state->spec.region_count; r++) {
-        found = found || (r != context->execution->to && r != context->s->active &&
-                          spec_may_serve(&context->state->spec, context->service, r));
+/* Returns why the move may not go on: the ruling's reason, or else that of a hold in state_apply.
+ */
+static enum reason find_reason(const struct course_context *context) {
+    if (context->ruling != NULL && context->ruling->reason != REASON_NONE) {
+        return (enum reason)context->ruling->reason;
     }
-    return found;
-}
-
-/* Appends to course->next what Noctua will do if the destination stays down. The text must match
- * what move_way_out_of (core/move.h) will then decide. */
-static void say_way_out(const struct course_context *context) {
-    const struct execution *execution = context->execution;
-    char *next = context->course->next;
-    bool needs_undo = context->s->half_moved || move_has_promoted(execution);
-    const char *verb = needs_undo ? "undoes" : "ends";
-    if (execution->kind == EXECUTION_FAILOVER && !execution->automatic) {
-        concern_say(next, ". Noctua never gives up a person's failover");
-    } else if (execution->to == context->s->active) {
-        concern_say(next, ". If it stays down, the next failover takes this move's place");
-    } else if (!move_may_be_given_up(context->s) &&
-               !(execution->automatic && execution->begun_index == 0)) {
-        concern_say(next, ". Noctua doesn't give this move up by itself");
-        advise_command(context->course, "To end it", ADVICE(cancel, context->s->name));
-    } else if (standing_is_settled(
-                   standing_of(context->state, context->service, execution->from)) ||
-               (!execution->automatic && !needs_undo)) {
-        concern_say(next, ". If it stays down, Noctua %s the move", verb);
-    } else {
-        concern_say(next, ". If %s is up for %s first, Noctua %s the move", context->from,
-                    context->confirm, verb);
-        if (execution->automatic && has_third_region(context)) {
-            concern_say(next, ". If both stay down, it goes to another region that is well");
-        }
+    enum move_hold hold = context->course->turn_to != NONE_INDEX ? HOLD_DOWN : find_hold(context);
+    if (hold == HOLD_DOWN && capacity_awaits_checks(context->state, context->service)) {
+        bool is_starting =
+            standing_is_starting(context->state, context->service, context->execution->to);
+        return is_starting ? REASON_STARTING : REASON_NOT_STARTED;
     }
+    return hold == HOLD_SICK       ? REASON_ERRORS
+           : hold == HOLD_RETURNED ? REASON_RETURNED
+           : hold == HOLD_DOWN     ? REASON_DOWN
+                                   : REASON_NONE;
 }
 
 /* Returns the pause that keeps the move from starting new steps. Returns NULL if there is no pause,
@@ -311,41 +320,51 @@ static const struct override *find_pause(const struct course_context *context) {
                       : state_override(context->state, OVERRIDE_PAUSE, context->s->name, NULL);
 }
 
-/* Describes a move that waits because its destination has errors, is down, or has only just come
- * back. */
-static void describe_hold(const struct course_context *context, enum move_hold hold) {
-    struct course *course = context->course;
-    bool may_end = !move_has_promoted(context->execution) &&
-                   (!context->execution->has_stages || !context->s->half_moved);
-    const struct override *pause = find_pause(context);
-    concern_say(course->next, "%s %s when %s ", pause != NULL ? "After the pause, the" : "The",
-                course->has_switched ? "records follow" : "move goes on", context->to);
-    if (hold == HOLD_SICK) {
-        course->wait = COURSE_SICK;
-        document_say_errors(context->facts, context->service, context->execution->to, course->why);
-        concern_say(course->next, "is clearly better than %s", context->from);
-    } else if (hold == HOLD_RETURNED) {
-        course->wait = COURSE_RETURNED;
-        concern_say(course->why, "%s was down a moment ago", context->to);
-        concern_say(course->next, "has been up for %s", context->confirm);
+/* Appends what the ruling says of a move that it is going to replace. */
+static void say_coming_turn(const struct course_context *context) {
+    const struct ruling *ruling = context->ruling;
+    char *next = context->course->next;
+    char at[CLOCK_TEXT_SIZE];
+    concern_say(next, "Unless that changes, ");
+    say_turn(context, ruling->to);
+    if (ruling->turn_ms == RULING_UNDATED) {
+        concern_say(next, " when a node there reports again");
     } else {
-        course->wait = COURSE_DOWN;
-        say_destination_down(context);
-        bool must_stay =
-            context->execution->automatic && !course->has_switched &&
-            !capacity_is_cold(context->state, context->service, context->execution->to);
-        concern_say(course->next, "%s%s", must_stay ? "has been up for " : "is up",
-                    must_stay ? context->confirm : "");
+        concern_say(next, " at %s", document_clock_or_date(context->facts, ruling->turn_ms, at));
     }
+}
+
+/* Describes a move that waits because its destination is unfit, for example because it is down. */
+static void describe_hold(const struct course_context *context) {
+    struct course *course = context->course;
+    const struct override *pause = find_pause(context);
+    course->wait = wait_of(context->reason);
+    say_reason(context);
     if (pause != NULL) {
         concern_say(course->why, ", and ");
         say_override(context, pause);
     }
-    if (hold == HOLD_DOWN && context->execution->has_stages) {
-        say_way_out(context);
-    } else if (may_end) {
-        concern_say(course->next, ". If %s is up for %s first, Noctua ends the move", context->from,
-                    context->confirm);
+    if (context->ruling != NULL && context->ruling->to != context->execution->to) {
+        say_coming_turn(context);
+        return;
+    }
+    concern_say(course->next, "%s %s when %s ", pause != NULL ? "After the pause, the" : "The",
+                course->has_switched ? "records follow" : "move goes on", context->to);
+    if (context->reason == REASON_ERRORS) {
+        concern_say(course->next, "is clearly better than %s", context->from);
+    } else if (context->reason == REASON_RETURNED ||
+               (context->execution->automatic && !course->has_switched)) {
+        concern_say(course->next, "has been up for %s", context->confirm);
+    } else {
+        concern_say(course->next, "is up");
+    }
+    if (move_is_persons_failover(context->execution)) {
+        concern_say(course->next, ". Noctua never gives up a person's failover");
+    } else if (context->execution->has_stages && !context->execution->automatic &&
+               move_holds_failover(context->s, true) && !move_may_be_replaced(context->s) &&
+               !level4_may_be_given_up(context->s)) {
+        concern_say(course->next, ". Noctua doesn't give this move up by itself");
+        advise_command(course, "To end it", ADVICE(cancel, context->s->name));
     }
 }
 
@@ -414,33 +433,32 @@ static void describe_runbook(const struct course_context *context, const struct 
         concern_say(course->next, "The move goes on when a person retries or skips that step");
         return;
     }
+    bool asks = !run->never_asks && (!run->of_failover || run->of_undo);
+    bool is_judged_again = move_may_be_replaced(context->s) && !run->of_undo;
     concern_say(course->next, "If the runbook hasn't ended by %s, %s",
                 document_clock_or_date(context->facts, run->timed_wall_ms + run->timeout_ms, end),
-                run->of_failover && !run->of_undo ? "the move goes on without it"
-                                                  : "it asks a person");
+                asks              ? "it asks a person"
+                : is_judged_again ? "the step fails"
+                                  : "the move goes on without it");
 }
 
 static void describe_capacity_wait(const struct course_context *context) {
     struct course *course = context->course;
     bool is_cold = capacity_awaits_checks(context->state, context->service);
+    char at[CLOCK_TEXT_SIZE];
     course->wait = COURSE_COPIES;
     concern_say(course->why, "%s %s", context->to,
-                is_cold ? "is a cold standby, and doesn't pass its checks yet"
-                        : "has too few copies ready");
+                reason_text(is_cold ? REASON_STARTING : REASON_COPIES));
     concern_say(course->next, "The %s when %s is ready",
                 course->only_prepares ? "cut-over begins" : "move goes on", context->to);
+    uint64_t due_ms =
+        context->ruling == NULL ? 0 : context->ruling->regions[context->execution->to].due_ms;
     if (context->execution->kind == EXECUTION_SWITCHOVER) {
         concern_say(course->next, ". If ready_within is over first, the move stops");
-    } else if (is_cold && standing_of(context->state, context->service, context->execution->from) ==
-                              STANDING_DEAD) {
-        concern_say(course->next,
-                    ". After ready_within, the move switches although the checks fail%s",
-                    context->execution->automatic && has_third_region(context)
-                        ? ", unless it can go to another region"
-                        : "");
-    } else if (is_cold) {
-        concern_say(course->next, ". After ready_within, Noctua counts it as down");
-    } else {
+    } else if (due_ms != 0) {
+        concern_say(course->next, ". ready_within is over at %s",
+                    document_clock_or_date(context->facts, due_ms, at));
+    } else if (!context->execution->is_ruled) {
         concern_say(course->next, ", or when ready_within is over");
     }
     advise_command(course, "To see how many are ready", ADVICE(capacity, context->s->name));
@@ -454,7 +472,7 @@ static const struct step *find_working_step(const struct course_context *context
         const struct step *step = &context->execution->steps[i];
         bool works = step->phase != STEP_WAITING ||
                      (step_can_start(context->execution, i) &&
-                      move_hold_of(context->state, context->service, step->kind) == HOLD_NONE);
+                      move_may_take_step(context->state, context->service, step->kind));
         if (works && !step_is_ended(step->phase) &&
             step_kinds[step->kind].stage != STAGE_CAPACITY) {
             return step;
@@ -465,6 +483,11 @@ static const struct step *find_working_step(const struct course_context *context
 
 static void describe_step(const struct course_context *context, const struct step *step) {
     struct course *course = context->course;
+    if (step == NULL && context->reason != REASON_NONE) {
+        say_reason(context);
+        concern_say(course->next, "The move goes on when that changes");
+        return;
+    }
     if (step == NULL) {
         concern_say(course->why, "a step has not ended");
     } else if (step->kind == STEP_LEASE) {
@@ -476,17 +499,18 @@ static void describe_step(const struct course_context *context, const struct ste
     } else {
         concern_say(course->why, "step %s has not ended", step->name);
     }
-    if (!standing_is_alive(standing_of(context->state, context->service, context->execution->to)) &&
-        !standing_is_starting(context->state, context->service, context->execution->to)) {
-        concern_say(course->why, ", and ");
-        say_destination_down(context);
+    bool is_down =
+        step != NULL &&
+        !standing_is_alive(standing_of(context->state, context->service, context->execution->to)) &&
+        !standing_is_starting(context->state, context->service, context->execution->to);
+    if (is_down) {
+        concern_say(course->why, ", and %s is down", context->to);
     }
     concern_say(course->next, "The move %s after that",
                 context->execution->phase == EXECUTION_CANCELLING ? "is cancelled" : "goes on");
-    if (context->execution->has_stages && is_step_open(context->execution, STEP_SWITCH) &&
-        move_hold_of(context->state, context->service, STEP_SWITCH) == HOLD_DOWN) {
+    if (is_down && move_hold_of(context->state, context->service, STEP_SWITCH) == HOLD_DOWN &&
+        !course->has_switched) {
         concern_say(course->next, " if %s is up", context->to);
-        say_way_out(context);
     }
 }
 
@@ -494,22 +518,27 @@ static void describe_step(const struct course_context *context, const struct ste
 static void describe_wait(const struct course_context *context) {
     const struct run *run = state_find_before_switch(context->state, context->service);
     const struct step *step = find_working_step(context);
-    enum move_hold hold = find_hold(context);
-    bool is_starting =
-        standing_is_starting(context->state, context->service, context->execution->to) &&
-        capacity_awaits_checks(context->state, context->service);
+    bool is_unfit = context->reason != REASON_NONE && context->reason < REASON_COPIES;
+    bool differs = context->ruling != NULL && context->ruling->to != context->execution->to;
+    /* A run that asks a person is the cause of the ruling, and has the command that helps. */
+    bool asks = run != NULL && run_waits_for_person(run) && context->reason == REASON_FAILED;
     if (context->course->turn_to != NONE_INDEX) {
         describe_turn(context);
-    } else if (hold != HOLD_NONE && hold != HOLD_PREPARING && !is_starting) {
-        describe_hold(context, hold);
+    } else if ((is_unfit || differs) && !asks) {
+        describe_hold(context);
     } else if (describe_pause(context, run)) {
         return;
     } else if (run != NULL) {
         describe_runbook(context, run);
-    } else if (step == NULL && is_step_open(context->execution, STEP_CAPACITY)) {
+    } else if (step == NULL && (context->reason == REASON_COPIES ||
+                                is_step_open(context->execution, STEP_CAPACITY))) {
         describe_capacity_wait(context);
     } else {
         describe_step(context, step);
+    }
+    if (asks && differs && context->course->wait == COURSE_RUNBOOK) {
+        concern_say(context->course->next, ". ");
+        say_coming_turn(context);
     }
 }
 
@@ -534,7 +563,12 @@ bool course_judge(const struct facts *facts, uint32_t service, struct course *re
     (void)document_duration(state->spec.services[service].policy.confirm_ms, context.confirm);
     advise_command(ret, "The choices", ADVICE(explain, s->name));
     course_say_users(state, service, ret->users);
+    if (s->execution.is_ruled && s->ruling.epoch == s->execution.epoch &&
+        s->execution.phase != EXECUTION_CANCELLING) {
+        context.ruling = &s->ruling;
+    }
     find_turn(&context);
+    ret->reason = context.reason = find_reason(&context);
     describe_wait(&context);
     if (document_is_cut_off(facts)) {
         advise_command(ret, "The silent nodes", ADVICE(nodes));
@@ -553,8 +587,9 @@ const char *course_turn_word(enum execution_turn turn) {
 }
 
 json_t *course_document(const struct facts *facts, uint32_t service) {
-    static const char *const waits[] = {"step", "lease",    "copies", "runbook", "program", "pause",
-                                        "sick", "returned", "down",   "gate",    "approval"};
+    static const char *const waits[] = {"step",    "lease", "copies", "runbook",
+                                        "program", "pause", "sick",   "returned",
+                                        "down",    "unfit", "gate",   "approval"};
     _Static_assert(ARRAY_LENGTH(waits) == COURSE_APPROVAL + 1, "a word for each");
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -567,6 +602,8 @@ json_t *course_document(const struct facts *facts, uint32_t service) {
     const char *gate = course.turn_gate == GATE_COUNT ? NULL : gate_word(course.turn_gate);
     json_t *object = json_object();
     document_set(object, "waits_for", document_text(waits[course.wait]));
+    document_set(object, "reason",
+                 course.reason == REASON_NONE ? NULL : document_text(reason_word(course.reason)));
     document_set(object, "held", document_bool(course_is_held(&course)));
     document_set(object, "only_prepares", document_bool(course.only_prepares));
     document_set(object, "stalled_ms", document_number(facts->waiting[service].stalled_ms));

@@ -1,6 +1,6 @@
 /* Tells whether DNS would follow a move, and describes the name servers' answers (see dns.h). All
  * readings come from the leader's callbacks in struct facts. */
-#include "dns.h"
+#include "explain/dns.h"
 
 #include <assert.h>
 #include <stdio.h>

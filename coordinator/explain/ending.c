@@ -47,20 +47,21 @@ void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]) {
         return;
     }
     const char *kind = execution_kind_text(move->kind);
+    /* Below feature level 5, no cause is recorded, and a move is replaced only if it is down. */
+    bool was_down = move->cause == REASON_NONE && ending->kind != ENDING_ENDED;
+    const char *why = reason_past_text(was_down ? REASON_DOWN : move->cause);
     if (ending->kind == ENDING_GAVE_WAY) {
         concern_say(text, "the %s to %s gave way to epoch %" PRIu64 ", to %s", kind, move->to,
                     move->epoch + 1, ending->next_to);
     } else if (ending->kind == ENDING_ENDED) {
-        concern_say(text,
-                    "%s could not take the users, so Noctua ended the %s; nothing was promoted",
-                    move->to, kind);
+        concern_say(text, "%s %s, so Noctua ended the %s; nothing was promoted", move->to, why,
+                    kind);
     } else if (ending->kind == ENDING_UNDONE) {
-        concern_say(text,
-                    "%s was down, so Noctua began epoch %" PRIu64 " to undo the %s, back to %s",
-                    move->to, move->epoch + 1, kind, ending->next_to);
+        concern_say(text, "%s %s, so Noctua began epoch %" PRIu64 " to undo the %s, back to %s",
+                    move->to, why, move->epoch + 1, kind, ending->next_to);
     } else {
-        concern_say(text, "%s was down, so Noctua redirected the %s to %s, as epoch %" PRIu64,
-                    move->to, kind, ending->next_to, move->epoch + 1);
+        concern_say(text, "%s %s, so Noctua redirected the %s to %s, as epoch %" PRIu64, move->to,
+                    why, kind, ending->next_to, move->epoch + 1);
     }
 }
 

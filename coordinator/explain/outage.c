@@ -16,6 +16,7 @@
 #include "core/move.h"
 #include "documents/sections.h"
 #include "explain/document_parts.h"
+#include "explain/dns.h"
 
 /* If this node's opinion is still uncommitted after this long, the node treats the committed votes
  * as out of date. A working leader commits an opinion within a second or two. */
@@ -168,6 +169,11 @@ static bool move_is_leaving_region(const struct facts *facts, uint32_t service) 
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     const struct run *run = state_find_before_switch(facts->state, service);
+    if (execution->is_ruled && execution_is_moving(execution) && move_is_leaving(s) &&
+        move_may_be_replaced(s)) {
+        /* The rule deals with both regions, unless a failover is about to replace a switchover. */
+        return !s->suspect.open || move_holds_failover(s, true);
+    }
     return execution_is_moving(execution) && execution_kind_moves(execution->kind) &&
            s->active != execution->to && (run == NULL || !run_waits_for_person(run)) &&
            (execution->kind == EXECUTION_FAILOVER || facts->waiting[service].for_ms < STEP_LATE_MS);
@@ -326,7 +332,10 @@ static void say_no_destination(struct reasons *reasons) {
         const char *name = state->spec.regions[r].name;
         struct outage standby;
         gather_opinions(reasons->facts, service, r, &standby);
-        if (why_not[r] == GATE_TARGET_HEALTHY && looks_down(&standby)) {
+        uint32_t lack = reasons->service->ruling.regions[r].lack;
+        if (lack >= REASON_NO_DNS || lack == REASON_NOT_STARTED) {
+            concern_say(next_reason(reasons), "%s %s", name, reason_text(lack));
+        } else if (why_not[r] == GATE_TARGET_HEALTHY && looks_down(&standby)) {
             outage_say_down(reasons->facts, &standby, next_reason(reasons));
             concern_say(reasons->text, ", too");
             outage_say_evidence(reasons->facts, &standby, reasons->text);
@@ -376,6 +385,9 @@ static void say_failing_gate(struct reasons *reasons, enum gate gate) {
         break;
     case GATE_FLAPPING:
         say_gate_closed_until(reasons, gate, policy_flapping_end_ms(state, service));
+        if (reasons->move.gates[gate].value == GATE_FLAPPING_FRUITLESS) {
+            concern_say(reasons->text, ", because two cut-overs were given up");
+        }
         break;
     case GATE_CLOCK:
         concern_say(next_reason(reasons), "the nodes' clocks differ");
@@ -439,29 +451,51 @@ bool outage_say_why(const struct facts *facts, const struct outage *outage,
 
 /* --- the command to advise --- */
 
-bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
-                          char command[CONCERN_TEXT_SIZE]) {
-    /* The suggested command may skip only the gates `vetoed` and `paused`, which stand for people's
-     * earlier decisions. Every other gate protects users or data. */
+/* Returns whether a person's move would pass, and lists the gates that it would have to skip. The
+ * suggested command may skip only the gates `vetoed` and `paused`, which stand for people's earlier
+ * decisions. Every other gate protects users or data. */
+static bool would_pass(const struct facts *facts, uint32_t service, enum execution_kind kind,
+                       uint32_t to, char skips[GATE_TEXT_SIZE]) {
     const uint32_t harmless = GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
     struct move_preview move;
-    char skips[GATE_TEXT_SIZE];
-    if (preview_move(facts, service, EXECUTION_FAILOVER, to, 0, &move) != CORE_OK ||
+    if (preview_move(facts, service, kind, to, 0, &move) != CORE_OK ||
         (move.failing & ~harmless) != 0) {
         return false;
     }
-    return text_copy(command, CONCERN_TEXT_SIZE,
+    (void)document_gate_list(move.failing, skips, GATE_TEXT_SIZE);
+    return true;
+}
+
+bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
+                          char command[CONCERN_TEXT_SIZE]) {
+    char skips[GATE_TEXT_SIZE];
+    return would_pass(facts, service, EXECUTION_FAILOVER, to, skips) &&
+           text_copy(command, CONCERN_TEXT_SIZE,
                      ADVICE(failover, facts->state->services[service].name,
-                            document_region_name(facts->state, to), "",
-                            document_gate_list(move.failing, skips, sizeof skips)));
+                            document_region_name(facts->state, to), "", skips));
+}
+
+bool outage_find_switchover(const struct facts *facts, uint32_t service, uint32_t to,
+                            char command[CONCERN_TEXT_SIZE]) {
+    const char *name = facts->state->services[service].name;
+    const char *region = document_region_name(facts->state, to);
+    char skips[GATE_TEXT_SIZE];
+    return would_pass(facts, service, EXECUTION_SWITCHOVER, to, skips) &&
+           dns_can_follow(facts, service, to) &&
+           text_copy(command, CONCERN_TEXT_SIZE,
+                     skips[0] == '\0' ? ADVICE(switchover, name, region)
+                                      : ADVICE(switchover_skipping, name, region, skips));
 }
 
 bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]) {
     uint32_t to = preview_choose_destination(facts, outage->service);
     bool is_disputed = outage->votes.up + outage->votes.degraded > 0 && !is_voted_down(outage);
-    return !outage->is_alone && !is_disputed && to != NONE_INDEX &&
-           outage_find_failover(facts, outage->service, to, command);
+    if (outage->is_alone || is_disputed || to == NONE_INDEX) {
+        return false;
+    }
+    return outage->of_errors ? outage_find_switchover(facts, outage->service, to, command)
+                             : outage_find_failover(facts, outage->service, to, command);
 }
 
 /* --- whether the next outage could be detected --- */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "dns.h"
+#include "explain/dns.h"
 #include "explain/document_parts.h"
 
 /* A good answer counts if it was asked for at most this long before the leader learnt that the

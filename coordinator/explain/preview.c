@@ -17,7 +17,7 @@
 #include "core/errors.h"
 #include "core/move.h"
 #include "explain/document_mongo.h"
-#include "dns.h"
+#include "explain/dns.h"
 
 uint32_t preview_choose_destination(const struct facts *facts, uint32_t service) {
     struct policy_input own_input;
@@ -178,20 +178,30 @@ static void read_standby_gates(const struct facts *facts, struct move_preview *r
     }
 }
 
-/* Makes the gate `target_ready` fail if the service's spec sets `switchover_needs_dns`, and DNS
- * couldn't send the users to the destination. Only the leader reads the zones. So the other nodes
- * can't verify this condition in state_apply, and must trust the leader. */
-static void read_dns_gate(const struct facts *facts, struct move_preview *ret) {
+/* Adds a switchover's own conditions to the gate `target_ready`. Only the leader reads the zones,
+ * so state_apply doesn't verify them. */
+static void read_switchover_gate(const struct facts *facts, struct move_preview *ret) {
+    const struct state *state = facts->state;
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
-    if (gate->result != GATE_PASS ||
-        !facts->state->spec.services[ret->service].policy.switchover_needs_dns ||
-        dns_can_follow(facts, ret->service, ret->to)) {
+    bool is_ruled = state_has(state, FEATURE_RULINGS);
+    bool needs_failover = is_ruled && state->services[ret->service].suspect.open &&
+                          ret->to != state->services[ret->service].active &&
+                          !errors_are_the_reason(state, ret->service);
+    bool is_skipped = (ret->skipped_gates & GATE_BIT(GATE_TARGET_READY)) != 0;
+    bool lacks_dns = !dns_can_follow(facts, ret->service, ret->to);
+    if (gate->result != GATE_PASS) {
         return;
     }
-    bool is_skipped = (ret->skipped_gates & GATE_BIT(GATE_TARGET_READY)) != 0;
-    *gate = (struct gate_reading){.result = is_skipped ? GATE_SKIPPED : GATE_FAIL,
-                                  .value = GATE_TARGET_LACKS_DNS};
-    ret->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
+    if (needs_failover ||
+        (lacks_dns && state->spec.services[ret->service].policy.switchover_needs_dns)) {
+        *gate = (struct gate_reading){.result = is_skipped ? GATE_SKIPPED : GATE_FAIL,
+                                      .value = needs_failover ? GATE_TARGET_NEEDS_FAILOVER
+                                                              : GATE_TARGET_LACKS_DNS};
+        ret->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
+    } else if (lacks_dns && is_ruled) {
+        /* The preview warns of this, so the rule won't end the move because of it. */
+        gate->value = GATE_TARGET_LACKS_DNS;
+    }
 }
 
 /* Returns the gates that fail because of a veto, pause or maintenance. A recovery keeps these
@@ -257,7 +267,7 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     } else if (kind == EXECUTION_STANDBY) {
         read_standby_gates(facts, ret);
     } else if (kind == EXECUTION_SWITCHOVER) {
-        read_dns_gate(facts, ret);
+        read_switchover_gate(facts, ret);
     }
     /* Only a failover may replace an open move. For every other operation, an open move fails the
      * gate `in_progress`. */

@@ -10,7 +10,7 @@
 #include "core/errors.h"
 #include "core/pace.h"
 #include "core/steady.h"
-#include "dns.h"
+#include "explain/dns.h"
 #include "documents/sections.h"
 #include "explain/course.h"
 

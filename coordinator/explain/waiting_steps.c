@@ -23,8 +23,7 @@ static bool waits(const struct execution *execution, uint32_t i) {
 static bool should_be_quick(const struct state *state, uint32_t s, uint32_t i) {
     const struct execution *execution = &state->services[s].execution;
     enum step_kind kind = execution->steps[i].kind;
-    bool is_held =
-        execution->steps[i].phase == STEP_WAITING && move_hold_of(state, s, kind) != HOLD_NONE;
+    bool is_held = execution->steps[i].phase == STEP_WAITING && !move_may_take_step(state, s, kind);
     return !step_kinds[kind].may_be_slow && !is_held && !execution_is_preparing(execution);
 }
 

@@ -10,6 +10,9 @@
 #include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "core/capacity.h"
+#include "core/rule.h"
+#include "explain/dns.h"
 
 /* --- what only the leader knows --- */
 
@@ -205,6 +208,40 @@ static void fill_links(const struct replica_status *status, struct facts *ret) {
         if (error != NULL) {
             ret->refused_links |= (uint32_t)is_refusal(error) << n;
             ret->link_errors[n] = error->message;
+        }
+    }
+}
+
+static bool has_all_copies(const struct noctuad *node, uint32_t service, uint32_t region) {
+    bool has = true;
+    for (uint32_t c = 0; c < node->state->spec.services[service].capacity_count; c++) {
+        const struct capacity_reading *found =
+            capacity_watch_find(node->capacity_watch, service, c, region);
+        has = has && found != NULL && !found->failed &&
+              found->copies.ready >= capacity_wanted(node->state, service, c);
+    }
+    return has;
+}
+
+void node_add_readings(const struct noctuad *node, struct policy_input *input) {
+    const struct state *state = node->state;
+    const struct facts facts = {.state = state,
+                                .target = find_target,
+                                .latch = find_latch,
+                                .dns = find_dns,
+                                .readings_context = node};
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        struct service_readings *readings = &input->readings[s];
+        if (!rule_is_needed(state, s)) {
+            continue;
+        }
+        reach_watch_read_dns(node->reach_watch, s, readings);
+        readings->answers_are_right = dns_find_facts(&facts, s).answers.result == ANSWERS_RIGHT;
+        for (uint32_t r = 0; r < state->spec.region_count; r++) {
+            if (spec_may_serve(&state->spec, s, r)) {
+                readings->refused_regions |= (uint32_t)!dns_can_follow(&facts, s, r) << r;
+                readings->ready_regions |= (uint32_t)has_all_copies(node, s, r) << r;
+            }
         }
     }
 }

@@ -35,6 +35,7 @@ static void add_inspections(void *context, struct policy_input *input) {
     inspector_fence_epochs(node->inspector, input->fence_epochs);
     finder_raise_epochs(node->finder, input->fence_epochs);
     inspector_stray_zones(node->inspector, input->stray_zones);
+    node_add_readings(node, input);
     input->states_differ =
         replica_find_difference(node->replica, &input->difference_index, &input->differing_node_id);
 }

@@ -223,8 +223,9 @@ static bool say_turn_approved(const struct facts *facts, uint32_t service, struc
         return false;
     }
     uint32_t to = course.turn_to != NONE_INDEX ? course.turn_to : execution->to;
+    bool undoes = to == course_users_region(s);
     answer_say(answer, "approved: Noctua %s the move of %s%s to %s. %s",
-               to == s->active ? "undoes" : "redirects", s->name, to == s->active ? ", back" : "",
+               undoes ? "undoes" : "redirects", s->name, undoes ? ", back" : "",
                document_region_name(facts->state, to), ADVICE(watch, s->name));
     return true;
 }

@@ -16,6 +16,7 @@
 #include "codec/lease_codec.h"
 #include "codec/report_codec.h"
 #include "codec/state_codec.h"
+#include "core/move.h"
 #include "entry.h"
 #include "fill.h"
 #include "hello.h"
@@ -105,11 +106,18 @@ static void fill_person(struct command *command, const struct group *group) {
     (void)TEXT_COPY(command->origin.reason, "maintenance of the zone");
 }
 
+static struct command *next_ruling_or_step(const struct group *group) {
+    const struct service *service = &group->state->services[0];
+    return execution_is_open(&service->execution) && move_allowance(service) != ALLOW_ALL
+               ? group_new_ruling(group, 0, ALLOW_ALL)
+               : group_next_step(group, 0);
+}
+
 /* Each longer than the one before: `next` and the rest of the move, step by step. */
 static void write_steps(struct group *group, const char *name, struct command *next) {
     const struct command *commands[64];
     uint32_t count = 0;
-    for (; next != NULL && count < 64; next = group_next_step(group, 0)) {
+    for (; next != NULL && count < 64; next = next_ruling_or_step(group)) {
         next->term = group->term;
         next->wall_ms = group->wall_ms;
         struct command *copy = group_new(next->kind);
@@ -118,6 +126,7 @@ static void write_steps(struct group *group, const char *name, struct command *n
         commands[count++] = next;
         write_commands("apply", name, count, commands, count);
     }
+    assert(!execution_is_open(group_execution(group))); /* or the seeds lack the last steps */
     for (uint32_t i = 0; i < count; i++) {
         free((void *)(uintptr_t)commands[i]);
     }
@@ -331,7 +340,7 @@ static void write_answers(void) {
 
 static char service_name[] = "nocturnal";
 static char region_name[] = "us-east-1";
-static char reason_text[] = "bad deploy";
+static char typed_reason[] = "bad deploy";
 
 static void write_queries(enum midlife in) {
     static char words[][16] = {"status", "service", "explain", "history",
@@ -371,7 +380,7 @@ static void write_acts(enum midlife in) {
     Noctua__ChoiceRequest choice = NOCTUA__CHOICE_REQUEST__INIT;
     move.service = override.service = choice.service = service_name;
     move.to = override.region = choice.to = region_name;
-    move.reason = override.reason = choice.reason = reason_text;
+    move.reason = override.reason = choice.reason = typed_reason;
     request.body_case = NOCTUA__REQUEST__BODY_MOVE;
     request.move = &move;
     for (unsigned i = 0; i < 12; i++) {
@@ -411,7 +420,7 @@ static void write_other_acts(void) {
     Noctua__ResumeAutomationRequest automation = NOCTUA__RESUME_AUTOMATION_REQUEST__INIT;
     Noctua__TransferLeaderRequest transfer = NOCTUA__TRANSFER_LEADER_REQUEST__INIT;
     Noctua__MemberRequest member = NOCTUA__MEMBER_REQUEST__INIT;
-    apply.reason = automation.reason = transfer.reason = member.reason = reason_text;
+    apply.reason = automation.reason = transfer.reason = member.reason = typed_reason;
     request.body_case = NOCTUA__REQUEST__BODY_SPEC_APPLY;
     request.spec_apply = &apply;
     apply.text.data = (uint8_t *)text;
@@ -641,7 +650,7 @@ int main(int argc, char **argv) {
     write_other_acts();
     write_answers();
     write_steps(midlife_group(MIDLIFE_MOVING), "steps",
-                group_next_step(midlife_group(MIDLIFE_MOVING), 0));
+                next_ruling_or_step(midlife_group(MIDLIFE_MOVING)));
     write_reports();
     write_policy_reports();
     write_leases();

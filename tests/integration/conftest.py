@@ -46,7 +46,7 @@ SHORT = {
 # One worker runs all tests of a file: those that take longest come first, or the others end and wait.
 LONGEST = ["test_records.py", "test_mongo_move.py", "test_time.py", "test_targets.py", "test_any_node.py",
            "test_lease.py", "test_pages.py", "test_people.py", "test_move.py", "test_lifecycle.py",
-           "test_ready.py", "test_runbooks.py", "test_quotas.py"]
+           "test_ready.py", "test_runbooks.py", "test_quotas.py", "test_nights.py"]
 
 
 def of_replica_sets(item):

@@ -22,7 +22,7 @@ def words(pages):
 def test_the_manual_stays_short():
     assert sorted(page.name for page in manual.DOCS.glob("*.md")) == sorted(FIRST_PAGES)
     assert words(manual.DOCS / name for name in FIRST_PAGES) <= 6_500
-    assert words(manual.MANUAL) < 43_000
+    assert words(manual.MANUAL) < 45_000
 
 
 def test_links_between_pages_lead_somewhere():

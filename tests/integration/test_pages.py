@@ -150,8 +150,9 @@ def test_what_is_not_paged(group, world, receiver, why):
         group.followers()[0].kill()
     else:
         group.ctl("transfer-leader", "--reason", "test")
-    # Something that is paged comes after it: then what came before would be here.
-    group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes", "--skip", "target_healthy",
+    # Something that is paged comes after it: then what came before would be here. Only a failover leaves a dead region.
+    verb = "failover" if why == "observe" else "switchover"
+    group.ctl(verb, "nocturnal", "--to", OTHER, "--yes", "--skip", "target_healthy",
               "--reason", "test", "--wait", "30")
     wait_for(receiver, "moving", "resolve")
     assert {b["key"] for b in receiver.bodies("/hook")} == {"test/moving/nocturnal"}
@@ -247,14 +248,27 @@ def test_an_upgrade_takes_the_old_keys_back(tmp_path, world, receiver, monkeypat
 
 @pytest.mark.slow
 def test_a_move_that_waits_for_route_53_hides_no_outage(group, world, receiver):
+    """Route 53 has taken the change, so the users are in the new region, but it never confirms the change."""
+    serve(group)
+    world.fault(kind="error", operation="getchange", status=500, count=0)
+    group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes")
+    noctua.wait_until(lambda: any(event["epoch"] == 2 for event in group.events("accepted")), 30, "it is accepted")
+    world.region(OTHER, "refuse")
+    noctua.wait_until(lambda: paged(receiver, "suspect"), 60, "the outage is paged")
+    group.wait_for_active(HOME)
+    noctua.wait_until(lambda: group.ask("history")["moves"][0]["ending"] == "gave-way", 30, "history tells of it")
+
+
+@pytest.mark.slow
+def test_an_outage_before_the_records_follow_is_paged_as_an_undo(group, world, receiver):
     serve(group)
     world.fault(kind="hang", operation="change", count=0)
     group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes")
     group.wait_for_active(OTHER)
     world.region(OTHER, "refuse")
-    noctua.wait_until(lambda: paged(receiver, "suspect"), 60, "the outage is paged")
+    assert f"{OTHER} was down, so Noctua began epoch 3 to undo" in wait_for(receiver, "move_turned")["summary"]
     group.wait_for_active(HOME)
-    noctua.wait_until(lambda: group.ask("history")["moves"][0]["ending"] == "gave-way", 30, "history tells of it")
+    noctua.wait_until(lambda: group.ask("history")["moves"][0]["ending"] == "undone", 30, "history tells of it")
 
 
 @pytest.mark.slow

@@ -22,15 +22,17 @@ RUNBOOK = """    before_switch: prepare
           - run: store.sh copy
           - run: store.sh promote
 """
-# At its end, a step waits while the file hold-STEP-REGION exists. With the file `stubborn`, a step that gets
-# SIGTERM works on for three seconds. The folder `writable` has a file for each region whose store takes writes.
+# At its end, a step waits while the file hold-STEP-REGION exists, and then fails if fail-STEP-KIND exists. With the
+# file `stubborn`, a step that gets SIGTERM works on for three seconds. The folder `writable` has a file for each
+# region whose store takes writes. With the file `unreachable`, a promotion leaves the old region's store as it is.
 PROGRAM = """#!/bin/sh
 cd {directory}
 [ -e stubborn ] && trap 'sleep 3; touch "writable/$NOCTUA_TO"; echo "stopped $NOCTUA_TO" >> steps; exit 1' TERM
-if [ $1 = promote ]; then rm -f "writable/$NOCTUA_FROM"; touch "writable/$NOCTUA_TO"; fi
+if [ $1 = promote ]; then [ -e unreachable ] || rm -f "writable/$NOCTUA_FROM"; touch "writable/$NOCTUA_TO"; fi
 echo "$NOCTUA_MOVE_KIND" > kind-$NOCTUA_TO
 echo "$1 $NOCTUA_TO" >> steps
 while [ -e hold-$1-$NOCTUA_TO ]; do sleep 0.1; done
+[ ! -e fail-$1-$NOCTUA_MOVE_KIND ]
 """
 
 
@@ -39,6 +41,7 @@ class Store:
 
     def __init__(self, directory):
         self.directory = directory
+        self.unreachable = directory / "unreachable"
         (directory / "writable").mkdir(parents=True)
         (directory / "writable" / EAST).touch()
         (directory / "steps").touch()
@@ -56,6 +59,9 @@ class Store:
 
     def hold(self, step):
         (self.directory / f"hold-{step}-{WEST}").touch()
+
+    def fail(self, step, move_kind):
+        (self.directory / f"fail-{step}-{move_kind}").touch()
 
     def wait_for(self, step):
         noctua.wait_until(lambda: f"{step} {WEST}" in self.steps(), 40, f"the runbook is at `{step}`")
@@ -254,9 +260,10 @@ def test_errors_try_a_cold_standby_that_does_not_start_only_once(clusters):
         started = [event["subject"] for event in group.events("intent")]
         assert "capacity" in started and "lease" not in started
         wait_for_lease(group, EAST)
-        # A second try would open its window at once. Before the move, chance may have closed and reopened a window.
-        stays(lambda: group.events("suspect", "moving")[-1]["kind"] == "moving", 2)
-        assert group.service()["epoch"] == 2
+        noctua.wait_until(lambda: group.ask("explain", "nocturnal")["failing"] == ["target_healthy"], 30,
+                          "the errors are confirmed again, and only the standby blocks a second try")
+        assert f"{WEST} didn't pass its checks within ready_within" in group.ctl("explain", "nocturnal").stdout
+        stays(lambda: group.service()["epoch"] == 2, 2)
 
 
 def test_a_failover_is_redirected_when_its_destination_dies_too(tmp_path):

@@ -178,9 +178,10 @@ def test_the_web_page_names_every_kind_of_step():
 def test_stored_messages_are_read_through_the_ports_filter():
     """The state and the nodes' reports are too large to copy for the HTTP port, but their messages may quote other
     systems (explain/open_facts.h). So each read of such a message is counted here. The first three files are the
-    filter, and the port shows nothing that the others make of a message."""
+    filter, and the port shows nothing that the others make of a message. ending.c reads a move's `cause`,
+    which is a number of core/reasons.def."""
     allowed = {"open_facts.c": 4, "withheld.c": 6, "history.c": 9, "explain.c": 2, "outage_news.c": 5,
-               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "runs.c": 1, "group.c": 1}
+               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "runs.c": 1, "group.c": 1, "ending.c": 1}
     found = collections.Counter()
     for path in (p for module in ("explain", "endpoints") for p in (noctua.ROOT / "coordinator" / module).rglob("*.c")):
         code = re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)

@@ -224,11 +224,28 @@ def released_group(release, tmp_path, world, monkeypatch):
 
 
 def beyond(release):
-    """A change of the spec that the release can't read: the old and the new text, and how this version and the
-    release name the change."""
+    """A change of the spec that releases before 0.5.0 can't read: the old and the new text, and how this version and
+    the release name the change."""
     if release.name == "0.4.0.3":
         return "timeout: 150ms", "timeout: 200ms", "isn't shorter than its `interval`", "timeout"
     return "expect: 200", "expect: 200\n        errors: 50% in 2m", "`services.nocturnal.checks.api.errors`", "'errors'"
+
+
+def check_limits_of(group, release, backup):
+    """n1 leads, and only n2 runs the release. Changes the spec's file, but applies nothing. n2 leads afterwards."""
+    spec = group.directory / "spec.yaml"
+    old, new, ours, theirs = beyond(release)
+    spec.write_text(spec.read_text().replace(old, new, 1))
+    if release.name == "0.5.0.4":  # it reads every spec of this version, and makes backups
+        group.ctl("spec", "apply", spec, "--dry-run")
+        lead(group, "n2")
+        group.ctl("spec", "apply", spec, "--dry-run")
+        group.ctl("backup", backup)
+        return
+    is_refused(group, spec, 3, f"{ours} needs a newer version on n2 (")
+    lead(group, "n2")
+    is_refused(group, spec, 2, "the leader n2 can't read this spec", theirs)
+    assert "too old for backups" in group.ctl("backup", backup, check=False).stderr
 
 
 @pytest.mark.slow
@@ -252,16 +269,10 @@ def test_from_a_release(release, released_group, tmp_path, world):
             lead(group, "n1")
             move(group, load, HOME)
             assert {level(n) for n in group.nodes.values()} == before
-            spec = group.directory / "spec.yaml"
-            old, new, ours, theirs = beyond(release)
-            spec.write_text(spec.read_text().replace(old, new, 1))
-            is_refused(group, spec, 3, f"{ours} needs a newer version on n2 (")
-            lead(group, "n2")
-            is_refused(group, spec, 2, "the leader n2 can't read this spec", theirs)
-            assert "too old for backups" in group.ctl("backup", tmp_path / "backup", check=False).stderr
+            check_limits_of(group, release, tmp_path / "backup")
             restart(group, "n2", noctua.NOCTUAD)
             noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {THIS}, 30, "level")
-            group.ctl("spec", "apply", spec)
+            group.ctl("spec", "apply", group.directory / "spec.yaml")
             load.goes_on()
             group.wait_for_health()
             move(group, load, OTHER)

@@ -126,7 +126,10 @@ filesSecret: files
 env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: a}}}]
 serviceAccount: {create: false, name: other, annotations: null}
 peerService: {type: NodePort, loadBalancerSourceRanges: [10.0.0.0/8], annotations: {a: b}}
+networkPolicy: {enabled: true, peersFrom: [{ipBlock: {cidr: 10.0.0.0/8}}], httpFrom: [{podSelector: {}}]}
 volume: {size: 5, storageClassName: gp3}
+work: {size: 50Gi}
+stopped: true
 resources: {requests: {cpu: 1, ephemeral-storage: 1Gi}, limits: null}
 podAnnotations: {a: b}
 priorityClassName: high
@@ -165,9 +168,6 @@ def test_the_released_values_have_the_same_effect(tmp_path, values):
     (old / "Chart.yaml").write_text((CHART / "Chart.yaml").read_text())  # the version is in labels and the image's tag
     assert yaml.safe_load(EVERY_RELEASED_VALUE).keys() == yaml.safe_load((old / "values.yaml").read_text()).keys()
     then, now = (objects(render(tmp_path, values, chart=chart)) for chart in (old, CHART))
-    pod = now["StatefulSet", "noctua"]["spec"]["template"]["spec"]
-    for items in (pod["volumes"], pod["containers"][0]["volumeMounts"]):
-        items[:] = [item for item in items if item["name"] != "work"]
     assert now == then
 
 

@@ -1,4 +1,5 @@
-/* The stages of a move, from feature level 4 on: when a step may start, and when a move is ended, undone or redirected.
+/* The stages of a move of feature level 4: when a step may start, and when a move is ended, undone or redirected.
+ * These rules are frozen in core/level4_moves.c. turns.pml is the model of later levels.
  *
  * One service in the regions A (0, active at first), B (1) and C (2). A region is healthy, has errors, or has an outage,
  * and may change between these at any time and without end. The votes follow the checks at once. Time has no unit:

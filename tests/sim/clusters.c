@@ -30,7 +30,7 @@ struct sim_cluster {
     uint32_t region;
     struct cluster *cluster; /* tests/world's */
     enum sim_fault fault;    /* that it has now; SIM_FAULT_COUNT: none */
-    bool has_copies[WORLD_SERVICE_MAX];
+    uint32_t ready[WORLD_SERVICE_MAX];
     uint64_t known_until_ms; /* asking costs too much for every look */
     /* Of the change that is being carried out: */
     bool changed;
@@ -552,6 +552,14 @@ void clusters_refuse(struct sim_clusters *clusters, uint32_t region) {
     begin_fault(&clusters->regions[region], SIM_CLUSTER_REFUSES);
 }
 
+void clusters_set_pace(struct sim_clusters *clusters, uint32_t region, uint32_t ready_ms,
+                       uint32_t quota) {
+    struct sim_cluster *own = &clusters->regions[region];
+    change(own, json_pack("{s:i,s:i}", "ready_ms", (int)ready_ms, "quota",
+                          quota < PLENTY ? (int)quota : PLENTY));
+    own->known_until_ms = 0;
+}
+
 static uint32_t count_ready(struct sim_cluster *own, uint32_t service, uint32_t capacity) {
     char path[128];
     (void)snprintf(path, sizeof path, "/apis/apps/v1/namespaces/svc%u/deployments/%s", service + 1,
@@ -581,15 +589,18 @@ bool clusters_serve_all_users(struct sim_clusters *clusters, uint32_t service, u
     return all;
 }
 
-bool clusters_have_copies(struct sim_clusters *clusters, uint32_t service, uint32_t region) {
+uint32_t clusters_copies_percent(struct sim_clusters *clusters, uint32_t service, uint32_t region) {
+    if (clusters == NULL) {
+        return 100;
+    }
     struct sim_cluster *own = &clusters->regions[region];
     if (sim_now(clusters->sim) / SIM_MS >= own->known_until_ms) {
         for (uint32_t s = 0; s < clusters->sim->service_count; s++) {
-            own->has_copies[s] = count_ready(own, s, 0) > 0;
+            own->ready[s] = count_ready(own, s, 0);
         }
         own->known_until_ms = cluster_next_ms(own->cluster);
     }
-    return own->has_copies[service];
+    return own->ready[service] < COPIES_ACTIVE ? 100 * own->ready[service] / COPIES_ACTIVE : 100;
 }
 
 bool clusters_are_well(const struct sim_clusters *clusters, uint32_t region) {

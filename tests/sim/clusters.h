@@ -27,10 +27,13 @@ void clusters_send(struct sim_clusters *clusters, struct sim_node *node,
 void clusters_begin(struct sim_clusters *clusters);
 /* The region's API refuses every request from now on. */
 void clusters_refuse(struct sim_clusters *clusters, uint32_t region);
+/* From now on a copy takes so long to start there, and no more than `quota` copies are created. */
+void clusters_set_pace(struct sim_clusters *clusters, uint32_t region, uint32_t ready_ms,
+                       uint32_t quota);
 /* As many copies of the service are ready there as its users had at the beginning. */
 bool clusters_serve_all_users(struct sim_clusters *clusters, uint32_t service, uint32_t region);
-/* At least one copy that answers users is ready there. */
-bool clusters_have_copies(struct sim_clusters *clusters, uint32_t service, uint32_t region);
+/* The share of those that is ready, of the copies that answer users. NULL has 100. */
+uint32_t clusters_copies_percent(struct sim_clusters *clusters, uint32_t service, uint32_t region);
 /* Nothing befalls the region's cluster or its requests. NULL is fine. */
 bool clusters_are_well(const struct sim_clusters *clusters, uint32_t region);
 /* All is well again, but for copies that are starting. */

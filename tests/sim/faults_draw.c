@@ -113,7 +113,7 @@ static void draw_rarities(struct sim *sim) {
 }
 
 static void draw_settings(struct sim *sim) {
-    static const uint32_t levels[] = {FEATURE_LEVEL_NEWEST, USERS_LEVEL};
+    static const uint32_t levels[] = {FEATURE_LEVEL_NEWEST, USERS_LEVEL, FEATURE_LEVEL_OF_PRODUCT};
     static const uint64_t intervals_ms[] = {1000, 1000, 2000, 5000};
     static const uint64_t disks_us[] = {2500, 2500, 2500, 2500, 30000, 30000, 120000, 400000};
     struct chance *chance = &sim->chance;
@@ -126,6 +126,11 @@ static void draw_settings(struct sim *sim) {
     sim->oldest_level = is_old
                             ? (uint32_t)chance_between(chance, FEATURE_LEVEL_FIRST, USERS_LEVEL - 1)
                             : levels[chance_below(chance, ARRAY_LENGTH(levels))];
+    if (sim->options.level != 0) {
+        sim->oldest_level = sim->options.level;
+    } else if (sim->options.has_random_rule) {
+        sim->oldest_level = FEATURE_LEVEL_OF_PRODUCT;
+    }
     sim->service_count = world_with(sim, WITH_TWO_SERVICES) ? 2 : 1;
     sim->zone_count = world_with(sim, WITH_TWO_ZONES) ? 2 : 1;
     sim->check_count = (uint32_t)chance_between(chance, 1, WORLD_CHECK_MAX);
@@ -145,6 +150,30 @@ static void draw_settings(struct sim *sim) {
     sim->max_moves = chance_below(chance, 3) == 0 ? (uint32_t)chance_between(chance, 1, 2) : 16;
 }
 
+/* A random rule can only do harm to moves, so there are many of them, by Noctua and by people.
+ * Overrides would stop most of them, so random_rule.c sets these at the moments that matter. */
+static void draw_many_moves(struct sim *sim) {
+    struct chance *chance = &sim->chance;
+    for (size_t i = 0; i < faults_timed_count(); i++) {
+        enum sim_fault fault = faults_timed(i);
+        bool is_of_errors = fault == SIM_REGION_SICK && world_with(sim, WITH_ERRORS);
+        sim->every_us[fault] = is_of_errors ? 60 * SIM_SECOND : 0;
+    }
+    memset(sim->per_million, 0, sizeof sim->per_million);
+    sim->per_million[SIM_DIES_IN_REDIRECT] = (uint32_t)chance_below(chance, 2) * 500000;
+    sim->per_million[SIM_REQUEST_LATE] = (uint32_t)chance_below(chance, 2) * 100000;
+    sim->every_us[SIM_TRANSFER] = chance_below(chance, 2) * 40 * SIM_SECOND;
+    draw_falling_regions(sim);
+    sim->cooldown_ms += chance_below(chance, 2) * 60000;
+    sim->every_us[SIM_OPERATOR] = chance_between(chance, 5, 30) * SIM_SECOND;
+    sim->unwished = ~(UINT32_C(1) << WISH_SWITCHOVER | UINT32_C(1) << WISH_APPROVE |
+                      UINT32_C(1) << WISH_END | UINT32_C(1) << WISH_OF_SET);
+    if (chance_below(chance, 2) == 0) {
+        sim->unwished &= ~(UINT32_C(1) << WISH_FAILOVER | UINT32_C(1) << WISH_CANCEL |
+                           UINT32_C(1) << WISH_RELEASE_STEP | UINT32_C(1) << WISH_SPEC);
+    }
+}
+
 static void draw_kind(struct sim *sim) {
     if (sim->is_calm) {
         draw_calm(sim);
@@ -155,8 +184,10 @@ static void draw_kind(struct sim *sim) {
     } else if (sim->has_rarities) {
         draw_rarities(sim);
     }
-    if (sim->is_calm && !sim->has_rarities && !world_with(sim, WITH_PACES) &&
-        chance_below(&sim->chance, 5) == 0) {
+    if (sim->is_calm && sim->options.has_random_rule && !world_with(sim, WITH_PACES)) {
+        draw_many_moves(sim);
+    } else if (sim->is_calm && !sim->has_rarities && !world_with(sim, WITH_PACES) &&
+               chance_below(&sim->chance, 5) == 0) {
         draw_falling_regions(sim);
     }
 }
@@ -166,9 +197,10 @@ void faults_draw(struct sim *sim) {
     struct chance *chance = &sim->chance;
     bool is_plain = !options->of_set && options->staging == STAGING_NONE && !options->month &&
                     !options->of_ready && options->story == STORY_NONE;
-    uint64_t calm_eighths = world_with(sim, WITH_SETBACKS) ? 6 : 3; /* half of all worlds */
+    uint64_t calm_eighths =
+        world_with(sim, WITH_SETBACKS) || options->has_random_rule ? 6 : 3; /* half of all worlds */
     sim->is_calm = chance_below(chance, 8) < calm_eighths && is_plain && !options->wild;
-    sim->has_rarities = chance_below(chance, 4) == 0 && sim->is_calm;
+    sim->has_rarities = chance_below(chance, 4) == 0 && sim->is_calm && !options->has_random_rule;
     sim->is_storm = chance_below(chance, 4) == 0 && is_plain && !sim->is_calm;
     draw_settings(sim);
     /* In some worlds faults are far apart; in others hardly anything works. */

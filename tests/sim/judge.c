@@ -206,6 +206,22 @@ static bool has_only_dns_left(const struct execution *execution) {
     return !others;
 }
 
+/* A move to the active region gives way to a failover; a person's failover only to another. From
+ * feature level 5 on, Noctua's failover waits until the users have arrived, and also replaces a
+ * switchover that hasn't switched. A person's failover also replaces a move that only prepares. */
+static void note_giving_way(struct judged_service *kept, const struct execution *execution) {
+    const struct judged_move *move = &kept->move;
+    bool is_to_active = execution->has_stages && execution->to == move->active;
+    bool is_ordered = execution->kind == EXECUTION_FAILOVER && !execution->automatic;
+    kept->open.gives_way_to_noctua = is_to_active && !is_ordered;
+    kept->open.gives_way_to_person = is_to_active;
+    if (execution->is_ruled) {
+        kept->open.gives_way_to_noctua &= move->users == move->active;
+        kept->open.gives_way_to_noctua |= !move->has_evidence && move->is_replaceable;
+        kept->open.gives_way_to_person |= !is_ordered && !judged_has_cut_over(execution);
+    }
+}
+
 /* Invariants 4 and 16: what is open stays until it has ended. */
 static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     struct judged_service *kept = &sim->judged->services[s];
@@ -215,11 +231,9 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     bool yields =
         kept->open.yielding == YIELDS_TO_ALL ||
         (kept->open.yielding == YIELDS_TO_FAILOVER && execution->kind == EXECUTION_FAILOVER);
-    /* A move to the active region gives way to a failover; an ordered failover only to another. */
-    bool was_ordered = kept->open.kind == EXECUTION_FAILOVER && !kept->open.automatic;
-    bool gives_way = kept->open.has_stages && kept->open.is_to_active &&
-                     execution->kind == EXECUTION_FAILOVER &&
-                     !(was_ordered && execution->automatic);
+    bool gives_way =
+        execution->kind == EXECUTION_FAILOVER &&
+        (execution->automatic ? kept->open.gives_way_to_noctua : kept->open.gives_way_to_person);
     if (replaced && !yields && !gives_way && !judged_is_turn(execution)) {
         sim_broken(sim, "an execution is never lost (16)",
                    "svc%u: that of %llu was open when epoch %llu came", s + 1,
@@ -234,10 +248,7 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     kept->open.yielding = judged_yielding(execution);
     kept->open.kind = execution->kind;
     kept->open.automatic = execution->automatic;
-    kept->open.has_stages = execution->has_stages;
-    kept->open.is_to_active = execution->to == state->services[s].active;
-    kept->open.forces = execution_find_step(execution, STEP_FORCE) != NULL;
-    kept->open.skips_check = (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0;
+    note_giving_way(kept, execution);
     kept->open.only_dns = has_only_dns_left(execution);
 }
 
@@ -395,8 +406,6 @@ static void judge_opened(struct sim *sim, const struct state *state, uint32_t s)
     kept->opened_index = execution->decide_index;
     kept->opened_epoch = execution->epoch;
     kept->opened_us = sim->now_us;
-    kept->records_are_known =
-        kept->open_index == 0 && !kept->left_open && !state->services[s].half_moved;
     memset(kept->phases, 0, sizeof kept->phases);
     for (uint32_t i = 0; i < JUDGED_CAPACITY_MAX * WORLD_SERVING_MAX; i++) {
         kept->copies[i / WORLD_SERVING_MAX][i % WORLD_SERVING_MAX].most_ready = 0;
@@ -440,8 +449,11 @@ static void judge_service(struct sim *sim, const struct state *state, uint32_t s
     judge_repair(sim, state, s);
     judge_early_raise(sim, state, s);
     judge_begin(sim, state, s);
-    judge_open(sim, state, s);
+    judge_note_replaced(sim, state, s);
     judge_note_pace(sim, state, s, command);
+    judge_note_move(sim, state, s);
+    judge_gates_of_pace(sim, state, s);
+    judge_open(sim, state, s);
     judge_users_applied(sim, state, s);
     judge_ledger_applied(sim, state, s);
     store_follow(sim, state, s);
@@ -483,7 +495,8 @@ void judge_applied(struct sim_node *node) {
     }
     judge_entry(node);
     bool first = judge_hash(node, state);
-    if (first || state->applied_index % DIGEST_EVERY == 0) {
+    /* Digests would take a ninth of a night's time. */
+    if ((first && !sim->options.of_night) || state->applied_index % DIGEST_EVERY == 0) {
         judge_digest(node, state);
     }
     judged->looked_at[node->place] = (struct looked_at){node->life, state->applied_index};

@@ -97,6 +97,29 @@ void judge_scaled(struct sim *sim, const struct copies *copies, const char *eid,
 
 /* --- what the log says --- */
 
+/* From feature level 5 on, `ready_within` counts from the first move that asked for the copies,
+ * until the users have come or the standby was lowered. A switchover gets the whole time again. */
+static void note_asking(struct sim *sim, const struct state *state, uint32_t s) {
+    struct judged_service *kept = &sim->judged->services[s];
+    const struct execution *execution = &state->services[s].execution;
+    if (execution->decide_index == state->applied_index && execution->to < WORLD_SERVING_MAX) {
+        uint64_t *asked_us = &kept->asked_us[execution->to];
+        if (execution->kind == EXECUTION_STANDBY) {
+            *asked_us = 0;
+        } else if (execution->is_ruled && (*asked_us == 0 || !execution->automatic)) {
+            *asked_us = sim->now_us;
+        }
+    }
+    if (kept->move.users < WORLD_SERVING_MAX) {
+        kept->asked_us[kept->move.users] = 0;
+    }
+}
+
+static uint64_t asked_us_of(const struct judged_service *kept, const struct execution *execution) {
+    uint64_t asked_us = kept->asked_us[execution->to];
+    return execution->is_ruled && asked_us != 0 ? asked_us : kept->opened_us;
+}
+
 /* Users come: there is enough, or waiting was of no use. A refused pod is no excuse while others
  * are starting (clusters.c). An undo waits for no copies: users never left. */
 static void judge_copies(struct sim *sim, const struct state *state, uint32_t s) {
@@ -104,7 +127,8 @@ static void judge_copies(struct sim *sim, const struct state *state, uint32_t s)
     const struct execution *execution = &state->services[s].execution;
     const struct step *wait = find_wait(execution);
     bool prepared = execution->kind == EXECUTION_SWITCHOVER;
-    bool hindered = sim->judged->hindered_us[execution->to] >= kept->opened_us;
+    uint64_t asked_us = asked_us_of(kept, execution);
+    bool hindered = sim->judged->hindered_us[execution->to] >= asked_us;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         uint32_t capacity = step->zone - TARGET_NUMBER_OF_CAPACITY;
@@ -115,11 +139,11 @@ static void judge_copies(struct sim *sim, const struct state *state, uint32_t s)
         const struct spec_capacity *spec = &state->spec.services[s].capacity[capacity];
         uint32_t percent = prepared ? 100 : spec->enough_percent;
         uint32_t ready = kept->copies[capacity][execution->to].most_ready;
-        bool late = sim->now_us - kept->opened_us >= spec->ready_within_ms * 990;
+        bool late = sim->now_us - asked_us >= spec->ready_within_ms * 990;
         if (ready * 100 < step->number * percent && (prepared || (!late && !hindered))) {
             sim_broken(sim, "users come to enough capacity (24)",
                        "svc%u: %s has %u of %u ready after %.1f s", s + 1, step->name, ready,
-                       step->number, (double)(sim->now_us - kept->opened_us) / 1e6);
+                       step->number, (double)(sim->now_us - asked_us) / 1e6);
         }
     }
 }
@@ -150,8 +174,9 @@ static void judge_cold_standby(struct sim *sim, const struct state *state, uint3
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
     const struct spec_service *spec = &state->spec.services[s];
-    uint64_t waited_us = sim->now_us - sim->judged->services[s].opened_us;
+    uint64_t waited_us = sim->now_us - asked_us_of(&sim->judged->services[s], execution);
     if (spec->checks[0].standby != STANDBY_SKIP || execution->to == service->active ||
+        execution->turn == TURN_UNDO ||
         (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0 ||
         judged_count_witnesses(state, s, execution->to) > 0) {
         return;
@@ -200,10 +225,11 @@ static void judge_step_of_capacity(struct sim *sim, const struct state *state, u
     }
 }
 
-/* What was asked for minutes ago begins now. */
+/* What was asked for minutes ago begins now. From feature level 5 on, the confirm window stays open
+ * during a switchover, and its failover replaces that move. */
 static void judge_beginning(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
-    if (service->suspect.open) {
+    if (service->suspect.open && !service->execution.is_ruled) {
         sim_broken(sim, "a preparation holds up nothing (39)",
                    "svc%u: a switchover begins in the middle of a suspicion", s + 1);
     }
@@ -215,9 +241,11 @@ void judge_capacity(struct sim *sim, const struct state *state, uint32_t s) {
     const struct step *wait = find_wait(execution);
     bool prepares = wait != NULL && execution->kind == EXECUTION_SWITCHOVER &&
                     wait->phase != STEP_DONE && wait->phase != STEP_RELEASED;
+    bool must_wait = !sim->options.has_random_rule; /* only the rule makes a move wait for copies */
+    note_asking(sim, state, s);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        if (step == wait && step->phase == STEP_DONE && kept->phases[i] != STEP_DONE) {
+        if (must_wait && step == wait && step->phase == STEP_DONE && kept->phases[i] != STEP_DONE) {
             judge_cold_standby(sim, state, s);
             if (execution->kind == EXECUTION_SWITCHOVER) {
                 judge_beginning(sim, state, s);
@@ -228,8 +256,9 @@ void judge_capacity(struct sim *sim, const struct state *state, uint32_t s) {
         } else if (prepares && judged_is_begun(step)) {
             sim_broken(sim, "a preparation moves nothing (39)", "svc%u: %s has begun", s + 1,
                        step->name);
-        } else if (wait != NULL && execution->turn != TURN_UNDO && step->kind == STEP_SWITCH &&
-                   step->phase == STEP_DONE && kept->phases[i] != STEP_DONE) {
+        } else if (must_wait && wait != NULL && execution->turn != TURN_UNDO &&
+                   step->kind == STEP_SWITCH && step->phase == STEP_DONE &&
+                   kept->phases[i] != STEP_DONE) {
             judge_copies(sim, state, s);
         }
     }

@@ -77,28 +77,6 @@ static void judge_window_of(struct sim *sim, const struct state *state, uint32_t
     }
 }
 
-/* A turn has no window. judge_users_moves.c judges the health of its regions. */
-static void judge_turn(struct sim *sim, const struct state *state, uint32_t s) {
-    const struct judged_service *kept = &sim->judged->services[s];
-    const struct service *service = &state->services[s];
-    const struct execution *execution = &service->execution;
-    enum service_mode mode = state->spec.services[s].mode;
-    bool undoes = execution->to == service->active;
-    bool was_switchover = kept->open.kind == EXECUTION_SWITCHOVER;
-    if (kept->open_index == 0 || !kept->open.has_stages || kept->open.is_to_active ||
-        kept->open.forces || kept->open.skips_check ||
-        !(kept->open.automatic || (undoes && was_switchover))) {
-        sim_broken(sim, "only some moves are turned (10)", "%s: the %s %s was %s", service->name,
-                   kept->open.automatic ? "automatic" : "ordered",
-                   execution_kind_text(kept->open.kind), undoes ? "undone" : "redirected");
-    }
-    if (mode != MODE_AUTO &&
-        (kept->approved_epoch != execution->epoch || kept->approved_to != execution->to)) {
-        sim_broken(sim, "one approval a turn (7)", "%s was turned in mode %s", service->name,
-                   mode_text(mode));
-    }
-}
-
 void judge_decision(struct sim *sim, const struct state *state, uint32_t s) {
     struct judged_service *kept = &sim->judged->services[s];
     const struct service *service = &state->services[s];
@@ -114,10 +92,10 @@ void judge_decision(struct sim *sim, const struct state *state, uint32_t s) {
         sim_broken(sim, "no DECIDE under an override (8)", "%s epoch %llu", service->name,
                    (unsigned long long)execution->epoch);
     }
-    if (judged_is_turn(execution)) {
-        judge_turn(sim, state, s);
-    } else {
+    if (!judged_is_turn(execution)) {
         judge_window_of(sim, state, s);
+    } else {
+        judge_turn(sim, state, s);
     }
     judge_pace(sim, state, s);
     judge_set_decision(sim, state, s);

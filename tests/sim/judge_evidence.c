@@ -69,7 +69,7 @@ static const struct command *decide_again(const struct state *state,
         input.reports[cited->node] = &reports[cited->node];
         input.received_ms[cited->node] = NOW_MS;
     }
-    policy_next(state, &input, &out);
+    policy_replay(state, &input, &out);
     return find_decide(&out, command->decide.service);
 }
 
@@ -122,7 +122,7 @@ void judge_proposed(struct sim_node *node, const void *bytes, size_t size_bytes)
             if (command->kind == COMMAND_DECIDE || command->kind == COMMAND_TURN) {
                 node->sim->judged->services[command->decide.service].decided_us = node->sim->now_us;
             }
-            if (command->kind == COMMAND_DECIDE) {
+            if (command->kind == COMMAND_DECIDE && !node->sim->options.has_random_rule) {
                 judge_decide(node, replica_state(replica), command);
             }
         }

@@ -202,12 +202,15 @@ void judge_overrides(const struct sim_node *node, const struct state *state) {
 
 bool judged_is_forbidden(const struct judged *judged, const struct state *state,
                          const struct service *service) {
+    bool is_ruled_turn = service->execution.is_ruled && judged_is_turn(&service->execution);
+    uint32_t left =
+        is_ruled_turn ? judged->services[service - state->services].move.users : service->active;
     for (uint32_t i = 0; i < judged->override_count; i++) {
         const struct override *held = &judged->overrides[i];
-        const char *active = state->spec.regions[service->active].name;
+        const char *from = state->spec.regions[left].name;
         const char *to = state->spec.regions[service->execution.to].name;
         bool covers = held->service[0] == '\0' || text_equal(held->service, service->name);
-        bool there = held->kind != OVERRIDE_MAINTENANCE || text_equal(held->region, active) ||
+        bool there = held->kind != OVERRIDE_MAINTENANCE || text_equal(held->region, from) ||
                      text_equal(held->region, to);
         if (covers && there) {
             return true;

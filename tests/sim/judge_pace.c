@@ -2,18 +2,31 @@
 #include <string.h>
 
 #include "core/policy.h"
+#include "core/promise.h"
 #include "judge_private.h"
 
 #define FALSE_ALARMS 5 /* so many within FALSE_ALARMS_MS make a window longer */
 #define FALSE_ALARMS_MS UINT64_C(1800000)
 #define LONGER 4
+#define FRUITLESS_MS UINT64_C(3600000) /* two fruitless cut-overs within it bound the next */
+#define FRUITLESS_BOUND "fruitless cut-overs are bounded (9)"
 
 bool judged_is_of_cut_over(enum step_kind kind) {
     return kind == STEP_LEASE || kind == STEP_PREFER || kind == STEP_PROMOTE ||
            kind == STEP_FORCE || kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH;
 }
 
-bool judged_has_sent_promotion(const struct execution *execution) {
+bool judged_has_cut_over(const struct execution *execution) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (judged_is_of_cut_over(step->kind) && step->start_index != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_sent_promotion(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         if (judged_is_of_cut_over(step->kind) && step->attempts > 0 &&
@@ -25,8 +38,7 @@ bool judged_has_sent_promotion(const struct execution *execution) {
 }
 
 bool judged_may_have_promoted(const struct service *service) {
-    return service->half_moved || service->promoted_away ||
-           judged_has_sent_promotion(&service->execution);
+    return service->half_moved || service->promoted_away || has_sent_promotion(&service->execution);
 }
 
 /* At feature level 1, people's moves start `cooldown` too. */
@@ -60,12 +72,50 @@ uint64_t judged_window_ms(const struct judged *judged, const struct state *state
     return count >= FALSE_ALARMS ? LONGER * confirm_ms : confirm_ms;
 }
 
-/* An undo and the first redirection belong to the move whose place they take. */
+static bool were_fruitless(const struct judged_pace *pace, const struct state *state) {
+    return pace->fruitless_ms[1] != 0 && state->time_ms < pace->fruitless_ms[1] + FRUITLESS_MS;
+}
+
+/* The bound yields if the users' region has since been dead for four times `confirm`. An open
+ * suspicion shows since when it has been failing. */
+bool judged_is_bounded(const struct judged *judged, const struct state *state, uint32_t s) {
+    const struct judged_service *kept = &judged->services[s];
+    const struct suspect *suspect = &state->services[s].suspect;
+    uint64_t since_ms = kept->pace.fruitless_ms[0];
+    since_ms = suspect->open && suspect->since_ms > since_ms ? suspect->since_ms : since_ms;
+    return were_fruitless(&kept->pace, state) &&
+           (kept->voted_down_us[kept->move.users] == 0 ||
+            state->time_ms < since_ms + LONGER * state->spec.services[s].policy.confirm_ms);
+}
+
+/* The move out of a dead region that hasn't answered since the users arrived is exempt, but not
+ * twice in a row. Only the leader's rule knows whether the region has answered. */
+static bool may_be_exempt(const struct sim *sim, uint32_t s) {
+    const struct judged_service *kept = &sim->judged->services[s];
+    return kept->voted_down_us[kept->move.active] != 0 && !kept->pace.was_exempt &&
+           (!kept->pace.has_answered || sim->options.has_random_rule);
+}
+
+/* A turn belongs to the move whose place it takes. At feature level 4, a second redirection is a
+ * new move for `max_moves`. */
 void judge_pace(struct sim *sim, const struct state *state, uint32_t s) {
+    struct judged_pace *pace = &sim->judged->services[s].pace;
     const struct execution *execution = &state->services[s].execution;
     bool is_turn = judged_is_turn(execution);
     bool redirects_again =
-        execution->turn == TURN_REDIRECT && sim->judged->services[s].pace.is_redirection;
+        !execution->is_ruled && execution->turn == TURN_REDIRECT && pace->is_redirection;
+    if (execution->turn != TURN_UNDO && judged_is_bounded(sim->judged, state, s)) {
+        sim_broken(sim, FRUITLESS_BOUND, "svc%u tries %s after two of them", s + 1,
+                   world_regions[execution->to]);
+    }
+    if (!is_turn) {
+        pace->is_exempt = execution->is_ruled && may_be_exempt(sim, s) &&
+                          (judged_is_cooling(sim->judged, state, s) ||
+                           judged_has_used_moves(sim->judged, state, s));
+    }
+    if (pace->is_exempt) {
+        return;
+    }
     if (!is_turn && judged_is_cooling(sim->judged, state, s)) {
         sim_broken(sim, "cooldown (9)", "svc%u was decided too soon after its last move", s + 1);
     }
@@ -112,11 +162,11 @@ static void note_old_move(struct judged_pace *pace, const struct state *state,
     }
 }
 
-/* An armed latch moves users only between home and its own region. Once users have been moved, each
+/* At feature level 4, a move counts when its cut-over begins. Once users have been moved, each
  * further change of records or latch starts `cooldown` anew. That includes a change that is sent
  * again within one attempt, because Route 53 has forgotten it. */
-static void note_move(struct judged_pace *pace, const struct state *state,
-                      const struct service *service, bool has_ended) {
+static void note_level4_move(struct judged_pace *pace, const struct state *state,
+                             const struct service *service, bool has_ended) {
     const struct execution *execution = &service->execution;
     bool has_cut_over = false;
     bool has_moved_users = false;
@@ -127,8 +177,7 @@ static void note_move(struct judged_pace *pace, const struct state *state,
         has_cut_over = has_cut_over || (judged_is_of_cut_over(step->kind) && judged_is_begun(step));
         uint64_t change = 0;
         if (step->kind == STEP_DNS && is_taken) {
-            has_moved_users |=
-                !step_is_latch(step) || (service->armed && execution->to <= LATCH_REGION);
+            has_moved_users |= judged_moves_users(service, step);
             change = judged_mix(JUDGED_HASH_START, step->change_id, strlen(step->change_id)) +
                      step->phase;
             has_changed |= change != pace->changes[i];
@@ -145,6 +194,60 @@ static void note_move(struct judged_pace *pace, const struct state *state,
     }
 }
 
+/* From feature level 5 on, an automatic move counts, and starts `cooldown`, when it moves the
+ * users.
+ */
+void judge_pace_arrival(struct sim *sim, const struct state *state, uint32_t s) {
+    struct judged_pace *pace = &sim->judged->services[s].pace;
+    pace->arrived_us = sim->now_us;
+    pace->has_answered = pace->may_be_fruitless = false;
+    if (!pace->is_ruled) {
+        return;
+    }
+    pace->was_exempt = pace->is_automatic && pace->is_exempt;
+    if (pace->is_automatic) {
+        pace->cooled_ms = now_ms(state);
+    }
+    if (pace->is_automatic && !pace->is_exempt) {
+        count_move(pace, state);
+    }
+}
+
+/* Users have arrived when the records are in sync, or Route 53 has had the time to follow the
+ * latch. Votes from just after the arrival may rest on earlier probes. */
+void judge_pace_answer(struct sim *sim, const struct state *state, uint32_t s) {
+    struct judged_pace *pace = &sim->judged->services[s].pace;
+    const struct execution *execution = &state->services[s].execution;
+    uint64_t seen_us = 2 * truth_notice_us(sim, state, s);
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step_is_latch(step) && step->attempts > 0) {
+            seen_us += LATCH_FOLLOWS_MS * SIM_MS;
+        } else if (step->kind == STEP_DNS && step->phase == STEP_ACCEPTED) {
+            pace->arrived_us = sim->now_us;
+        }
+    }
+    pace->has_answered |=
+        sim->now_us - pace->arrived_us > seen_us && truth_observed_us(sim, NONE_INDEX) > seen_us;
+}
+
+static void note_fruitless(struct judged_pace *pace, const struct state *state) {
+    pace->fruitless_ms[1] = pace->fruitless_ms[0];
+    pace->fruitless_ms[0] = now_ms(state);
+    pace->may_be_fruitless = false;
+}
+
+/* A cut-over that a person has cancelled isn't fruitless. */
+static void note_cut_over(struct judged_pace *pace, const struct state *state,
+                          const struct execution *execution, uint32_t users) {
+    bool has_succeeded = execution->result == RESULT_DONE || execution->result == RESULT_RELEASED;
+    pace->may_be_fruitless = judged_has_cut_over(execution) && execution->to != users &&
+                             !has_succeeded && (!execution->cancelled || execution->withdrawn);
+    if (pace->may_be_fruitless && !execution_is_open(execution)) {
+        note_fruitless(pace, state);
+    }
+}
+
 /* Another execution has come, perhaps in the place of an open one. */
 static void note_next(struct judged_pace *pace, const struct state *state,
                       const struct execution *execution) {
@@ -154,11 +257,16 @@ static void note_next(struct judged_pace *pace, const struct state *state,
         count_move(pace, state);
         pace->cooled_ms = state->time_ms;
     }
+    if (pace->may_be_fruitless) {
+        note_fruitless(pace, state);
+    }
+    pace->is_exempt = pace->is_exempt && execution->automatic;
     bool continues =
         execution->turn == TURN_UNDO || (execution->turn == TURN_REDIRECT && !pace->is_redirection);
     pace->is_counted = continues && (pace->is_counted || !pace->is_automatic);
     pace->is_redirection = execution->turn == TURN_REDIRECT;
     pace->index = execution->decide_index;
+    pace->is_ruled = execution->is_ruled;
     pace->has_stages = state->feature_level >= USERS_LEVEL;
     memset(pace->changes, 0, sizeof pace->changes);
     pace->is_open = false;
@@ -166,7 +274,7 @@ static void note_next(struct judged_pace *pace, const struct state *state,
 
 /* The gates must not hold more than the book says either. For moves below feature level 4, the book
  * has only the least that they count. */
-static void judge_gates(struct sim *sim, const struct state *state, uint32_t s) {
+void judge_gates_of_pace(struct sim *sim, const struct state *state, uint32_t s) {
     if (sim->oldest_level < USERS_LEVEL) {
         return;
     }
@@ -175,9 +283,9 @@ static void judge_gates(struct sim *sim, const struct state *state, uint32_t s) 
         sim_broken(sim, "cooldown (9)", "svc%u is held, although no move has started it", s + 1);
     }
     if (state->time_ms < policy_flapping_end_ms(state, s) &&
-        !judged_has_used_moves(sim->judged, state, s)) {
-        sim_broken(sim, "moves a window (9)", "svc%u is held before it has used `max_moves`",
-                   s + 1);
+        !judged_has_used_moves(sim->judged, state, s) &&
+        !were_fruitless(&sim->judged->services[s].pace, state)) {
+        sim_broken(sim, "moves a window (9)", "svc%u is held before it has reached a bound", s + 1);
     }
 }
 
@@ -192,15 +300,19 @@ void judge_note_pace(struct sim *sim, const struct state *state, uint32_t s,
         note_next(pace, state, execution);
     }
     bool has_ended = moves && pace->is_open && !execution_is_open(execution);
+    bool goes_on = pace->is_open || execution_is_open(execution);
     pace->is_open = execution_is_open(execution);
     pace->is_automatic = moves && execution->automatic;
     pace->may_cool = pace->is_automatic && execution->turn != TURN_UNDO;
-    if (pace->has_stages) {
-        note_move(pace, state, service, has_ended);
+    if (execution->is_ruled) {
+        if (goes_on) {
+            note_cut_over(pace, state, execution, sim->judged->services[s].move.users);
+        }
+    } else if (pace->has_stages) {
+        note_level4_move(pace, state, service, has_ended);
     } else {
         note_old_move(pace, state, execution, has_ended);
     }
     pace->only_raises = pace->may_cool && !pace->has_stages && service->active == execution->to &&
                         judged_yielding(execution) == YIELDS_TO_ALL;
-    judge_gates(sim, state, s);
 }

@@ -1,12 +1,12 @@
 /* What the judge's files share.
  *
  *   judge.c          states and executions, as each command leaves them; the end
- *   judge_decisions.c  automatic moves and turns
+ *   judge_decisions.c  automatic moves
  *   judge_users*.c   what users get (judge_users.h)
  *   judge_overrides.c  what people have forbidden
  *   judge_order.c    steps in their order
- *   judge_pace.c     `cooldown` and `max_moves`
- *   judge_standings.c  steps and turns, by the committed votes
+ *   judge_pace.c     `cooldown`, `max_moves` and fruitless cut-overs
+ *   judge_moves.c    what apply checks of a turn and of records
  *   judge_evidence.c decisions, from what they say they rest on
  *   judge_effects.c  what has happened at the target
  *   judge_set.c      what has happened at the replica set
@@ -155,9 +155,25 @@ struct judged_pace {
     /* The last execution, as the last command left it: */
     uint64_t index;
     uint64_t changes[STEP_MAX]; /* of each step, a hash of the change that its target took last */
-    bool is_open, is_automatic, has_stages, is_redirection, is_counted;
+    bool is_open, is_automatic, has_stages, is_ruled, is_redirection, is_counted;
     bool may_cool;    /* it is automatic, and no undo */
     bool only_raises; /* an older move whose cooldown starts when the next one comes */
+    /* From feature level 5 on: */
+    uint64_t fruitless_ms[2]; /* when the last fruitless cut-overs ended, newest first; 0: never */
+    bool may_be_fruitless;    /* the open move has begun its cut-over, and hasn't moved the users */
+    bool is_exempt;           /* it, or the move that it replaces, was decided beyond the bounds */
+    bool was_exempt;          /* likewise, the last move that moved the users */
+    uint64_t arrived_us;      /* when the users last moved */
+    bool has_answered; /* their region has been voted alive since, and a leader has seen it */
+};
+
+/* A service's last execution and its users, as the last command left them. */
+struct judged_move {
+    uint32_t users; /* the region to which Noctua has last sent them */
+    uint32_t active, to;
+    bool has_evidence; /* DECIDE began it, or a move that it replaces */
+    bool is_replaceable, has_switched, has_stages;
+    bool has_lapsed_takeover; /* it replaced another move, and then lapsed */
 };
 
 /* A service's history, as the log tells it. */
@@ -180,12 +196,13 @@ struct judged_service {
     struct {                             /* it, as the last command left it */
         enum yielding yielding;
         enum execution_kind kind;
-        bool automatic, has_stages;
-        bool is_to_active; /* it has switched, or goes back */
-        bool forces, skips_check;
-        bool only_dns; /* all else has ended, or raises capacity */
+        bool automatic;
+        bool gives_way_to_noctua, gives_way_to_person; /* to their failovers */
+        bool only_dns;                                 /* all else has ended, or raises capacity */
     } open;
     struct judged_copies copies[JUDGED_CAPACITY_MAX][WORLD_SERVING_MAX];
+    uint64_t asked_us[WORLD_SERVING_MAX]; /* when a move first asked the standby for copies; 0: none
+                                             has */
     uint64_t approved_epoch; /* the last one that a person approved of, and its region */
     uint32_t approved_to;
     uint64_t approved_index; /* the last suspicion that a person approved of */
@@ -194,11 +211,11 @@ struct judged_service {
     struct promotion promotion;
     bool left_open; /* by the last execution that might touch the records: they may say anything */
     struct judged_pace pace;
+    struct judged_move move;
     struct judged_early_raise early_raise;
     uint64_t voted_down_us[WORLD_SERVING_MAX]; /* first since it was voted alive; 0: it wasn't */
     bool stood_down[WORLD_SERVING_MAX]; /* by Noctua's own standing, after the last command */
     bool has_open_request;              /* for records or the latch, likewise */
-    bool records_are_known; /* they named the origin when the last execution was opened */
     struct active_since {
         uint64_t index;
         uint32_t active;
@@ -309,18 +326,16 @@ void judge_begin(struct sim *sim, const struct state *state, uint32_t service);
 /* judge_order.c: after each command. */
 void judge_debts(struct sim *sim, const struct state *state, uint32_t service);
 
-/* judge_standings.c: after each command, before the next two. */
+/* judge_moves.c: after each command; the first before judge_decision(), the others after it. */
 void judge_note_standings(struct sim *sim, const struct state *state, uint32_t service);
-/* A step of the cut-over has begun, or an attempt at records. */
-void judge_question(struct sim *sim, const struct state *state, uint32_t service,
-                    const struct step *step);
-/* The same step of the cut-over, if the destination is alive. */
-void judge_living_destination(struct sim *sim, const struct state *state, uint32_t service,
-                              const struct step *step, bool has_promoted);
-/* An ATTEMPT has been applied. */
-void judge_attempt(struct sim *sim, const struct state *state, const struct command *command);
-/* Whether a majority of the regions sees that region alive, by the judge's own count. */
-bool judged_is_voted_alive(const struct state *state, uint32_t service, uint32_t region);
+void judge_note_replaced(struct sim *sim, const struct state *state, uint32_t service);
+void judge_note_move(struct sim *sim, const struct state *state, uint32_t service);
+/* A TURN has just opened a move. */
+void judge_turn(struct sim *sim, const struct state *state, uint32_t service);
+/* An attempt at records or the latch has just been committed. */
+void judge_records_attempt(struct sim *sim, const struct state *state, uint32_t service);
+/* Whether the step has sent the users to the execution's destination. */
+bool judged_moves_users(const struct service *service, const struct step *step);
 /* Noctua has just done what needs a dead region. */
 void judge_is_dead(struct sim *sim, const struct state *state, uint32_t service, uint32_t region,
                    const char *action);
@@ -329,10 +344,17 @@ void judge_is_dead(struct sim *sim, const struct state *state, uint32_t service,
 void judge_pace(struct sim *sim, const struct state *state, uint32_t service);
 void judge_note_pace(struct sim *sim, const struct state *state, uint32_t service,
                      const struct command *command);
+/* The users have just moved; their region is voted alive. */
+void judge_pace_arrival(struct sim *sim, const struct state *state, uint32_t service);
+void judge_pace_answer(struct sim *sim, const struct state *state, uint32_t service);
+/* After each command, when the books are up to date. */
+void judge_gates_of_pace(struct sim *sim, const struct state *state, uint32_t service);
+/* Whether fruitless cut-overs forbid another one now. */
+bool judged_is_bounded(const struct judged *judged, const struct state *state, uint32_t service);
 bool judged_has_used_moves(const struct judged *judged, const struct state *state,
                            uint32_t service);
 bool judged_is_of_cut_over(enum step_kind kind);
-bool judged_has_sent_promotion(const struct execution *execution);
+bool judged_has_cut_over(const struct execution *execution);
 bool judged_may_have_promoted(const struct service *service);
 
 /* judge_effects.c: after each command. */
@@ -366,6 +388,8 @@ bool judge_slots_are_dealt_with(const struct sim *sim, const struct state *state
 /* judge_set.c */
 void judge_set_decision(struct sim *sim, const struct state *state, uint32_t service);
 void judge_set_switch(struct sim *sim, const struct state *state, uint32_t service);
+/* An ATTEMPT has been applied. */
+void judge_attempt(struct sim *sim, const struct state *state, const struct command *command);
 /* A move has just been opened. */
 void judge_set_opened(struct sim *sim, const struct state *state, uint32_t service);
 /* After each command: a step that may be one of the set's members. */

@@ -58,7 +58,9 @@ static void forget_log(struct judged *judged, const struct sim_disk *disk,
 static void take_pace(struct judged_pace *pace, const struct service *service) {
     *pace = (struct judged_pace){.cooled_ms = service->last_move_end_ms,
                                  .count = RECENT_MOVE_MAX,
-                                 .false_alarm_count = RECENT_MOVE_MAX};
+                                 .false_alarm_count = RECENT_MOVE_MAX,
+                                 .was_exempt = service->was_exempt};
+    memcpy(pace->fruitless_ms, service->fruitless_ms, sizeof pace->fruitless_ms);
     memcpy(pace->counted_ms, service->recent_move_ms, sizeof service->recent_move_ms);
     memcpy(pace->false_alarms_ms, service->unsuspect_ms, sizeof service->unsuspect_ms);
 }
@@ -77,6 +79,7 @@ static void begin_service(struct sim *sim, const struct state *state, uint32_t s
     kept->early_raise = (struct judged_early_raise){.regions = service->raised_early};
     memset(kept->voted_down_us, 0, sizeof kept->voted_down_us);
     memset(kept->stood_down, 0, sizeof kept->stood_down);
+    kept->move = (struct judged_move){.users = service->active, .active = service->active};
     take_pace(&kept->pace, service);
     memset(sim->judged->slots_ms[s], 0, sizeof sim->judged->slots_ms[s]);
     users->move = (struct users_move){.index = service->execution.decide_index};

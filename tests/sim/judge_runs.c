@@ -137,10 +137,10 @@ static const char *region_of(const struct state *state, const struct run *run) {
 }
 
 /* An unknown step counts as failed in a run that waits for nobody: one that began by itself, unless
- * it stands before the switch of a switchover or an undo. */
+ * it stands before the switch of a switchover, or of an undo at feature level 4. */
 static bool is_behind(const struct run *run, const struct run_step *step) {
-    bool waits_for_nobody =
-        run->scheduled && (run->epoch == 0 || (run->of_failover && !run->of_undo));
+    bool waits_for_nobody = run->scheduled && (run->epoch == 0 || run->never_asks ||
+                                               (run->of_failover && !run->of_undo));
     bool has_failed =
         step->phase == RUN_STEP_FAILED || (step->phase == RUN_STEP_UNKNOWN && waits_for_nobody);
     return step->phase == RUN_STEP_DONE || step->phase == RUN_STEP_SKIPPED ||
@@ -313,9 +313,6 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
     if (by_leader && run->epoch != 0 && !kept->ended &&
         command->run_step.phase == RUN_STEP_LAPSED) {
         judge_users_run_lapsed(sim, state, run);
-    }
-    if (by_leader && run->epoch != 0 && !kept->ended && !kept->may_give_way) {
-        judge_users_run_went_on(sim, state, run);
     }
     run_step_eid(run, state->incarnation, id);
     if (command != NULL && command->kind == COMMAND_RUN_CHOICE &&

@@ -326,3 +326,17 @@ bool judge_set_is_well(struct sim *sim, const struct service *service, struct er
     }
     return true;
 }
+
+/* A promotion that has begun may have left the set without a primary, so no attempt is held. */
+void judge_attempt(struct sim *sim, const struct state *state, const struct command *command) {
+    const struct command_step *c = &command->step;
+    const struct execution *execution = &state->services[c->service].execution;
+    const struct step *step = &execution->steps[c->step];
+    bool is_refused = command->term == state->leader_term && c->epoch == execution->epoch &&
+                      execution->phase == EXECUTION_RUNNING && c->attempt == step->attempts + 1;
+    if (is_refused && step->kind == STEP_PROMOTE &&
+        (step->phase == STEP_INTENDED || step->phase == STEP_ATTEMPTED)) {
+        sim_broken(sim, "a promotion that has begun is not held (35)",
+                   "svc%u: attempt %u is refused", c->service + 1, c->attempt);
+    }
+}

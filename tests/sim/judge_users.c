@@ -222,29 +222,27 @@ static bool is_blocked_by_set(const struct suspect *suspect) {
     return is_blocked;
 }
 
-/* `cooldown` and `max_moves` hold a new failover, but no move that is on its way.
- * `max_moves` holds a second redirection, too. */
+/* `cooldown` and `max_moves` hold a new failover, but no move that is on its way. The bound on
+ * fruitless cut-overs holds a redirection, too. */
 static bool is_gate_closed(const struct look *look) {
     const struct service *service = look->service;
     const struct execution *execution = &service->execution;
+    const struct judged *judged = look->sim->judged;
+    uint32_t users = judged->services[look->s].move.users;
     bool is_on_its_way = execution_is_open(execution) && execution_kind_moves(execution->kind) &&
-                         execution->to != service->active;
-    bool is_held_by_pace = !is_on_its_way &&
-                           truth_down_us(look->sim, look->s, service->active) > 0 &&
-                           (judged_is_cooling(look->sim->judged, look->state, look->s) ||
-                            judged_has_used_moves(look->sim->judged, look->state, look->s));
-    bool may_not_redirect = is_on_its_way && execution->turn == TURN_REDIRECT &&
-                            truth_down_us(look->sim, look->s, service->active) > 0 &&
-                            truth_down_us(look->sim, look->s, execution->to) > 0 &&
-                            judged_has_used_moves(look->sim->judged, look->state, look->s);
-    return look->spec->mode != MODE_AUTO || look->state->halted || may_not_redirect ||
-           is_overridden(look) || is_held_by_pace ||
+                         (execution->to != users || service->active != users);
+    bool is_held_by_pace =
+        judged_is_bounded(judged, look->state, look->s) ||
+        (!is_on_its_way && (judged_is_cooling(judged, look->state, look->s) ||
+                            judged_has_used_moves(judged, look->state, look->s)));
+    return look->spec->mode != MODE_AUTO || look->state->halted || is_overridden(look) ||
+           (is_held_by_pace && truth_down_us(look->sim, look->s, users) > 0) ||
            (service->suspect.open && service->suspect.rejected) ||
            is_blocked_by_set(&service->suspect) || look->kept->is_left_to_people ||
            service->debt_count == DEBT_MAX || !judged_has_three_regions(look->state);
 }
 
-/* The spec gives copies and runbooks their time. judge_capacity.c and judge_users_waits.c check
+/* The spec gives copies and runbooks their time. judge_capacity.c and judge_users_moves.c check
  * that they get no more. */
 static bool is_given_time(const struct look *look) {
     const struct execution *execution = &look->service->execution;
@@ -253,14 +251,17 @@ static bool is_given_time(const struct look *look) {
                                      look->spec->capacity[0].ready_within_ms * SIM_MS);
 }
 
-/* A step at the records was refused because of somebody else's change, or a person released it. */
+/* A step at the records was refused because of somebody else's change, or a person released it. Or
+ * the move is an undo that leaves the zones alone. */
 static bool has_lost_records(const struct execution *execution) {
+    bool has_zones = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         if (execution->steps[i].kind == STEP_DNS && execution->steps[i].phase > STEP_DONE) {
             return true;
         }
+        has_zones |= execution->steps[i].kind == STEP_DNS && !step_is_latch(&execution->steps[i]);
     }
-    return false;
+    return !has_zones;
 }
 
 /* A failover gets as far as its switch without Route 53. */
@@ -271,13 +272,17 @@ static bool awaits_provider(const struct look *look) {
     return needs_it && look->sim->truth.provider_failed_us == look->sim->now_us;
 }
 
-/* Users outside the active region need a person, unless a move is bringing them there. */
+/* Users outside the active region need a person, unless a move is bringing them there. The rules
+ * below feature level 5 have dead ends of their own, so there it is enough that people are paged.
+ */
 static bool is_hindered(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
+    bool is_ruled = state_has(look->state, FEATURE_RULINGS) &&
+                    (execution->is_ruled || !(moves || look->service->half_moved));
     bool is_other_work = execution_is_moving(execution) && !moves;
     return is_gate_closed(look) || is_given_time(look) || is_other_work || awaits_provider(look) ||
-           (execution_is_open(execution) && !look->kept->move.is_judged) ||
+           !is_ruled ||
            ((!moves || has_lost_records(execution)) && look->region != look->service->active);
 }
 
@@ -362,21 +367,6 @@ static enum users_excuse find_excuse(const struct look *look) {
     if (is_open && plain_us(look, execution->to) < settled_us) {
         return EXCUSE_COMES_AND_GOES;
     }
-    if (is_open && execution->kind == EXECUTION_SWITCHOVER && !judged_has_switched(execution) &&
-        judged_may_have_promoted(look->service) &&
-        truth_down_us(look->sim, look->s, execution->to) > 0 &&
-        truth_down_us(look->sim, look->s, look->service->active) > 0) {
-        return EXCUSE_BOTH_DOWN;
-    }
-    if (is_to_down && execution->turn == TURN_REDIRECT &&
-        look->spec->checks[0].standby == STANDBY_SKIP &&
-        truth_down_us(look->sim, look->s, look->service->active) > 0) {
-        return EXCUSE_COLD_LEFT;
-    }
-    if (execution->turn == TURN_TAKEOVER && execution->result == RESULT_LAPSED &&
-        truth_down_us(look->sim, look->s, look->service->active) == 0) {
-        return EXCUSE_LAPSED_TAKEOVER;
-    }
     if (is_open && !judged_has_switched(execution) && awaits_split_config(look)) {
         return EXCUSE_SPLIT_CONFIG;
     }
@@ -446,8 +436,9 @@ static void judge_store(const struct look *look) {
     uint64_t alarms = ALARM_BIT(ALARM_STORE_WRITABLE);
     bool is_wrong = sim->stores[look->s].exists && writable != UINT32_C(1) << service->active;
     bool is_paged = is_wrong && (pages_about(sim->pages, service->name, sim->now_us) & alarms) != 0;
-    bool moves =
-        execution_is_moving(&service->execution) && execution_kind_moves(service->execution.kind);
+    bool moves = execution_is_moving(&service->execution) &&
+                 execution_kind_moves(service->execution.kind) &&
+                 !(service->execution.is_ruled && judged_has_switched(&service->execution));
     sim->users.counts.sights[SIGHT_STORE_PAGED] += is_paged && !look->kept->is_store_paged;
     look->kept->is_store_paged = is_paged;
     if (!is_wrong || is_paged || moves) {
@@ -544,6 +535,9 @@ static void look_at_service(struct sim *sim, const struct state *state, uint32_t
                 truth_lack_text(look.lack));
         kept->unserved_us = sim->now_us;
     }
+    if (random_rule_is_on(sim)) {
+        kept->help_us = kept->hindered_us = sim->now_us;
+    }
     judge_silence(&look);
     judge_idleness(&look);
 }
@@ -569,8 +563,10 @@ static void on_look(void *context) {
         truth_look(sim, state);
         note_rest(sim, state);
         for (uint32_t s = 0; s < state->spec.service_count; s++) {
-            look_at_service(sim, state, s, look_us);
-            judge_users_look_at_move(sim, state, s, look_us);
+            if (!sim->options.of_night) {
+                look_at_service(sim, state, s, look_us);
+                judge_users_look_at_move(sim, state, s, look_us);
+            }
             judge_ledger_look(sim, state, s);
         }
     }

@@ -1,9 +1,8 @@
-/* The judge for users. It watches every world while the group is at feature level 4, by the world's
- * true state (truth.h). README.md has its four rules.
+/* The judge for users. It watches every world while the group is at feature level 4 or above, by
+ * the world's true state (truth.h). README.md has its four rules.
  *
  *   judge_users.c        rules 2 and 3: what users lack for too long, and which limits excuse that
  *   judge_users_moves.c  rules 1 and 4: what Noctua does to users
- *   judge_users_waits.c  what a move waits for, and its runbook
  *   judge_users_table.c  the counts of what the judge has seen and excused */
 #ifndef SIM_JUDGE_USERS_H
 #define SIM_JUDGE_USERS_H
@@ -18,15 +17,10 @@
 /* X(NAME, "word"): the limits in docs/reference/limits.md that the judge accepts. */
 #define USERS_EXCUSE_TABLE(X)                                                                      \
     X(VOTES_MISSING, "votes-missing")                                                              \
-    X(VOTED_DEAD, "voted-dead")                                                                    \
     X(CLOCKS_JUMPED, "clocks-jumped")                                                              \
     X(CHECK_SKIPPED, "check-skipped")                                                              \
     X(ORDERED, "ordered-move")                                                                     \
     X(COMES_AND_GOES, "comes-and-goes")                                                            \
-    X(BOTH_DOWN, "switchover-both-down")                                                           \
-    X(COLD_LEFT, "only-cold-left")                                                                 \
-    X(LAPSED_TAKEOVER, "lapsed-takeover")                                                          \
-    X(LATE_RECORDS, "late-records")                                                                \
     X(FOREIGN_RECORDS, "foreign-records")                                                          \
     X(ZONE_UNREAD, "zone-unread")                                                                  \
     X(RELEASED_RECORDS, "released-records")                                                        \
@@ -73,13 +67,8 @@ struct users_counts {
 struct users_move {
     uint64_t index; /* of the entry that opened it */
     uint64_t opened_us;
-    bool is_judged; /* it was opened at feature level 4 */
+    bool is_judged; /* it was opened at feature level 4 or above */
     bool is_open, has_switched;
-    bool has_promoted;  /* this move or an earlier one may have promoted something */
-    bool has_sent;      /* a promotion of its own */
-    bool is_of_living;  /* a switchover, or a failover from a region that never looked dead */
-    bool awaits_copies; /* its step `capacity` is open */
-    uint32_t from, to;
     uint64_t begun;                 /* bits of its steps */
     uint32_t attempts[STEP_MAX];    /* of its steps */
     uint64_t run_us;                /* for which its runbook has worked since it was last begun */
@@ -87,9 +76,7 @@ struct users_move {
     uint32_t idle_step;             /* that waits without a reason; NONE_INDEX: none does */
     uint64_t idle_us;               /* for which that step has waited so */
     uint64_t run_idle_us;           /* likewise, a step of its runbook */
-    uint64_t turn_idle_us;          /* likewise, its undo or redirection */
-    uint64_t unsuspected_us;        /* for which it has held up a suspicion */
-    uint64_t cost_us;               /* for which it has kept the lease from a living region */
+    uint64_t withheld_us; /* for which its preparation has kept the lease from a living region */
 };
 
 /* What the judge remembers of a service. A time of 0 means "never" or "not now". */
@@ -104,11 +91,10 @@ struct users_service {
     uint64_t help_us;               /* a page that asks for help was open */
     uint64_t paged_us;              /* likewise, even if the cause of that page had ended */
     uint64_t hindered_us;           /* Noctua could not, or was not allowed to, move it */
-    uint64_t looked_dead_us[WORLD_SERVING_MAX];  /* when two observers last voted it down */
-    uint64_t barren_us[WORLD_SERVING_MAX];       /* the region could not have started it */
-    uint64_t failed_start_ms[WORLD_SERVING_MAX]; /* of a cold standby, by committed time */
-    uint64_t store_us;                           /* its store was as it should be, or paged */
-    uint32_t regions[WORLD_ZONE_MAX];            /* that DNS named at the last look */
+    uint64_t looked_dead_us[WORLD_SERVING_MAX]; /* when two observers last voted it down */
+    uint64_t barren_us[WORLD_SERVING_MAX];      /* the region could not have started it */
+    uint64_t store_us;                          /* its store was as it should be, or paged */
+    uint32_t regions[WORLD_ZONE_MAX];           /* that DNS named at the last look */
     uint32_t edited[WORLD_ZONE_MAX]; /* the region that somebody else wrote there; NOT_EDITED:
                                         Noctua has written since */
     /* Since that edit: for how long the leader could read the zone, and whether it ever couldn't.
@@ -155,13 +141,8 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t se
 /* At each look; look_us has passed since the last one. */
 void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32_t service,
                               uint64_t look_us);
-
-/* --- judge_users_waits.c --- */
-
 /* The leader has ended the run of a move for its time-out. */
 void judge_users_run_lapsed(struct sim *sim, const struct state *state, const struct run *run);
-/* The leader has committed something of the run of a move, which waited for no person. */
-void judge_users_run_went_on(struct sim *sim, const struct state *state, const struct run *run);
 /* The leader has committed the start of a step of the run. */
 void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run);
 /* A program of the runbook `before_switch` starts while another one, of `since_us`, runs on that

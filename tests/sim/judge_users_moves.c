@@ -1,17 +1,40 @@
-/* Rule 1: Noctua takes no service from users, and sends them nowhere, against the true health of
- * the regions. Rule 4: by itself it acts only on a lasting failure that the action can cure. */
+/* The judge for users, on moves: Noctua acts only on a lasting failure (rule 4), records take no
+ * users from a well region to a dead one, a preparation keeps the lease, nothing that may go ahead
+ * waits, and `before_switch` gets its time and runs alone (rule 1). Whether a move serves users
+ * well is for the score (score.h). */
 #include <string.h>
 
 #include "base/text.h"
-#include "judge_users_private.h"
+#include "core/before_switch.h"
+#include "core/move.h"
+#include "core/policy.h"
+#include "judge_private.h"
 
 #define SENT "users are sent by the true health (38)"
-#define TAKEN "service is taken by the true health (38)"
-#define COSTS "a move between living regions costs its stated time (39)"
 #define LASTING "Noctua acts on a lasting failure (10)"
+#define KEEPS "a preparation keeps the lease (39)"
+#define HELD "a pause holds every step (43)"
+#define TIMED "before_switch has its time, and no more (40)"
+#define ALONE "before_switch runs once at a time (42)"
+#define WAITS "no step waits without a reason (22)"
 
-#define SICK_PERCENT 45 /* every observer notices a share of errors that is so high */
-#define CUT_OVER_SLACK_US (5 * SIM_SECOND)
+#define LOOK_SLACK_US SIM_SECOND   /* the truth is looked at twice a second */
+#define STEP_US (5 * SIM_SECOND)   /* from the last reason to wait until the step's entry */
+#define READ_US (30 * SIM_SECOND)  /* more, if the step reads a zone first */
+#define FENCES_US (5 * SIM_SECOND) /* more, for the switch of an adoption after a recovery */
+#define START_US (15 * SIM_SECOND) /* from a leader's choice to the start of the program */
+#define PAGE_US (10 * SIM_SECOND)
+
+/* One service, right after a command or at a look. */
+struct moment {
+    struct sim *sim;
+    const struct state *state;
+    uint32_t s;
+    const struct execution *execution;
+    struct users_move *move;
+    uint64_t notice_us;
+    uint64_t confirm_us; /* a little less, since clocks drift */
+};
 
 bool judged_is_open_step(const struct execution *execution, enum step_kind kind) {
     const struct step *step = execution_find_step(execution, kind);
@@ -23,16 +46,23 @@ bool judged_has_switched(const struct execution *execution) {
     return step != NULL && step->phase == STEP_DONE;
 }
 
-struct moment moment_of(struct sim *sim, const struct state *state, uint32_t s) {
-    const struct spec_service *spec = &state->spec.services[s];
+static struct moment moment_of(struct sim *sim, const struct state *state, uint32_t s) {
     return (struct moment){.sim = sim,
                            .state = state,
                            .s = s,
                            .execution = &state->services[s].execution,
                            .move = &sim->users.services[s].move,
                            .notice_us = truth_notice_us(sim, state, s),
-                           .confirm_us = spec->policy.confirm_ms * 995, /* clocks drift */
-                           .is_cold = spec->checks[0].standby == STANDBY_SKIP};
+                           .confirm_us = state->spec.services[s].policy.confirm_ms * 995};
+}
+
+static bool is_paused(const struct moment *m) {
+    return (m->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
+           state_override(m->state, OVERRIDE_PAUSE, world_services[m->s], NULL) != NULL;
+}
+
+static double seconds(uint64_t time_us) {
+    return (double)time_us / 1e6;
 }
 
 /* Something has happened that the true health of the last so_long_us spoke against. Returns whether
@@ -52,15 +82,7 @@ static bool is_excused(const struct moment *m, uint64_t so_long_us) {
     return excuse != EXCUSE_COUNT;
 }
 
-/* Probes can't tell a failure that has just ended from one that goes on. */
-static bool has_lasting_failure(const struct moment *m, uint32_t region) {
-    const struct region_truth *truth = &m->sim->truth.regions[m->s][region];
-    uint64_t since_us = m->execution->of_errors ? truth->trouble_since_us : truth->failing_since_us;
-    return truth->trouble_us != 0 && m->sim->now_us - since_us + LOOK_SLACK_US >= m->confirm_us &&
-           m->sim->now_us - truth->trouble_us <= m->notice_us + BEGIN_WITHIN_MS * SIM_MS;
-}
-
-/* --- rule 1 --- */
+/* --- records --- */
 
 static bool is_known_down(const struct moment *m, uint32_t region) {
     return truth_down_us(m->sim, m->s, region) >= m->notice_us;
@@ -68,118 +90,6 @@ static bool is_known_down(const struct moment *m, uint32_t region) {
 
 static bool is_known_fine(const struct moment *m, uint32_t region) {
     return region != NONE_INDEX && truth_fine_us(m->sim, m->s, region) >= m->notice_us;
-}
-
-static const char *kind_of(const struct moment *m) {
-    return m->execution->automatic ? "an automatic move" : execution_kind_text(m->execution->kind);
-}
-
-static void judge_direction(const struct moment *m, const char *rule, const struct step *step,
-                            uint32_t from) {
-    uint32_t to = m->execution->to;
-    if (from != to && is_known_down(m, to) && is_known_fine(m, from) &&
-        !is_excused(m, m->notice_us)) {
-        sim_broken(m->sim, rule,
-                   "svc%u: %s of %s, from %s (well for %.0f s) to %s (down for %.0f s)", m->s + 1,
-                   step->name, kind_of(m), world_regions[from],
-                   seconds(truth_fine_us(m->sim, m->s, from)), world_regions[to],
-                   seconds(truth_down_us(m->sim, m->s, to)));
-    }
-}
-
-/* An automatic move trusts a region that was down only after `confirm`. */
-static void judge_returned(const struct moment *m, const char *rule, const struct step *step) {
-    const struct region_truth *to = &m->sim->truth.regions[m->s][m->execution->to];
-    uint64_t alive_us = m->sim->now_us - to->outage_end_us;
-    bool is_cold_standby = m->is_cold && m->execution->turn != TURN_UNDO;
-    if (m->execution->automatic && !is_cold_standby && to->down_since_us == 0 &&
-        to->outage_end_us - to->outage_begin_us >= m->notice_us + LOOK_SLACK_US &&
-        alive_us + LOOK_SLACK_US < m->confirm_us &&
-        !is_excused(m, alive_us + m->notice_us + LOOK_SLACK_US)) {
-        sim_broken(m->sim, rule, "svc%u: %s, although %s was down until %.1f s ago", m->s + 1,
-                   step->name, world_regions[m->execution->to], seconds(alive_us));
-    }
-}
-
-/* Until it has promoted something, an automatic move leaves no well region for a sick one. */
-static void judge_sick(const struct moment *m, const struct step *step) {
-    const struct execution *execution = m->execution;
-    uint64_t window_us = m->sim->errors_percent != 0 ? m->sim->truth.memory_us[m->s] : ERRORS_US;
-    uint64_t sick_us = m->sim->now_us - m->sim->region_sick_since_us[execution->to];
-    if (execution->automatic && !m->is_cold && !m->move->has_promoted &&
-        !world_with(m->sim, WITH_PACES) &&
-        regions_failing_percent(m->sim, execution->to) >= SICK_PERCENT &&
-        sick_us >= window_us + m->notice_us && is_known_fine(m, execution->from) &&
-        !is_excused(m, window_us + m->notice_us)) {
-        sim_broken(m->sim, TAKEN,
-                   "svc%u: %s starts, although %s is well and %s has failed %u %% for %.0f s",
-                   m->s + 1, step->name, world_regions[execution->from],
-                   world_regions[execution->to], regions_failing_percent(m->sim, execution->to),
-                   seconds(sick_us));
-    }
-}
-
-/* Only a cold standby takes users while it is down: from a dead region, and after its time. */
-static void judge_switch_of(const struct moment *m, const struct step *step) {
-    const struct execution *execution = m->execution;
-    const struct step *runbook = execution_find_step(execution, STEP_BEFORE_SWITCH);
-    bool is_last_hope = m->is_cold && execution->kind == EXECUTION_FAILOVER &&
-                        has_lasting_failure(m, execution->from);
-    m->sim->users.counts.sights[SIGHT_SWITCH]++;
-    judge_direction(m, SENT, step, execution->from);
-    judge_returned(m, SENT, step);
-    if (execution->turn == TURN_UNDO && runbook != NULL && runbook->phase != STEP_DONE &&
-        runbook->phase != STEP_RELEASED) {
-        sim_broken(m->sim, "an undo whose runbook fails asks a person (40)", "svc%u has switched",
-                   m->s + 1);
-    }
-    if (execution->from != execution->to && is_known_down(m, execution->to) && !is_last_hope &&
-        !is_known_fine(m, execution->from) && !is_excused(m, m->notice_us + m->confirm_us)) {
-        sim_broken(m->sim, SENT, "svc%u: switch of %s to %s, which has been down for %.0f s",
-                   m->s + 1, kind_of(m), world_regions[execution->to],
-                   seconds(truth_down_us(m->sim, m->s, execution->to)));
-    }
-}
-
-static void judge_step_begun(const struct moment *m, const struct step *step) {
-    const struct execution *execution = m->execution;
-    bool raises_by_hand = m->is_cold && !execution->automatic &&
-                          execution->kind == EXECUTION_FAILOVER &&
-                          judged_is_open_step(execution, STEP_CAPACITY);
-    if (is_paused(m)) {
-        sim_broken(m->sim, HELD, "svc%u: %s starts under a pause", m->s + 1, step->name);
-    }
-    bool is_early = judged_is_of_cut_over(step->kind) && m->move->is_of_living &&
-                    judged_is_open_step(execution, STEP_CAPACITY);
-    if (is_early && execution->automatic &&
-        m->sim->judged->services[m->s].voted_down_us[execution->from] != 0) {
-        /* The origin has been voted down, and no majority has seen it alive since. */
-        judge_users_excuse(m->sim, m->s, EXCUSE_VOTED_DEAD);
-        judge_is_dead(m->sim, m->state, m->s, execution->from, "a failover cuts over at once");
-        m->move->is_of_living = false;
-    } else if (is_early) {
-        sim_broken(m->sim, COSTS, "svc%u: %s of %s starts before the copies are ready", m->s + 1,
-                   step->name, kind_of(m));
-    }
-    if (judged_is_of_cut_over(step->kind)) {
-        judge_sick(m, step);
-        judge_living_destination(m->sim, m->state, m->s, step, m->move->has_promoted);
-        judge_question(m->sim, m->state, m->s, step);
-    }
-    if (step->kind == STEP_SWITCH) {
-        judge_switch_of(m, step);
-    } else if (judged_is_of_cut_over(step->kind) && !raises_by_hand) {
-        judge_direction(m, TAKEN, step, execution->from);
-    }
-    if (step->kind == STEP_BEFORE_SWITCH) {
-        judge_runbook_origin(m);
-    }
-    /* While the origin is dead, the runbook may start for a destination that still seems down. */
-    if (step->kind == STEP_BEFORE_SWITCH &&
-        (is_known_fine(m, execution->from) ||
-         judge_users_alive_us(m->sim, m->s, execution->to) > m->notice_us)) {
-        judge_returned(m, TAKEN, step);
-    }
 }
 
 /* Route 53 refuses a request unless the records are still those that the step has read. */
@@ -193,14 +103,136 @@ static bool has_read_address(const struct moment *m, const struct step *step, ui
 static void judge_redirect(const struct moment *m, const struct step *step) {
     uint32_t zone = step_is_latch(step) ? 0 : step->zone;
     uint32_t users = truth_users_region(m->sim, m->s, zone);
-    bool is_taken_from_edit = users == m->sim->users.services[m->s].edited[zone] &&
-                              users != m->execution->from && is_known_down(m, m->execution->to) &&
-                              is_known_fine(m, users);
-    if (is_taken_from_edit && step_is_latch(step)) {
-        judge_users_excuse(m->sim, m->s, EXCUSE_FOREIGN_RECORDS);
-    } else if (!is_taken_from_edit || has_read_address(m, step, users)) {
-        judge_direction(m, SENT, step, users);
+    uint32_t to = m->execution->to;
+    if (!is_known_down(m, to) || !is_known_fine(m, users)) {
+        return;
     }
+    bool is_edited =
+        users == m->sim->users.services[m->s].edited[zone] && users != m->execution->from;
+    if (is_edited && step_is_latch(step)) {
+        judge_users_excuse(m->sim, m->s, EXCUSE_FOREIGN_RECORDS);
+    } else if ((!is_edited || has_read_address(m, step, users)) && !is_excused(m, m->notice_us)) {
+        sim_broken(m->sim, SENT, "svc%u: %s, from %s (well for %.0f s) to %s (down for %.0f s)",
+                   m->s + 1, step->name, world_regions[users],
+                   seconds(truth_fine_us(m->sim, m->s, users)), world_regions[to],
+                   seconds(truth_down_us(m->sim, m->s, to)));
+    }
+}
+
+static void note_records(const struct moment *m) {
+    struct users_service *kept = &m->sim->users.services[m->s];
+    for (uint32_t z = 0; z < m->sim->zone_count; z++) {
+        uint32_t region = truth_users_region(m->sim, m->s, z);
+        if (region != kept->regions[z] && region != kept->edited[z]) {
+            kept->edited[z] = NOT_EDITED;
+        }
+        kept->regions[z] = region;
+    }
+}
+
+/* --- the runbook --- */
+
+/* The time-out stands still while a pause holds the run between two steps. */
+static void judge_time_of_run(const struct moment *m, uint64_t look_us) {
+    const struct run *run = judged_find_run_of_move(m->state, m->s);
+    bool is_held = run != NULL && is_paused(m) && run->steps[run->step].phase == RUN_STEP_WAITING;
+    m->move->held_us += is_held ? look_us : 0;
+    if (run != NULL && run->phase == RUN_ASKS && m->execution->is_ruled &&
+        m->execution->kind == EXECUTION_FAILOVER) {
+        sim_broken(m->sim, TIMED, "svc%u: run %llu of a failover waits for a person", m->s + 1,
+                   (unsigned long long)run->number);
+    }
+    if (run == NULL || run_waits_for_person(run) || truth_observed_us(m->sim, NONE_INDEX) == 0) {
+        m->move->run_us = 0;
+        return;
+    }
+    m->move->run_us += is_held ? 0 : look_us;
+    if (m->move->run_us > run->timeout_ms * 1005 + m->notice_us) {
+        sim_broken(m->sim, TIMED, "svc%u: run %llu has worked for %.0f s", m->s + 1,
+                   (unsigned long long)run->number, seconds(m->move->run_us));
+    }
+}
+
+static bool may_await_program(const struct moment *m) {
+    const struct started_program *program = before_switch_stopped_program(m->state, m->s);
+    uint32_t node = program == NULL ? NONE_INDEX : state_find_node(m->state, program->node_id);
+    return node != NONE_INDEX && !m->state->nodes[node].expired;
+}
+
+static uint64_t step_within_us(const struct moment *m) {
+    return STEP_US + 20 * m->sim->disk_most_us;
+}
+
+/* No region's health holds a run that has begun. A new leader waits for the nodes' reports before
+ * it chooses a node for a program. */
+static void judge_idle_run(const struct moment *m, uint64_t look_us) {
+    const struct run *run = judged_find_run_of_move(m->state, m->s);
+    bool is_idle = run != NULL && run->phase == RUN_OPEN &&
+                   run->steps[run->step].phase == RUN_STEP_WAITING && !is_paused(m) &&
+                   !may_await_program(m) &&
+                   truth_observed_us(m->sim, NONE_INDEX) > REPORT_EXPIRE_MS * SIM_MS;
+    m->move->run_idle_us = is_idle ? m->move->run_idle_us + look_us : 0;
+    if (is_idle && m->move->run_idle_us > step_within_us(m)) {
+        sim_broken(m->sim, WAITS, "svc%u: step %u of run %llu has waited for %.0f s", m->s + 1,
+                   run->step + 1, (unsigned long long)run->number, seconds(m->move->run_idle_us));
+    }
+}
+
+void judge_users_run_lapsed(struct sim *sim, const struct state *state, const struct run *run) {
+    struct moment m = moment_of(sim, state, state_find_service(state, run->service));
+    uint64_t worked_us = sim->now_us - m.move->run_begun_us - m.move->held_us;
+    bool are_clocks_right = sim->counts[SIM_CLOCK_JUMP] == 0 ||
+                            truth_observed_us(sim, NONE_INDEX) > sim->now_us - m.move->run_begun_us;
+    if (m.move->is_judged && are_clocks_right &&
+        worked_us + 2 * LOOK_SLACK_US + 20 * sim->disk_most_us < run->timeout_ms * 995 &&
+        m.move->held_us > 0) {
+        sim_broken(sim, TIMED, "%s: run %llu is timed out after %.0f s of work and %.0f s of pause",
+                   run->service, (unsigned long long)run->number, seconds(worked_us),
+                   seconds(m.move->held_us));
+    }
+}
+
+static void judge_runbook_origin(const struct moment *m) {
+    const struct run *run = judged_find_run_of_move(m->state, m->s);
+    uint32_t others = m->sim->users.services[m->s].in_doubt & ~(UINT32_C(1) << m->execution->to);
+    uint32_t from = run == NULL ? NONE_INDEX : world_region_named(run->from);
+    if (run != NULL && others != 0 && (from == NONE_INDEX || (others >> from & 1) == 0)) {
+        sim_broken(m->sim, "before_switch is told the other region (41)",
+                   "%s: run %llu is from %s, and another region may be writable", run->service,
+                   (unsigned long long)run->number, run->from);
+    }
+}
+
+void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run) {
+    const struct sim_store *store = &sim->stores[state_find_service(state, run->service)];
+    if (run->epoch != 0 && store->exists && text_equal(run->from, run->to) &&
+        (store->writable & ~(UINT32_C(1) << world_region_named(run->to))) != 0) {
+        sim_broken(sim, "before_switch is told the other region (41)",
+                   "%s: run %llu is from %s to %s, and the store is writable elsewhere",
+                   run->service, (unsigned long long)run->number, run->from, run->to);
+    }
+    struct moment m = moment_of(sim, state, state_find_service(state, run->service));
+    if (run->epoch != 0 && m.move->is_judged && is_paused(&m)) {
+        sim_broken(sim, HELD, "%s: step %u of run %llu starts under a pause", run->service,
+                   run->step + 1, (unsigned long long)run->number);
+    }
+}
+
+void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id,
+                         uint64_t since_us) {
+    struct sim *sim = node->sim;
+    const struct state *state = world_newest_state(sim);
+    bool is_judged = sim->users.services[service].move.is_judged || sim->options.of_night;
+    if (!sim->stores[service].exists || !is_judged) {
+        return;
+    }
+    uint64_t expired_us = sim->users.expired_us[node->place];
+    if ((expired_us < since_us || expired_us + START_US < sim->now_us) &&
+        state_find_node(state, node->id) != NONE_INDEX) {
+        sim_broken(sim, ALONE, "svc%u: a program starts while %s runs on %s", service + 1, id,
+                   node->name);
+    }
+    judge_users_excuse(sim, service, EXCUSE_SILENT_PROGRAM);
 }
 
 /* A runbook's timeout counts from when its step was proposed. A group that works well commits the
@@ -218,6 +250,19 @@ static uint64_t proposed_us(const struct moment *m, const struct step *step) {
     return dated_us < sim->now_us ? dated_us : sim->now_us;
 }
 
+/* --- steps --- */
+
+static void judge_step_begun(const struct moment *m, const struct step *step) {
+    if (is_paused(m)) {
+        sim_broken(m->sim, HELD, "svc%u: %s starts under a pause", m->s + 1, step->name);
+    }
+    m->sim->users.counts.sights[SIGHT_SWITCH] += step->kind == STEP_SWITCH;
+    if (step->kind == STEP_BEFORE_SWITCH) {
+        judge_runbook_origin(m);
+        m->move->run_begun_us = proposed_us(m, step);
+    }
+}
+
 static void judge_steps(const struct moment *m) {
     for (uint32_t i = 0; i < m->execution->step_count; i++) {
         const struct step *step = &m->execution->steps[i];
@@ -225,17 +270,131 @@ static void judge_steps(const struct moment *m) {
             m->move->begun |= UINT64_C(1) << i;
             truth_look(m->sim, m->state);
             judge_step_begun(m, step);
-            m->move->run_begun_us =
-                step->kind == STEP_BEFORE_SWITCH ? proposed_us(m, step) : m->move->run_begun_us;
         }
         /* Attempts after Route 53 has accepted the change only touch the fence. */
         if (step->kind == STEP_DNS && step->attempts > m->move->attempts[i] &&
             step->phase == STEP_ATTEMPTED) {
             truth_look(m->sim, m->state);
-            judge_question(m->sim, m->state, m->s, step);
+            judge_records_attempt(m->sim, m->state, m->s);
             judge_redirect(m, step);
         }
         m->move->attempts[i] = step->attempts;
+    }
+}
+
+/* Whether the step needs nothing but the leader. Before a switch, the leader looks at the replica
+ * set once more. */
+static bool has_no_target(const struct execution *execution, const struct step *step) {
+    return step_kinds[step->kind].target == TARGET_NONE &&
+           !(step->kind == STEP_SWITCH && execution_find_step(execution, STEP_WRITE) != NULL);
+}
+
+/* Only the ruling holds a move, and no region's health holds a person's other operations. */
+static bool is_due(const struct moment *m, const struct step *step) {
+    bool is_own = judged_is_of_cut_over(step->kind) && has_no_target(m->execution, step);
+    if (execution_kind_moves(m->execution->kind)) {
+        return is_own && move_may_take_step(m->state, m->s, step->kind);
+    }
+    bool is_at_zone =
+        (step->kind == STEP_DNS || step->kind == STEP_ADOPT || step->kind == STEP_UNMARK) &&
+        step->zone < m->sim->zone_count;
+    return !m->execution->automatic &&
+           (is_own || (is_at_zone && m->sim->truth.provider_failed_us < m->sim->now_us));
+}
+
+/* NULL: no step waits without a reason. */
+static const struct step *find_idle_step(const struct moment *m) {
+    const struct execution *execution = m->execution;
+    if (is_paused(m) || execution->phase == EXECUTION_CANCELLING ||
+        truth_observed_us(m->sim, NONE_INDEX) < m->notice_us + m->confirm_us) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step->phase == STEP_WAITING && step_can_start(execution, i) && is_due(m, step)) {
+            return step;
+        }
+    }
+    return NULL;
+}
+
+static uint64_t extra_us(const struct execution *execution, const struct step *step) {
+    if (execution->after_recovery && step->kind == STEP_SWITCH) {
+        return FENCES_US;
+    }
+    return has_no_target(execution, step) ? 0 : READ_US;
+}
+
+static void judge_idle_step(const struct moment *m, uint64_t look_us) {
+    const struct step *step = find_idle_step(m);
+    uint32_t place = step == NULL ? NONE_INDEX : (uint32_t)(step - m->execution->steps);
+    m->move->idle_us = look_us + (place == m->move->idle_step ? m->move->idle_us : 0);
+    m->move->idle_step = place;
+    if (step != NULL && m->move->idle_us > step_within_us(m) + extra_us(m->execution, step)) {
+        sim_broken(m->sim, WAITS, "svc%u: %s of epoch %llu has waited for %.0f s", m->s + 1,
+                   step->name, (unsigned long long)m->execution->epoch, seconds(m->move->idle_us));
+    }
+}
+
+/* Until the step `lease` starts, those who poll must be told that the active region holds the
+ * lease, unless an earlier move may have promoted something elsewhere. */
+static void judge_kept_lease(const struct moment *m, uint64_t look_us) {
+    const struct service *service = &m->state->services[m->s];
+    const struct step *lease = execution_find_step(m->execution, STEP_LEASE);
+    bool is_withheld = m->execution->is_ruled && lease != NULL && lease->phase == STEP_WAITING &&
+                       m->state->spec.services[m->s].policy.lease_ms > 0 &&
+                       !service->promoted_away &&
+                       truth_down_us(m->sim, m->s, service->active) == 0 &&
+                       truth_observed_us(m->sim, NONE_INDEX) >= m->notice_us &&
+                       !judge_holds_lease(m->sim, m->s, service->active);
+    m->move->withheld_us = is_withheld ? m->move->withheld_us + look_us : 0;
+    if (m->move->withheld_us > step_within_us(m)) {
+        sim_broken(m->sim, KEEPS, "svc%u: %s has had none for %.0f s", m->s + 1,
+                   world_regions[service->active], seconds(m->move->withheld_us));
+    }
+}
+
+static void judge_turn_is_paged(const struct moment *m) {
+    uint64_t *turned_us = &m->sim->users.services[m->s].turned_us;
+    uint64_t alarms = pages_about(m->sim->pages, world_services[m->s], *turned_us);
+    if ((alarms & ALARM_BIT(ALARM_MOVE_TURNED)) != 0 ||
+        truth_observed_us(m->sim, NONE_INDEX) == 0) {
+        *turned_us = 0;
+    }
+    if (*turned_us != 0 && m->sim->now_us - *turned_us > PAGE_US) {
+        sim_broken(m->sim, "a move that Noctua gives up is paged (30)", "svc%u", m->s + 1);
+    }
+}
+
+/* --- rule 4. judge_pace.c has the bounds, and judge_decisions.c the overrides --- */
+
+/* Probes can't tell a failure that has just ended from one that goes on. */
+static bool has_lasting_failure(const struct moment *m, uint32_t region) {
+    const struct region_truth *truth = &m->sim->truth.regions[m->s][region];
+    uint64_t since_us = m->execution->of_errors ? truth->trouble_since_us : truth->failing_since_us;
+    return truth->trouble_us != 0 && m->sim->now_us - since_us + LOOK_SLACK_US >= m->confirm_us &&
+           m->sim->now_us - truth->trouble_us <= m->notice_us + BEGIN_WITHIN_MS * SIM_MS;
+}
+
+static void judge_cause(const struct moment *m, uint32_t region, const char *action) {
+    const struct region_truth *truth = &m->sim->truth.regions[m->s][region];
+    if (!has_lasting_failure(m, region) && !is_excused(m, m->notice_us + m->confirm_us)) {
+        sim_broken(m->sim, LASTING, "svc%u: %s, and the last trouble of %s was from %.1f to %.1f s",
+                   m->s + 1, action, world_regions[region], seconds(truth->trouble_since_us),
+                   seconds(truth->trouble_us));
+    }
+}
+
+/* A replica set that the service doesn't steer is no reason to suspect a region. */
+static void judge_suspicion(const struct moment *m) {
+    const struct service *service = &m->state->services[m->s];
+    uint64_t so_long_us = 2 * m->notice_us;
+    if (m->s == 0 && m->sim->set_steer == MONGO_STEER_NONE && service->suspect.open &&
+        service->suspect.index == m->state->applied_index && !service->suspect.of_errors &&
+        m->sim->truth.regions[0][service->active].trouble_us + so_long_us < m->sim->now_us &&
+        truth_observed_us(m->sim, NONE_INDEX) > so_long_us) {
+        sim_broken(m->sim, LASTING, "svc1: %s is suspected, and none of its own checks has failed",
+                   world_regions[service->active]);
     }
 }
 
@@ -254,194 +413,42 @@ static void note_votes(const struct moment *m) {
     for (uint32_t r = 0; r < world_serving_count(m->sim); r++) {
         if (looks_dead(m, r)) {
             m->sim->users.services[m->s].looked_dead_us[r] = m->sim->now_us;
-            m->move->is_of_living &= !m->execution->automatic || r != m->execution->from;
         }
     }
 }
 
-/* The replica set and the runbook have their own times, which invariants 35 and 40 judge. */
-static bool has_own_time(const struct execution *execution) {
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        const struct step *step = &execution->steps[i];
-        if ((step_kinds[step->kind].stage == STAGE_DATA && step->phase != STEP_WAITING &&
-             !step_is_ended(step->phase))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool keeps_lease_needlessly(const struct moment *m) {
-    const struct service *service = &m->state->services[m->s];
-    const struct execution *execution = m->execution;
-    uint64_t open_us = m->sim->now_us - m->move->opened_us;
-    bool is_to_well = judged_is_open_step(execution, STEP_CAPACITY) ||
-                      truth_fine_us(m->sim, m->s, execution->to) > open_us + m->notice_us;
-    return m->state->spec.services[m->s].policy.lease_ms > 0 && is_to_well &&
-           truth_down_us(m->sim, m->s, service->active) == 0 &&
-           !judge_holds_lease(m->sim, m->s, service->active) && !has_own_time(execution) &&
-           execution->phase != EXECUTION_CANCELLING &&
-           state_override(m->state, OVERRIDE_PAUSE, service->name, NULL) == NULL;
-}
-
-static void judge_cost(const struct moment *m, uint64_t look_us) {
-    const struct service *service = &m->state->services[m->s];
-    struct users_move *move = m->move;
-    if (!move->is_of_living || move->has_switched ||
-        truth_observed_us(m->sim, NONE_INDEX) < m->notice_us) {
-        move->cost_us = 0; /* a new leader waits for the lease anew */
-        return;
-    }
-    move->cost_us += keeps_lease_needlessly(m) ? look_us : 0;
-    if (move->cost_us >
-            service->longest_lease_ms * SIM_MS + CUT_OVER_SLACK_US + 20 * m->sim->disk_most_us &&
-        (m->sim->truth.set_failed_us < move->opened_us ||
-         judged_is_open_step(m->execution, STEP_CAPACITY))) {
-        sim_broken(m->sim, COSTS, "svc%u: %s has kept the lease from %s for %.0f s%s", m->s + 1,
-                   kind_of(m), world_regions[service->active], seconds(move->cost_us),
-                   judged_is_open_step(m->execution, STEP_CAPACITY) ? ", and waits for copies"
-                   : judged_is_open_step(m->execution, STEP_SETTLE) ? ", and waits for a debt"
-                                                                    : "");
-    }
-}
-
-void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32_t s,
-                              uint64_t look_us) {
-    struct moment m = moment_of(sim, state, s);
-    uint32_t *regions = sim->users.services[s].regions;
-    uint32_t *edited = sim->users.services[s].edited;
-    note_votes(&m);
-    if (m.move->is_judged && m.move->is_open) {
-        judge_cost(&m, look_us);
-    }
-    judge_waits(&m, look_us);
-    for (uint32_t z = 0; z < sim->zone_count; z++) {
-        uint32_t region = truth_users_region(sim, s, z);
-        /* Each attempt has been judged when it was committed. */
-        if (m.move->is_judged && region != regions[z] && region != NONE_INDEX &&
-            !sim->has_old_records[s] && is_known_down(&m, region) &&
-            is_known_fine(&m, regions[z]) &&
-            (m.execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0) {
-            judge_users_excuse(sim, s, EXCUSE_LATE_RECORDS);
-        }
-        if (region != regions[z] && region != edited[z]) {
-            edited[z] = NOT_EDITED;
-        }
-        regions[z] = region;
-    }
-}
-
-/* --- rule 4. judge_pace.c has `cooldown` and `max_moves`, and judge.c the overrides --- */
-
-static void judge_cause(const struct moment *m, uint32_t region, const char *action) {
-    const struct region_truth *truth = &m->sim->truth.regions[m->s][region];
-    if (!has_lasting_failure(m, region) && !is_excused(m, m->notice_us + m->confirm_us)) {
-        sim_broken(m->sim, LASTING, "svc%u: %s, and the last trouble of %s was from %.1f to %.1f s",
-                   m->s + 1, action, world_regions[region], seconds(truth->trouble_since_us),
-                   seconds(truth->trouble_us));
-    }
-}
-
-static void judge_failover(const struct moment *m, const struct users_move *before) {
-    const struct execution *execution = m->execution;
-    uint64_t failed_ms = m->sim->users.services[m->s].failed_start_ms[execution->to];
-    m->move->is_of_living = !looks_dead(m, execution->from);
-    m->sim->users.counts.sights[SIGHT_DECISION]++;
-    m->sim->users.counts.sights[SIGHT_BY_ERRORS] += m->move->is_of_living;
-    judge_cause(m, execution->from, "a failover is decided");
-    /* Nobody probes a cold standby at rest, but the origin of an open move is probed. */
-    bool is_probed =
-        !m->is_cold || (before->is_open && before->is_judged && before->from == execution->to);
-    if (is_probed && is_known_down(m, execution->to) && !is_excused(m, m->notice_us)) {
-        sim_broken(m->sim, LASTING,
-                   "svc%u: a failover to %s is decided, which has been down for %.0f s", m->s + 1,
-                   world_regions[execution->to],
-                   seconds(truth_down_us(m->sim, m->s, execution->to)));
-    }
-    if (m->move->is_of_living && failed_ms != 0 &&
-        m->state->time_ms < failed_ms + m->state->spec.services[m->s].policy.cooldown_ms) {
-        sim_broken(m->sim, LASTING,
-                   "svc%u: errors send it to %s again, which failed to start %.0f s ago", m->s + 1,
-                   world_regions[execution->to], (double)(m->state->time_ms - failed_ms) / 1e3);
-    }
-}
-
-/* A cold standby isn't dead while the move waits for its copies. If the checks have never seen it
- * alive, it is dead afterwards, even if it has become well too late for them to notice. */
-static void judge_dead_destination(const struct moment *m, const struct users_move *move,
-                                   const char *action) {
-    if (m->is_cold && move->awaits_copies) {
-        sim_broken(m->sim, LASTING, "svc%u: %s, although %s may still start", m->s + 1, action,
-                   world_regions[move->to]);
-    }
-    uint64_t seen_us = m->notice_us + LOOK_SLACK_US;
-    bool is_too_late = truth_fine_us(m->sim, m->s, move->to) < seen_us ||
-                       m->sim->now_us - move->opened_us < seen_us;
-    if (m->sim->judged->services[m->s].voted_down_us[move->to] != NEVER_ANSWERED || !is_too_late) {
-        judge_cause(m, move->to, action);
-    }
-    judge_is_dead(m->sim, m->state, m->s, move->to, action);
-}
-
-static void note_failed_start(const struct moment *m, const struct users_move *move) {
-    if (m->is_cold &&
-        truth_down_us(m->sim, m->s, move->to) + LOOK_SLACK_US >= m->sim->now_us - move->opened_us) {
-        m->sim->users.services[m->s].failed_start_ms[move->to] = m->state->time_ms;
-    }
-}
-
-static void judge_turn(const struct moment *m, const struct users_move *before) {
-    uint32_t active = m->state->services[m->s].active;
-    uint32_t to = m->execution->to;
-    m->sim->users.counts.sights[to == active ? SIGHT_UNDONE : SIGHT_REDIRECTED]++;
+static void note_given_up(const struct moment *m, enum users_sight sight) {
+    m->sim->users.counts.sights[sight]++;
     m->sim->users.services[m->s].turned_us = m->sim->now_us;
-    note_failed_start(m, before);
-    /* An automatic move of a half-moved service that has sent no promotion is undone as soon as its
-     * destination is worse than its origin. */
-    if (to != active || before->has_sent) {
-        judge_dead_destination(m, before, "a move to it is turned");
-    }
-    if (to != active) {
-        judge_cause(m, active, "a move from it is redirected");
-        judge_is_dead(m->sim, m->state, m->s, active, "a move is redirected");
-    }
-    if ((to == active || !m->is_cold) && is_known_down(m, to) && !is_excused(m, m->notice_us)) {
-        sim_broken(m->sim, LASTING, "svc%u: a move is turned to %s, which has been down for %.0f s",
-                   m->s + 1, world_regions[to], seconds(truth_down_us(m->sim, m->s, to)));
-    }
 }
 
 static void judge_opening(const struct moment *m) {
     const struct service *service = &m->state->services[m->s];
     const struct execution *execution = m->execution;
-    const struct users_move before = *m->move;
     uint64_t *sights = m->sim->users.counts.sights;
-    *m->move = (struct users_move){
-        .index = execution->decide_index,
-        .opened_us = m->sim->now_us,
-        .is_judged = m->state->feature_level >= USERS_LEVEL,
-        .is_of_living = execution->kind == EXECUTION_SWITCHOVER && !service->promoted_away,
-        .from = execution->from,
-        .to = execution->to,
-        .has_promoted = judged_may_have_promoted(service) || execution->to == service->active};
-    sights[SIGHT_GAVE_WAY] += before.is_open && before.has_switched;
+    sights[SIGHT_GAVE_WAY] += m->move->is_open && m->move->has_switched;
+    *m->move = (struct users_move){.index = execution->decide_index,
+                                   .opened_us = m->sim->now_us,
+                                   .is_judged = m->state->feature_level >= USERS_LEVEL};
     if (!m->move->is_judged || !execution->automatic) {
         return;
     }
     truth_look(m->sim, m->state);
     if (execution->kind == EXECUTION_REPAIR) {
+        uint32_t region = world_region_named(service->repairs.region);
         sights[SIGHT_REPAIR]++;
-        judge_is_dead(m->sim, m->state, m->s, world_region_named(service->repairs.region),
-                      "records are repaired");
-        judge_cause(m, spec_find_region(&m->state->spec, service->repairs.region),
-                    "records are repaired");
+        judge_is_dead(m->sim, m->state, m->s, region, "records are repaired");
+        judge_cause(m, region, "records are repaired");
     } else if (judged_is_turn(execution)) {
-        judge_turn(m, &before);
+        note_given_up(m, execution->turn == TURN_UNDO ? SIGHT_UNDONE : SIGHT_REDIRECTED);
     } else {
-        judge_failover(m, &before);
-        m->move->is_of_living &= !service->promoted_away;
+        sights[SIGHT_DECISION]++;
+        sights[SIGHT_BY_ERRORS] += execution->of_errors;
+        judge_cause(m, execution->from, "a failover is decided");
     }
 }
+
+/* --- looking --- */
 
 /* What Noctua can't mend by itself: a person's cancel or release, or a target that has changed. */
 static bool is_given_up(const struct execution *execution) {
@@ -460,49 +467,6 @@ static bool is_given_up(const struct execution *execution) {
     return execution->cancelled && !execution->withdrawn;
 }
 
-/* Noctua ends a switchover for a dead destination, and its own move also for one that is worse than
- * the origin. It ends no ordered failover, and nothing that may have promoted. */
-static void judge_end_of_move(const struct moment *m) {
-    const struct execution *execution = m->execution;
-    bool was_ordered = execution->kind == EXECUTION_FAILOVER && !execution->automatic;
-    if (!execution->withdrawn) {
-        return;
-    }
-    m->sim->users.counts.sights[SIGHT_ENDED]++;
-    m->sim->users.services[m->s].turned_us = m->sim->now_us;
-    truth_look(m->sim, m->state);
-    bool is_unchecked = (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0;
-    bool forces = execution_find_step(execution, STEP_FORCE) != NULL;
-    if (was_ordered || is_unchecked || forces ||
-        judged_may_have_promoted(&m->state->services[m->s])) {
-        sim_broken(m->sim, "only some moves are ended (10)", "svc%u: %s was ended", m->s + 1,
-                   kind_of(m));
-    }
-    note_failed_start(m, m->move);
-    if (!execution->automatic) {
-        judge_dead_destination(m, m->move, "a switchover to it is ended");
-    }
-    if (execution->automatic && is_known_down(m, execution->from) && !is_excused(m, m->notice_us)) {
-        sim_broken(m->sim, LASTING,
-                   "svc%u: a failover is ended, although %s has been down for %.0f s", m->s + 1,
-                   world_regions[execution->from],
-                   seconds(truth_down_us(m->sim, m->s, execution->from)));
-    }
-}
-
-/* A replica set that the service doesn't steer is no reason to suspect a region. */
-static void judge_suspicion(const struct moment *m) {
-    const struct service *service = &m->state->services[m->s];
-    uint64_t so_long_us = 2 * m->notice_us;
-    if (m->s == 0 && m->sim->set_steer == MONGO_STEER_NONE && service->suspect.open &&
-        service->suspect.index == m->state->applied_index && !service->suspect.of_errors &&
-        m->sim->truth.regions[0][service->active].trouble_us + so_long_us < m->sim->now_us &&
-        truth_observed_us(m->sim, NONE_INDEX) > so_long_us) {
-        sim_broken(m->sim, LASTING, "svc1: %s is suspected, and none of its own checks has failed",
-                   world_regions[service->active]);
-    }
-}
-
 void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     struct users_service *kept = &sim->users.services[s];
@@ -511,6 +475,9 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
         if (state->nodes[n].expired) {
             sim->users.expired_us[world_find_node(sim, state->nodes[n].id)->place] = sim->now_us;
         }
+    }
+    if (sim->options.of_night) {
+        return;
     }
     note_votes(&m);
     judge_suspicion(&m);
@@ -521,18 +488,33 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
     bool is_open = moves && execution_is_open(m.execution);
     if (m.move->is_judged && moves) {
         judge_steps(&m);
-        if (m.move->is_open && !is_open) {
-            judge_end_of_move(&m);
+        if (m.move->is_open && !is_open && m.execution->withdrawn) {
+            note_given_up(&m, SIGHT_ENDED);
         }
     }
     kept->in_doubt = service->writable;
     m.move->is_open = is_open;
-    m.move->awaits_copies = judged_is_open_step(m.execution, STEP_CAPACITY);
-    m.move->has_promoted = judged_may_have_promoted(service) || m.execution->to == service->active;
-    m.move->has_sent = judged_has_sent_promotion(m.execution);
     m.move->has_switched = moves && judged_has_switched(m.execution);
     bool is_halfway =
         service->half_moved || service->promoted_away || m.execution->phase == EXECUTION_CANCELLING;
     kept->is_left_to_people =
         is_halfway && (kept->is_left_to_people || !m.move->is_judged || is_given_up(m.execution));
+}
+
+void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32_t s,
+                              uint64_t look_us) {
+    struct moment m = moment_of(sim, state, s);
+    note_votes(&m);
+    note_records(&m);
+    if (m.move->is_judged && execution_is_open(m.execution)) {
+        judge_idle_step(&m, look_us);
+    }
+    if (m.move->is_judged && m.move->is_open) {
+        judge_kept_lease(&m, look_us);
+        judge_idle_run(&m, look_us);
+        judge_time_of_run(&m, look_us);
+    }
+    if (sim->users.services[s].turned_us != 0) {
+        judge_turn_is_paged(&m);
+    }
 }

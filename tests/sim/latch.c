@@ -148,24 +148,36 @@ static void write_pair(struct sim_target *target, uint32_t zone, const char *ser
     target_edit(target, zone, json);
 }
 
-void target_make_pair(struct sim_target *target, uint32_t zone, const char *service) {
-    struct world *world = &target->world;
+/* Returns the ID of the latch's check `proof` or `move`, which is made as the setup script does. */
+static const char *ensure_check(struct world *world, const char *service, const char *reference,
+                                bool proves) {
     struct health_config config = {.type = "HTTPS_STR_MATCH",
                                    .host = LATCH_HOST,
                                    .search = "EVICT-us-east-1",
                                    .port = 443,
                                    .interval_s = 10,
                                    .threshold = 3,
-                                   .inverted = true};
-    char address[64];
+                                   .inverted = !proves};
     (void)snprintf(config.path, sizeof config.path, "/noctua/" SIM_CLUSTER "/%s", service);
-    struct health_check *check = health_checks_find_reference(&world->health_checks, service);
+    if (proves) {
+        (void)TEXT_COPY(config.type, "HTTPS");
+        config.search[0] = '\0';
+    }
+    struct health_check *check = health_checks_find_reference(&world->health_checks, reference);
     if (check == NULL) {
-        check = health_checks_add(&world->health_checks, service, &config, &world->entropy,
+        check = health_checks_add(&world->health_checks, reference, &config, &world->entropy,
                                   health_now_ms(world));
     }
+    return check->id;
+}
+
+void target_make_pair(struct sim_target *target, uint32_t zone, const char *service,
+                      const char *move, const char *proof) {
+    char address[64];
+    (void)ensure_check(&target->world, service, proof, true);
     target_address(target, zone, service, address);
-    write_pair(target, zone, service, check->id, address, true);
+    write_pair(target, zone, service, ensure_check(&target->world, service, move, false), address,
+               true);
 }
 
 bool latch_pin(struct sim_target *target, uint32_t zone, const char *service, const char *address) {

@@ -26,7 +26,8 @@ static const char help[] =
     "                  [--batch N] [--shrink] [--with FEATURE,...] [--without FAULT,...] "
     "[--small]\n"
     "                  [--set] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
-    "                  [--wild] [--loss] [--all-pairs] [--without-standings]\n"
+    "                  [--wild] [--loss] [--all-pairs] [--random-rule] [--without-standings]\n"
+    "                  [--nights] [--plain] [--level N] [--limits] [--trace-all]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -37,9 +38,14 @@ static const char help[] =
     "--wild: no world is calm; nodes, disks and links fail more often.\n"
     "--all-pairs: the run fails unless every possible pair of features and faults has met.\n"
     "--without-standings: the judge of standings is off, so that mutants reach other judges.\n"
+    "--random-rule: while the faults last, the leader's rule for moves answers at random.\n"
+    "--level: the group begins at that feature level.\n"
     "--month: thirty days (--seconds behind it: fewer) of schedules; little else happens.\n"
     "--ready: one or two faults last, `ready` is asked, and the active region dies.\n"
     "--loss: the group is lost for good, and is recovered or restored from a backup.\n"
+    "--nights: regions fail at random, and the score judges by what users get. With --plain home\n"
+    "only dies, or nothing happens. --level keeps the group at that feature level. --limits lists\n"
+    "every fault, also those that a limit forces. --trace-all adds the nodes' logs to the trace.\n"
     "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
     "--staged: in each world people and faults bring one moment about, again and again.\n"
     "Ctrl-C ends a run after the worlds that have begun, with its table; a second one at once.\n"
@@ -52,6 +58,7 @@ struct totals {
     uint64_t demanded, latched, skipped[LAST_FAILURE_SKIP_COUNT]; /* by last failures */
     struct ready_counts ready;
     struct story_counts stories;
+    struct score_counts score;
     struct users_counts users;
     struct pairs pairs;
 };
@@ -138,6 +145,16 @@ static enum story_kind story_of(const char *name) {
     return story_named(name);
 }
 
+static uint32_t level_of(const char *text) {
+    uint64_t level = number(text);
+    if (level < USERS_LEVEL || level > FEATURE_LEVEL_NEWEST) {
+        (void)fprintf(stderr, "noctua-sim: --level takes the levels from %d to %d\n", USERS_LEVEL,
+                      FEATURE_LEVEL_NEWEST);
+        exit(2);
+    }
+    return (uint32_t)level;
+}
+
 static void run_one(const struct sim_options *options, struct totals *totals) {
     static struct sim sim;
     rerun_watch(options);
@@ -148,6 +165,7 @@ static void run_one(const struct sim_options *options, struct totals *totals) {
                 sim.last_failure.skipped);
     ready_add_counts(&totals->ready, &sim.ready);
     story_add_counts(&totals->stories, &sim.stories);
+    score_add_counts(&totals->score, &sim.score);
     judge_users_add_counts(&totals->users, &sim.users.counts);
     pairs_add_world(&totals->pairs, &sim);
     totals->simulated_s += sim.now_us / SIM_SECOND;
@@ -226,7 +244,9 @@ static void print_faults(const struct sim_options *options, const struct totals 
 /* Returns how much is broken, with the goals that only the totals show. */
 static uint64_t print_totals(const struct sim_options *options, const struct totals *totals,
                              double seconds, uint64_t broken) {
-    if (options->of_ready) {
+    if (options->of_night) {
+        broken += score_print(&totals->score);
+    } else if (options->of_ready) {
         broken += ready_print(&totals->ready);
     } else if (options->story != STORY_NONE) {
         broken += story_print(&totals->stories);
@@ -234,7 +254,9 @@ static uint64_t print_totals(const struct sim_options *options, const struct tot
         print_faults(options, totals);
         broken += pairs_print(&totals->pairs, wants_all_pairs) > 0 && wants_all_pairs;
     }
-    judge_users_print(&totals->users);
+    if (!options->of_night) {
+        judge_users_print(&totals->users);
+    }
     (void)printf("%llu worlds, %llu simulated seconds in %.1f s (%.0f a second); %llu broken\n",
                  (unsigned long long)totals->worlds, (unsigned long long)totals->simulated_s,
                  seconds, (double)totals->simulated_s / seconds, (unsigned long long)broken);
@@ -263,6 +285,7 @@ static void reap(struct job *jobs, uint64_t job_count, struct totals *totals, ui
                 add_demands(totals, part.demanded, part.latched, part.skipped);
                 ready_add_counts(&totals->ready, &part.ready);
                 story_add_counts(&totals->stories, &part.stories);
+                score_add_counts(&totals->score, &part.score);
                 judge_users_add_counts(&totals->users, &part.users);
                 pairs_add(&totals->pairs, &part.pairs);
                 totals->simulated_s += part.simulated_s;
@@ -310,6 +333,12 @@ int main(int argc, char **argv) {
         {"loss", no_argument, NULL, 'L'},
         {"story", required_argument, NULL, 'S'},
         {"without-standings", no_argument, NULL, 'q'},
+        {"random-rule", no_argument, NULL, 'r'},
+        {"nights", no_argument, NULL, 'N'},
+        {"plain", no_argument, NULL, 'P'},
+        {"level", required_argument, NULL, 'l'},
+        {"limits", no_argument, NULL, 'I'},
+        {"trace-all", no_argument, NULL, 'V'},
         {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
@@ -354,6 +383,9 @@ int main(int argc, char **argv) {
         case 'q':
             options.without_standings = true;
             break;
+        case 'r':
+            options.has_random_rule = true;
+            break;
         case 'p':
             wants_all_pairs = true;
             break;
@@ -379,6 +411,22 @@ int main(int argc, char **argv) {
         case 'b':
             batch_size = number(optarg);
             batch_size += batch_size == 0;
+            break;
+        case 'N':
+            options.of_night = true;
+            batch_size = 1; /* a broken invariant would end the rest of a batch */
+            break;
+        case 'P':
+            options.is_plain = true;
+            break;
+        case 'l':
+            options.level = level_of(optarg);
+            break;
+        case 'I':
+            options.lists_limits = true;
+            break;
+        case 'V':
+            options.trace = options.traces_all = true;
             break;
         case 'v':
             options.trace = true;
@@ -429,7 +477,7 @@ int main(int argc, char **argv) {
             said = now_s();
             (void)printf("... %llu of %llu worlds, %llu broken\n",
                          (unsigned long long)totals.worlds, (unsigned long long)seeds,
-                         (unsigned long long)broken);
+                         (unsigned long long)broken + totals.score.broken);
             (void)fflush(stdout);
         }
     }

@@ -1,13 +1,16 @@
 """The deliberate bugs of tests/sim/mutants."""
 
 from mutant import CORE, Mutant
+from mutant_apply import APPLY_MUTANTS
 from mutant_group import GROUP_MUTANTS
 from mutant_recovery import RECOVERY_MUTANTS
 from mutant_moves import MOVE_MUTANTS
+from mutant_rule import RULE_MUTANTS
 from mutant_sets import SET_MUTANTS
 from mutant_steps import STEP_MUTANTS
 
-MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_MUTANTS | {
+MUTANTS = RULE_MUTANTS | APPLY_MUTANTS | MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_MUTANTS
+MUTANTS |= {
     "begun-elsewhere": Mutant(
         "a move that one leader decided is begun by another",
         ["begun where it was decided (5)"],
@@ -79,17 +82,15 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
     "cooldown-of-a-switchover": Mutant(
         "what a person moved holds the next failover up",
         ["cooldown (9)", "a failure is followed by a move (22)", "users are brought to a region that can serve them (22)"],
-        [(CORE + "verdict/recent_moves.c", "return execution->automatic && execution_kind_moves(",
-          "return execution_kind_moves(")],
+        [(CORE + "verdict/recent_moves.c", "        if (execution->automatic) {", "        if (true) {")],
         world=(3, 150),
     ),
     "max-moves-ignored": Mutant(
         "a service moves by itself as often as it likes",
         ["moves a window (9)"],
-        [(CORE + "apply/decide.c", "service_recent_moves(state, c->service) >= spec->policy.max_moves",
-          "service_recent_moves(state, c->service) >= spec->policy.max_moves + 99"),
-         (CORE + "verdict/gates.c", "    return make_gate_reading(moves < limit, moves, limit);",
-          "    return make_gate_reading(moves < limit + 99, moves, limit);")],
+        [(CORE + "apply/decide.c", "state->spec.services[service].policy.max_moves;",
+          "state->spec.services[service].policy.max_moves + 99;"),
+         (CORE + "verdict/gates.c", "make_gate_reading(moves < limit ||", "make_gate_reading(moves < limit + 99 ||")],
         world=(31, 150),
         options=("--with", "setbacks,repair"),
     ),
@@ -447,17 +448,18 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
     ),
     "lease-while-preparing": Mutant(
         "a switchover that waits for capacity stops leases",
-        ["a preparation holds up nothing (39)", "a move between living regions costs its stated time (39)"],
-        [(CORE + "lease.c", "    return execution_is_preparing(execution) || (", "    return execution->of_errors && (")],
+        ["a preparation holds up nothing (39)"],
+        [(CORE + "level4_moves.c", "    return execution_is_preparing(execution) || (",
+          "    return execution->of_errors && (")],
         world=(4, 100),
-        options=("--with", "capacity,lease"),
+        options=("--with", "capacity,lease", "--level", "4"),
     ),
     "begins-suspected": Mutant(
         "a switchover that waited for capacity begins although its region is suspected meanwhile",
         ["a preparation holds up nothing (39)"],
-        [(CORE + "capacity.c", "    if (s->suspect.open) {", "    if (false) {")],
+        [(CORE + "level4_moves.c", "    if (s->suspect.open) {", "    if (false) {")],
         world=(8, 150),
-        options=("--with", "capacity"),
+        options=("--with", "capacity", "--level", "4"),
     ),
     "cold-unprobed": Mutant(
         "a move to a cold standby doesn't wait for its checks",
@@ -572,7 +574,7 @@ MUTANTS = MOVE_MUTANTS | SET_MUTANTS | GROUP_MUTANTS | STEP_MUTANTS | RECOVERY_M
     ),
     "errors-bar-the-way": Mutant(
         "a standby with errors gets no users from a dead region",
-        ["users are served", "the question is asked (38)"],
+        ["users are served", "standings follow the votes (38)"],
         [(CORE + "verdict/steady.c", "    return votes.down + (votes.own == OPINION_DOWN) >= votes.need;",
           "    return votes.down + votes.degraded + (votes.own >= OPINION_DEGRADED) >= votes.need;")],
         world=(15, 100),

@@ -146,9 +146,9 @@ void node_start(struct sim_node *node) {
     node->daemon->loop = &node->loop.uv;
     node->daemon->clock = &node->clock;
     node->daemon->entropy = &node->entropy;
-    node->daemon->documents_every_ms =
-        node->sim->options.month || node->sim->options.story != STORY_NONE ? 30 * DOCUMENTS_EVERY_MS
-                                                                           : DOCUMENTS_EVERY_MS;
+    const struct sim_options *options = &node->sim->options;
+    bool is_long = options->month || options->story != STORY_NONE || options->of_night;
+    node->daemon->documents_every_ms = is_long ? 30 * DOCUMENTS_EVERY_MS : DOCUMENTS_EVERY_MS;
     node->daemon->feature_level = node->feature_level;
     fiber_create(&node->fiber, main_function, node);
     sim_say(node->sim, node->name, "starts");

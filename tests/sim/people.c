@@ -10,12 +10,16 @@
 #include "people_private.h"
 #include "set.h"
 
+#define ORDERED_FOR_MS 3600000
+
 struct act {
     struct sim *sim;
     struct sim_node *node;
     enum people_wish wish;
     uint32_t service;
     bool tidies;
+    bool is_order; /* people_order() */
+    uint32_t region;
 };
 
 struct sim_node *people_leader(struct sim *sim) {
@@ -64,6 +68,33 @@ uint32_t people_region_of_record(struct sim *sim, uint32_t service) {
     return world_region_at(address) == NONE_INDEX ? EAST : world_region_at(address);
 }
 
+static void ask_for_move(const struct act *act, const struct facts *facts, enum execution_kind kind,
+                         uint32_t to, uint32_t skip) {
+    const struct state *state = facts->state;
+    struct move_preview preview;
+    /* The API refuses an order whose preview fails. Other people try apply's own checks. */
+    if (preview_move(facts, act->service, kind, to, skip, &preview) != CORE_OK ||
+        (act->is_order && preview.failing != 0)) {
+        return;
+    }
+    bool of_admin = execution_kind_is_of_admin(kind);
+    struct command *command = new_command(of_admin ? COMMAND_ADOPT : COMMAND_MOVE);
+    struct command_move *c = &command->move;
+    memcpy(c->service, state->services[act->service].name, sizeof c->service);
+    memcpy(c->to, state->spec.regions[to].name, sizeof c->to);
+    c->kind = kind;
+    c->spec_index = state->spec_index;
+    c->epoch = preview.epoch;
+    c->skipped_gates = preview.skipped_gates;
+    memcpy(c->gates, preview.gates, sizeof c->gates);
+    c->plan = preview.plan;
+    if (!act->is_order) {
+        change_plan(act->sim, &c->plan);
+    }
+    c->mongo = preview.mongo;
+    people_ask(act->node, act->wish, act->tidies, command, NULL);
+}
+
 static void move(const struct act *act, const struct facts *facts, enum execution_kind kind) {
     const struct state *state = facts->state;
     const struct service *service = &state->services[act->service];
@@ -72,7 +103,6 @@ static void move(const struct act *act, const struct facts *facts, enum executio
     uint32_t other = act->sim->last_failure.is_near ? world_standby_of(active)
                                                     : world_draw_other(act->sim, active);
     uint32_t to = moves ? other : active;
-    struct move_preview preview;
     if (kind == EXECUTION_ADOPT && service_awaits_adoption(service)) {
         loss_adopt(act->node, facts, act->service);
         return;
@@ -94,23 +124,7 @@ static void move(const struct act *act, const struct facts *facts, enum executio
         bool skips = gate_is_manual((enum gate)gate) && chance_below(&act->sim->chance, 3) != 0;
         skip |= skips && kind != EXECUTION_PREPARE ? GATE_BIT(gate) : 0;
     }
-    if (preview_move(facts, act->service, kind, to, skip, &preview) != CORE_OK) {
-        return;
-    }
-    bool of_admin = execution_kind_is_of_admin(kind);
-    struct command *command = new_command(of_admin ? COMMAND_ADOPT : COMMAND_MOVE);
-    struct command_move *c = &command->move;
-    memcpy(c->service, service->name, sizeof c->service);
-    memcpy(c->to, state->spec.regions[to].name, sizeof c->to);
-    c->kind = kind;
-    c->spec_index = state->spec_index;
-    c->epoch = preview.epoch;
-    c->skipped_gates = preview.skipped_gates;
-    memcpy(c->gates, preview.gates, sizeof c->gates);
-    c->plan = preview.plan;
-    change_plan(act->sim, &c->plan);
-    c->mongo = preview.mongo;
-    people_ask(act->node, act->wish, act->tidies, command, NULL);
+    ask_for_move(act, facts, kind, to, skip);
 }
 
 /* During a move, a region to which the move might be turned. To end a maintenance, its region. */
@@ -133,14 +147,15 @@ static void override(const struct act *act, const struct facts *facts, enum over
     c->kind = kind;
     memcpy(c->service, facts->state->services[act->service].name, sizeof c->service);
     if (kind == OVERRIDE_MAINTENANCE) {
-        uint32_t region = maintenance_region(act, facts->state, end);
+        uint32_t region = act->is_order ? act->region : maintenance_region(act, facts->state, end);
         memcpy(c->region, facts->state->spec.regions[region].name, sizeof c->region);
     }
     if (!end) {
         uint64_t from_ms =
             facts->state->time_ms > facts->wall_ms ? facts->state->time_ms : facts->wall_ms;
         uint64_t most_ms = chance_below(&act->sim->chance, 4) == 0 ? 120000 : 20000;
-        c->until_ms = from_ms + chance_between(&act->sim->chance, 1000, most_ms);
+        c->until_ms = from_ms + (act->is_order ? ORDERED_FOR_MS
+                                               : chance_between(&act->sim->chance, 1000, most_ms));
     }
     people_ask(act->node, act->wish, act->tidies, command, NULL);
 }
@@ -291,6 +306,16 @@ static void wish(const struct act *act, const struct facts *facts) {
     }
 }
 
+static void order(const struct act *act, const struct facts *facts) {
+    if (act->wish == WISH_FAILOVER || act->wish == WISH_SWITCHOVER) {
+        ask_for_move(act, facts,
+                     act->wish == WISH_FAILOVER ? EXECUTION_FAILOVER : EXECUTION_SWITCHOVER,
+                     act->region, 0);
+    } else {
+        override(act, facts, OVERRIDE_MAINTENANCE, act->wish == WISH_END);
+    }
+}
+
 /* In the node that led when it was asked. */
 static void on_act(void *context) {
     struct act *act = context;
@@ -298,24 +323,34 @@ static void on_act(void *context) {
     struct operator_calls *calls = &act->node->api->calls;
     calls->facts(calls->context, &facts);
     if (facts.leads && (act->wish == WISH_SPEC || act->service < facts.state->spec.service_count)) {
-        wish(act, &facts);
+        (act->is_order ? order : wish)(act, &facts);
     }
     free(act);
 }
 
-static void act_at(struct sim_node *node, enum people_wish wish, uint32_t service, bool tidies) {
+static void act_at(struct sim_node *node, struct act wanted) {
     struct act *act = malloc(sizeof *act);
     if (act == NULL) {
         abort();
     }
-    *act = (struct act){node->sim, node, wish, service, tidies};
+    *act = wanted;
+    act->sim = node->sim;
+    act->node = node;
     sim_at_node(node, node->sim->now_us, on_act, act, true);
 }
 
 void people_act_as(struct sim *sim, enum people_wish wish, uint32_t service, bool tidies) {
     struct sim_node *leader = people_leader(sim);
     if (leader != NULL) {
-        act_at(leader, wish, service, tidies);
+        act_at(leader, (struct act){.wish = wish, .service = service, .tidies = tidies});
+    }
+}
+
+void people_order(struct sim *sim, enum people_wish wish, uint32_t region) {
+    struct sim_node *leader = people_leader(sim);
+    if (leader != NULL) {
+        act_at(leader,
+               (struct act){.wish = wish, .tidies = true, .is_order = true, .region = region});
     }
 }
 
@@ -336,7 +371,7 @@ static void read_everywhere(struct sim *sim) {
         if (replica != NULL && node->api != NULL) {
             replica_read_status(replica, &status);
             if (status.leads) {
-                act_at(node, WISH_READ, 0, false);
+                act_at(node, (struct act){.wish = WISH_READ});
             }
         }
     }
@@ -446,7 +481,7 @@ static void act_at_once(struct sim_node *node, enum people_wish wish, uint32_t s
     if (act == NULL) {
         abort();
     }
-    *act = (struct act){node->sim, node, wish, service, false};
+    *act = (struct act){.sim = node->sim, .node = node, .wish = wish, .service = service};
     on_act(act);
 }
 

@@ -174,6 +174,46 @@ static void plan_store_changes(struct sim_node *node, const struct program_reque
     }
 }
 
+struct night_work {
+    struct sim_node *node;
+    uint32_t place; /* of the program on its machine */
+    struct night_program what;
+};
+
+/* When the program begins, and again just before it would end. */
+static void on_night_work(void *context) {
+    struct night_work *work = context;
+    struct sim *sim = work->node->sim;
+    struct program *program = &work->node->machine->programs[work->place];
+    if (program->never_began || program->is_lost) {
+        night_fail_run(sim, &work->what);
+    } else if (!program->is_disarmed && sim->now_us == program->begins_us) {
+        night_begin_program(sim, &work->what);
+        sim_at(sim, program->ends_us - 1, on_night_work, work);
+        return;
+    } else if (!program->is_disarmed && !program->is_stopped) {
+        program->number = !night_end_program(sim, &work->what);
+    }
+    free(work);
+}
+
+/* In a night, a program's result follows from the state of the world. */
+static void plan_night_work(struct sim_node *node, const struct program_request *request) {
+    uint32_t place = node->machine->count - 1;
+    struct program *program = &node->machine->programs[place];
+    struct night_work *work = malloc(sizeof *work);
+    if (work == NULL) {
+        abort();
+    }
+    *work = (struct night_work){node,
+                                place,
+                                {night_step_of(request->command), world_region_named(request->from),
+                                 world_region_named(request->to),
+                                 text_equal(request->move_kind, "switchover")}};
+    program->ends_us = program->begins_us + night_step_us(node->sim, work->what.step);
+    sim_at(node->sim, program->begins_us, on_night_work, work);
+}
+
 /* A program of the runbook is about to start. Where an older one is excused, its changes are too.
  */
 static void judge_others(struct sim *sim, uint32_t service) {
@@ -253,7 +293,9 @@ enum error_code program_start(const struct program_request *request, struct erro
         judge_others(sim, program.service);
     }
     *add(node) = program;
-    if (text_equal(request->command, STORE_PROGRAM)) {
+    if (sim->options.of_night) {
+        plan_night_work(node, request);
+    } else if (text_equal(request->command, STORE_PROGRAM)) {
         plan_store_changes(node, request);
     }
     sim_say(sim, node->name, "starts %s: %s, for %.1f s", request->id, request->command,

@@ -54,6 +54,9 @@ uint32_t world_draw_other(struct sim *sim, uint32_t region) {
 }
 
 uint32_t regions_failing_percent(const struct sim *sim, uint32_t region) {
+    if (sim->options.of_night) {
+        return night_failing_percent(sim, region);
+    }
     return sim->now_us < sim->region_sick_until_us[region] ? sim->sick_percent[region] : 0;
 }
 
@@ -134,6 +137,19 @@ void region_falls(struct sim *sim, uint32_t region, enum region_fall how, uint64
     }
     if (sim->set != NULL) {
         set_region_falls(sim->set, region, how, until_us);
+    }
+}
+
+void region_returns(struct sim *sim, uint32_t region) {
+    sim->region_down_until_us[region] = sim->nodes_down_until_us[region] = sim->now_us;
+    for (uint32_t i = 0; i < sim->node_count; i++) {
+        struct sim_node *node = &sim->nodes[i];
+        if (world_region_of(node) == region && !node->alive && node->wanted) {
+            node_start(node);
+        }
+    }
+    if (sim->set != NULL) {
+        set_region_returns(sim->set, region);
     }
 }
 

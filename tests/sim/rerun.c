@@ -58,6 +58,15 @@ void rerun_line(const struct sim_options *options, char ret_line[RERUN_SIZE]) {
     if (options->of_loss) {
         add(ret_line, " LOSS=1");
     }
+    if (options->of_night) {
+        add(ret_line, " NIGHTS=1%s", options->is_plain ? " PLAIN=1" : "");
+    }
+    if (options->has_random_rule) {
+        add(ret_line, " RULE=random");
+    }
+    if (options->level != 0) {
+        add(ret_line, " LEVEL=%u", options->level);
+    }
     if (options->of_ready) {
         add(ret_line, " READY=1");
     }

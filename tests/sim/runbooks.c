@@ -159,6 +159,9 @@ void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service
         month_fill_spec(service);
         return;
     }
+    if (runbooks->sim->options.of_night) {
+        return; /* night_fill_spec() adds the only one */
+    }
     struct spec_runbook *restore = add_runbook(service, "restore");
     (void)add_step(runbooks, restore, RUN_APPROVE, "Over what is there?", 0);
     (void)add_step(runbooks, restore, RUN_PROGRAM, "restore.sh latest", 20000);

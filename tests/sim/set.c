@@ -402,7 +402,7 @@ static uint64_t on_random(void *context, size_t process, uint64_t below) {
     return chance_below(&set->core_chance, below);
 }
 
-static bson_t *initiation(struct sim_set *set, bool equal_priorities) {
+static bson_t *initiation(struct sim_set *set, const struct sim_set_options *options) {
     bson_t *command = bson_new();
     bson_t config;
     bson_t members;
@@ -423,9 +423,9 @@ static bson_t *initiation(struct sim_set *set, bool equal_priorities) {
         BSON_APPEND_INT32(&child, "_id", (int32_t)i);
         BSON_APPEND_UTF8(&child, "host", set->members[i].host);
         BSON_APPEND_DOUBLE(&child, "priority",
-                           region == 0 || (equal_priorities && !witness) ? 2
-                           : witness && !witness_stands                  ? 0
-                                                                         : 1);
+                           region == 0 || (options->equal_priorities && !witness) ? 2
+                           : witness && !witness_stands                           ? 0
+                                                                                  : 1);
         BSON_APPEND_DOCUMENT_BEGIN(&child, "tags", &tags);
         BSON_APPEND_UTF8(&tags, "region", set->regions[region]);
         bson_append_document_end(&child, &tags);
@@ -436,20 +436,23 @@ static bson_t *initiation(struct sim_set *set, bool equal_priorities) {
     BSON_APPEND_DOCUMENT_BEGIN(&config, "settings", &settings);
     BSON_APPEND_INT32(&settings, "electionTimeoutMillis",
                       timeouts_ms[chance_below(&set->chance, 4)]);
+    if (options->forbids_chaining) {
+        BSON_APPEND_BOOL(&settings, "chainingAllowed", false);
+    }
     bson_append_document_end(&config, &settings);
     bson_append_document_end(command, &config);
     return command;
 }
 
 /* Its first seconds pass before the world begins. */
-static void initiate(struct sim_set *set, bool equal_priorities) {
+static void initiate(struct sim_set *set, const struct sim_set_options *options) {
     uint64_t now_ms = 2000;
     bool ready = false;
     for (uint32_t i = 0; i < set->member_count; i++) {
         mongo_set_fate(set->core, i, MONGO_START);
     }
     mongo_set_run(set->core, now_ms);
-    bson_t *command = initiation(set, equal_priorities);
+    bson_t *command = initiation(set, options);
     const struct mongo_request request = {
         .connection = UINT64_MAX, .database = "admin", .command = command};
     if (mongo_set_connect(set->core, 0, UINT64_MAX)) {
@@ -463,7 +466,8 @@ static void initiate(struct sim_set *set, bool equal_priorities) {
         for (uint32_t i = 0; i < set->member_count; i++) {
             struct mongo_view view;
             mongo_set_view(set->core, i, &view);
-            led = led || (view.writable && (set->members[i].region == 0 || equal_priorities));
+            led = led ||
+                  (view.writable && (set->members[i].region == 0 || options->equal_priorities));
             well += view.writable || view.state == 2;
         }
         ready = led && well == set->member_count;
@@ -520,7 +524,7 @@ struct sim_set *set_create(struct sim *sim, const struct sim_set_options *option
         .listening = on_listening,
     };
     set->core = mongo_set_create(&of_core);
-    initiate(set, options->equal_priorities);
+    initiate(set, options);
     set_draw_distance(set);
     sim_say(sim, "set", "%u members of MongoDB %s", set->member_count,
             set->is_before_4_4 ? "3.6" : "4.4");

@@ -29,6 +29,7 @@ struct sim_set_options {
     const char *const *regions; /* names; the last one's is the witness region */
     uint64_t seed, wall_ms;     /* wall_ms: when the world begins */
     bool equal_priorities;      /* in the regions that serve, as operators set them */
+    bool forbids_chaining;      /* members copy only from the primary */
 };
 
 /* Draws its own members, release and rates; there is a primary in the first region. */
@@ -85,6 +86,7 @@ void set_heal(struct sim_set *set);
 /* A region is down until then: its members, too. */
 void set_region_falls(struct sim_set *set, uint32_t region, enum region_fall fall,
                       uint64_t until_us);
+void set_region_returns(struct sim_set *set, uint32_t region);
 /* No question is on its way that nobody waits for, all members vote again, and neither the config
  * nor the primary has changed for as long as a takeover by priority takes. */
 bool set_is_quiet(const struct sim_set *set);
@@ -151,6 +153,9 @@ bool set_has_acknowledged(const struct sim_set *set, uint32_t region, const char
                           uint64_t since_us);
 /* The least lag of the member at any instant since then. */
 uint64_t set_least_lag_us(const struct sim_set *set, const char *host, uint64_t since_us);
+/* A majority of the members is in regions that are up and lags by no more than this, and one of
+ * them is in the region. */
+bool set_can_write_in(const struct sim_set *set, uint32_t region, uint64_t max_lag_us);
 /* It has been a SECONDARY at some instant since then. */
 bool set_was_secondary(const struct sim_set *set, const char *host, uint64_t since_us);
 /* Called every half second. */

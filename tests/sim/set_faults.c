@@ -450,6 +450,21 @@ void set_region_falls(struct sim_set *set, uint32_t region, enum region_fall fal
     set_follow(set);
 }
 
+void set_region_returns(struct sim_set *set, uint32_t region) {
+    uint64_t now_us = set_now_us(set);
+    set_run(set);
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        struct set_member *member = &set->members[i];
+        if (member->region == region) {
+            member->killed_until_us = member->killed_until_us == 0 ? 0 : now_us;
+            member->hung_until_us = member->hung_until_us == 0 ? 0 : now_us;
+            member->cut_off_until_us = 0;
+        }
+    }
+    mend(set);
+    set_follow(set);
+}
+
 void set_faults_stop(struct sim_set *set) {
     set->faults_on = false;
 }

@@ -224,6 +224,19 @@ uint64_t set_least_lag_us(const struct sim_set *set, const char *host, uint64_t 
     return least_us;
 }
 
+bool set_can_write_in(const struct sim_set *set, uint32_t region, uint64_t max_lag_us) {
+    uint32_t count = 0;
+    bool is_there = false;
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        const struct set_member *member = &set->members[i];
+        if (judge_is_up(set->sim, member->region) && lag_us(set, member) <= max_lag_us) {
+            count++;
+            is_there |= member->region == region;
+        }
+    }
+    return is_there && 2 * count > set->member_count;
+}
+
 /* --- what members have said --- */
 
 static bool is_good(const bson_t *document) {

@@ -70,6 +70,8 @@ void set_begin(struct sim *sim) {
         options.equal_priorities =
             sim->set_steer != MONGO_STEER_CONFIG &&
             (sim->options.of_ready || chance_below(&sim->set_chance, 3) != 0);
+        /* The simulated members never leave a source that lags, as real ones do after 30 s. */
+        options.forbids_chaining = sim->options.of_night;
         sim->set = set_create(sim, &options);
     }
 }

@@ -65,7 +65,8 @@ void store_follow(struct sim *sim, const struct state *state, uint32_t s) {
         put_right(sim, s, service->active);
     }
     if (step != NULL && judged_has_switched(execution)) {
-        bool goes_on = execution->kind == EXECUTION_FAILOVER && execution->turn != TURN_UNDO;
+        bool goes_on = execution->kind == EXECUTION_FAILOVER &&
+                       (execution->is_ruled || execution->turn != TURN_UNDO);
         store->has_missed_run =
             step->phase == STEP_RELEASED || (step->phase != STEP_DONE && goes_on);
     }

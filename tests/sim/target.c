@@ -199,6 +199,7 @@ static void execute(struct wire *wire) {
         if (after != before[z]) {
             effective = true;
             target->effective++;
+            target->late_us = wire->node == NULL ? sim_now(target->sim) : target->late_us;
             sim_say(target->sim, "route53", "%s takes effect", comment);
             judge_batch(target, z, before[z], after, comment);
             perhaps_forget(target, z);
@@ -473,6 +474,10 @@ void target_address(struct sim_target *target, uint32_t zone, const char *servic
             (void)snprintf(text, 64, "%s", set->values[0]);
         }
     }
+}
+
+uint64_t target_last_late_us(const struct sim_target *target) {
+    return target->late_us;
 }
 
 uint64_t target_effects(const struct sim_target *target) {

@@ -48,8 +48,10 @@ void target_address(struct sim_target *target, uint32_t zone, const char *servic
 #define LATCH_BUCKET "sim-latch"
 #define LATCH_HOST LATCH_BUCKET ".s3.us-west-2.amazonaws.com"
 
-/* The service's record in the zone becomes a pair with a health check, pinned to where it leads. */
-void target_make_pair(struct sim_target *target, uint32_t zone, const char *service);
+/* The service's record in the zone becomes a pair with a health check, pinned to where it leads.
+ * `move` and `proof` name the health checks. */
+void target_make_pair(struct sim_target *target, uint32_t zone, const char *service,
+                      const char *move, const char *proof);
 /* The pair leads home, and to us-west-2 when the object says so. */
 bool target_pair_is_armed(const struct sim_target *target, uint32_t zone, const char *service);
 /* Whether the service's object carries a fence. A release removes the fence. */
@@ -62,6 +64,8 @@ void target_answer(const struct sim_target *target, uint32_t zone, const char *s
 extern const char *const target_domains[];
 /* How many effective changes there were, of nodes. */
 uint64_t target_effects(const struct sim_target *target);
+/* When a change of a zone last took effect that its sender had given up; 0: never. */
+uint64_t target_last_late_us(const struct sim_target *target);
 /* No request is on its way any more. */
 bool target_is_quiet(const struct sim_target *target);
 

@@ -13,6 +13,7 @@ struct sim_target {
     struct world world; /* tests/world's */
     struct options options;
     uint64_t effective;
+    uint64_t late_us; /* target_last_late_us() */
     uint32_t under_way;
     struct chance chance;
 };

@@ -97,7 +97,7 @@ void truth_note_probe(struct sim_node *node, uint32_t service, uint32_t region, 
 static void look_at_region(struct sim *sim, const struct state *state, uint32_t s, uint32_t r) {
     struct region_truth *region = &sim->truth.regions[s][r];
     region->lacks_copies = state->spec.services[s].checks[0].standby == STANDBY_SKIP &&
-                           !clusters_have_copies(sim->clusters, s, r);
+                           clusters_copies_percent(sim->clusters, s, r) == 0;
     if (judge_is_up(sim, r) && regions_failing_percent(sim, r) < 100 && !region->lacks_copies) {
         note_alive(region, sim->now_us);
     } else {
@@ -240,10 +240,13 @@ uint32_t truth_users_region(const struct sim *sim, uint32_t service, uint32_t zo
 
 enum truth_lack truth_find_lack(const struct sim *sim, const struct state *state, uint32_t service,
                                 uint32_t region) {
+    bool is_down = region == NONE_INDEX || sim->truth.regions[service][region].down_since_us != 0;
+    return is_down ? LACKS_REGION : truth_find_missing_part(sim, state, service, region);
+}
+
+enum truth_lack truth_find_missing_part(const struct sim *sim, const struct state *state,
+                                        uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
-    if (region == NONE_INDEX || sim->truth.regions[service][region].down_since_us != 0) {
-        return LACKS_REGION;
-    }
     if (spec->policy.lease_ms > 0 && !judge_holds_lease(sim, service, region)) {
         return LACKS_LEASE;
     }
@@ -254,4 +257,13 @@ enum truth_lack truth_find_lack(const struct sim *sim, const struct state *state
         }
     }
     return (sim->stores[service].writable >> region & 1) == 0 ? LACKS_STORE : LACKS_NOTHING;
+}
+
+uint32_t truth_served_percent(const struct sim *sim, const struct state *state, uint32_t service,
+                              uint32_t region) {
+    if (truth_find_lack(sim, state, service, region) != LACKS_NOTHING) {
+        return 0;
+    }
+    return (100 - regions_failing_percent(sim, region)) *
+           clusters_copies_percent(sim->clusters, service, region) / 100;
 }

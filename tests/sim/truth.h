@@ -55,5 +55,12 @@ uint32_t truth_users_region(const struct sim *sim, uint32_t service, uint32_t zo
 /* What users lack in that region. */
 enum truth_lack truth_find_lack(const struct sim *sim, const struct state *state, uint32_t service,
                                 uint32_t region);
+/* The same, whether or not the region is down. */
+enum truth_lack truth_find_missing_part(const struct sim *sim, const struct state *state,
+                                        uint32_t service, uint32_t region);
+/* The share of the users' requests that the region would serve: its rate of success times its share
+ * of the needed copies, and 0 if it lacks anything. */
+uint32_t truth_served_percent(const struct sim *sim, const struct state *state, uint32_t service,
+                              uint32_t region);
 
 #endif

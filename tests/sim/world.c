@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "driver/latch.h"
 #include "month.h"
 #include "parts.h"
 #include "replica_private.h"
@@ -73,9 +74,18 @@ static void tell(const struct sim *sim, const char *who, const char *format, va_
     (void)putchar('\n');
 }
 
+static bool is_worth_telling(const struct sim *sim, const char *who) {
+    static const char *const of_nights[] = {"night", "users", "runbook", "noctua", "alarms"};
+    bool is = !sim->options.of_night || sim->options.traces_all;
+    for (size_t i = 0; i < ARRAY_LENGTH(of_nights); i++) {
+        is = is || text_equal(who, of_nights[i]);
+    }
+    return is;
+}
+
 void sim_say(struct sim *sim, const char *who, const char *format, ...) {
     va_list arguments;
-    if (!sim->options.trace) {
+    if (!sim->options.trace || !is_worth_telling(sim, who)) {
         return;
     }
     va_start(arguments, format);
@@ -281,7 +291,7 @@ enum judge_request judge_request_fate(struct sim *sim, const struct sim_node *no
         sim->counts[SIM_REQUEST_LATE] += queued;
         return draw == 0 ? REQUEST_NOT_SENT : queued ? REQUEST_LATE : REQUEST_LOST;
     }
-    return draw_fate(sim, effect);
+    return effect && night_delays_change(sim) ? REQUEST_LATE : draw_fate(sim, effect);
 }
 
 enum judge_request judge_object_fate(struct sim *sim, bool effect) {
@@ -338,6 +348,16 @@ static void bootstrap(struct sim *sim) {
     raft_configuration_close(&configuration);
 }
 
+static void set_up_latch(struct sim *sim, uint32_t zone, const char *service) {
+    struct latch_target latch = {.bucket = {.id = LATCH_BUCKET}};
+    char move[LATCH_REFERENCE_SIZE];
+    char proof[LATCH_REFERENCE_SIZE];
+    (void)TEXT_COPY(latch.service, service);
+    latch_reference(SIM_CLUSTER, &latch, false, move);
+    latch_reference(SIM_CLUSTER, &latch, true, proof);
+    target_make_pair(sim->target, zone, service, move, proof);
+}
+
 void world_create(struct sim *sim, const struct sim_options *options) {
     memset(sim, 0, sizeof *sim);
     sim->options = *options;
@@ -359,6 +379,9 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     }
     if (options->of_loss) {
         loss_draw(sim);
+    }
+    if (options->of_night) {
+        night_draw(sim);
     }
     paces_draw(sim);
     if (options->small) {
@@ -397,7 +420,7 @@ void world_create(struct sim *sim, const struct sim_options *options) {
         for (uint32_t z = 0; z < sim->zone_count; z++) {
             target_edit_record(sim->target, z, service, "192.0.2.1");
             if (world_with(sim, WITH_LATCH)) {
-                target_make_pair(sim->target, z, service);
+                set_up_latch(sim, z, service);
             }
         }
     }
@@ -446,14 +469,8 @@ static void set_up(struct sim *sim) {
 }
 
 static void tell_features(struct sim *sim) {
-    char words[400] = "";
-    for (int i = 0; i < WITH_COUNT; i++) {
-        size_t used = strlen(words);
-        if (world_with(sim, (enum world_feature)i)) {
-            (void)snprintf(words + used, sizeof words - used, " %s",
-                           feature_word((enum world_feature)i));
-        }
-    }
+    char words[400];
+    features_text(sim, words, sizeof words);
     sim_say(sim, "world",
             "is %s, begins at feature level %u with confirm %llu s and cooldown %llu s, and has:%s",
             sim->is_calm ? "calm" : "wild", sim->oldest_level,
@@ -475,6 +492,10 @@ void world_run(struct sim *sim) {
     await_leader(sim, month_sets_pace(sim) ? 300 : 60); /* there, an election takes up to 40 s */
     if (sim->options.staging == STAGING_OLD_RECORDS) {
         old_records_run(sim);
+        return;
+    }
+    if (sim->options.of_night) {
+        night_run(sim);
         return;
     }
     if (sim->options.of_ready) {
@@ -499,7 +520,8 @@ void world_run(struct sim *sim) {
         world_run_until(sim, next_us < end_us ? next_us : end_us);
         people_look_after(sim);
     }
-    if (!sim->options.month && sim->options.staging == STAGING_NONE) {
+    if (!sim->options.month && sim->options.staging == STAGING_NONE &&
+        !sim->options.has_random_rule) {
         standstill(sim);
     }
     faults_heal(sim);
@@ -517,6 +539,9 @@ void world_run(struct sim *sim) {
     } while (rounds < HEALING_ROUNDS &&
              !(rounds >= HEALING_ROUNDS_MIN && is_quiet(sim) && judge_is_over(sim, &why)));
     judge_end(sim);
+    if (sim->options.has_random_rule) {
+        return; /* its notes may hold the next move for an hour */
+    }
     last_failure(sim);
     if (!sim->options.month) {
         long_outage(sim);

@@ -10,13 +10,16 @@
 #include "last_failure.h"
 #include "loss.h"
 #include "name_servers.h"
+#include "night.h"
 #include "node.h"
 #include "pages.h"
 #include "probe/engine.h"
 #include "queue.h"
+#include "random_rule.h"
 #include "ready.h"
 #include "paces.h"
 #include "runbooks.h"
+#include "score.h"
 #include "store.h"
 #include "story.h"
 #include "target.h"
@@ -68,17 +71,22 @@ struct sim_options {
     uint64_t seed;
     uint64_t seconds; /* with faults; then as long as it takes to come to rest */
     bool trace;
+    bool traces_all; /* in a night, whose trace otherwise leaves the nodes' work out */
     /* a smaller world, as --shrink finds it */
     bool without[SIM_FAULT_COUNT];
     bool small;             /* three nodes, one service, one zone */
     bool of_set;            /* the replica set fails, its majority too, and hardly anything else */
     uint32_t with;          /* bits of the features that each world has */
     bool wild;              /* no world is calm */
-    bool without_standings; /* judge_standings.c lets the question pass, so that mutants reach other
-                               judges */
+    bool without_standings; /* the judge doesn't compare standings with its count of the votes */
+    bool has_random_rule;   /* random_rule.h */
     bool month;             /* month.h */
     bool of_ready;          /* ready.h */
     bool of_loss;           /* loss.h */
+    bool of_night;          /* night.h */
+    bool is_plain;          /* a night in which home only dies, or nothing happens */
+    bool lists_limits; /* a line for every fault of a night, also for one that a limit forces */
+    uint32_t level;    /* at which the group begins; 0: drawn, or in a night the newest real one */
     enum story_kind story;
     enum sim_staging staging;
     uint32_t salt; /* another course of the same world; 0: the usual one */
@@ -146,6 +154,7 @@ struct sim {
     struct sim_store stores[WORLD_SERVICE_MAX];
     struct sim_truth truth;
     struct sim_users users;
+    struct random_rule random_rule;
 
     /* what this world is like: for each kind of fault, how often; 0: never */
     uint64_t every_us[SIM_FAULT_COUNT];
@@ -191,6 +200,8 @@ struct sim {
     struct sim_loss loss;
     struct ready_counts ready;
     struct story_counts stories;
+    struct sim_night night;
+    struct score_counts score;
 
     /* how it is now */
     uint64_t cut_until_us[SIM_NODE_MAX][SIM_NODE_MAX];       /* from, to */
@@ -316,6 +327,8 @@ uint32_t regions_failing_percent(const struct sim *sim, uint32_t region);
 bool regions_are_apart(const struct sim *sim, uint32_t a, uint32_t b);
 /* Until the latest of the times that its falls ask for. */
 void region_falls(struct sim *sim, uint32_t region, enum region_fall how, uint64_t until_us);
+/* Its fall ends now. */
+void region_returns(struct sim *sim, uint32_t region);
 bool regions_kill_one(struct sim *sim);
 bool regions_kill_two(struct sim *sim);
 bool regions_flap_one(struct sim *sim);
@@ -410,6 +423,9 @@ void people_hear_of_setback(struct sim *sim, uint32_t service);
 void people_follow_up(struct sim *sim, const char *service_name);
 /* Unless nobody ever does in this world. */
 void people_ask_for(struct sim *sim, enum people_wish wish, uint32_t service);
+/* An admin asks for a move of service 0 to the region, or sets or ends its maintenance. He skips no
+ * gate, and changes no plan. */
+void people_order(struct sim *sim, enum people_wish wish, uint32_t region);
 /* Of service 0's move. */
 void people_cancel(struct sim *sim);
 void people_release_step(struct sim *sim);

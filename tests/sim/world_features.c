@@ -1,5 +1,8 @@
 #include "world_features.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "base/text.h"
 #include "world.h"
 
@@ -63,6 +66,10 @@ static uint32_t find_allowed(const struct sim_options *options) {
     if (options->month || options->story != STORY_NONE || staging_is_mix(options->staging)) {
         return 0;
     }
+    if (options->of_night) {
+        return ~(WITH(ADVISE) | WITH(PACES) | WITH(SETBACKS) | WITH(LONG_PROGRAMS) |
+                 WITH(TWO_SERVICES));
+    }
     if (options->staging == STAGING_OLD_RECORDS) {
         return capacity | WITH(TWO_ZONES);
     }
@@ -95,4 +102,14 @@ void features_draw(struct sim *sim) {
 
 bool world_with(const struct sim *sim, enum world_feature feature) {
     return (sim->features >> feature & 1) != 0;
+}
+
+void features_text(const struct sim *sim, char *ret_text, size_t size) {
+    ret_text[0] = '\0';
+    for (int i = 0; i < WITH_COUNT; i++) {
+        size_t used = strlen(ret_text);
+        if (world_with(sim, (enum world_feature)i)) {
+            (void)snprintf(ret_text + used, size - used, " %s", rows[i].word);
+        }
+    }
 }

@@ -56,4 +56,7 @@ bool features_fit(uint32_t features);
 void features_draw(struct sim *sim);
 bool world_with(const struct sim *sim, enum world_feature feature);
 
+/* The words of the world's features, each behind a space. */
+void features_text(const struct sim *sim, char *ret_text, size_t size);
+
 #endif

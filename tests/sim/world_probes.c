@@ -100,6 +100,7 @@ static enum probe_result_code answer(struct sim_node *node, uint32_t service, ui
                                      uint32_t check, uint64_t timeout_us, uint64_t *ret_took_us) {
     struct sim *sim = node->sim;
     bool runs = serves(node, region) && !sim->truth.regions[service][region].lacks_copies &&
+                !night_fails_check(sim, region, check) &&
                 !chance_hits(&sim->chance, regions_failing_percent(sim, region) * 10000);
     enum probe_result_code told = runs ? story_probe(node, region) : PROBE_OK;
     if (told != PROBE_OK) {

@@ -98,6 +98,9 @@ struct spec *world_make_spec(struct sim *sim, uint32_t feature_level) {
         if (world_with(sim, WITH_EARLY_RAISE) && feature_level >= 4) {
             service->policy.prepare = PREPARE_SUSPECTED;
         }
+        if (sim->options.of_night && feature_level >= 4) {
+            night_fill_spec(sim, service);
+        }
     }
     return spec;
 }

@@ -1,4 +1,4 @@
-"""A service in two regions whose health URLs fail a share of their requests. On loopback."""
+"""A service whose health URLs fail a share of their requests. On loopback."""
 
 import http.server
 import json
@@ -11,8 +11,8 @@ import noctua
 class SickService:
     """`percent[region]` of the requests get a 503."""
 
-    def __init__(self):
-        self.percent = dict.fromkeys(noctua.ADDRESSES, 0)
+    def __init__(self, regions=noctua.ADDRESSES):
+        self.percent = dict.fromkeys(regions, 0)
         service = self
 
         class Handler(http.server.BaseHTTPRequestHandler):

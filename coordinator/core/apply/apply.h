@@ -114,13 +114,13 @@ enum core_error apply_repair(struct apply *a);
 void repairs_withdraw(struct apply *a);
 
 /* turn.c */
+enum core_error apply_ruling(struct apply *a);
 enum core_error apply_turn(struct apply *a);
 /* Records a person's approval to undo or redirect the open move to the region `to`. */
 enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to);
-/* Called at each TICK entry. Ends the service's open move if move_way_out_of (core/move.h) returns
- * WAY_END, for example because the destination is dead. If the destination is alive again, this
- * function also drops a person's approval to undo or redirect the move. */
-void move_end_if_due(struct apply *a, uint32_t service);
+/* Ends the open move, and opens the move of the TURN entry. The new move's reason is `words`,
+ * followed by the old destination. */
+void turn_open(struct apply *a, bool undoes, const char *words);
 
 /* capacity.c */
 enum core_error apply_peak(struct apply *a);
@@ -231,6 +231,9 @@ void before_switch_note_run(struct apply *a, const struct run *run);
  * reported the end of the program. */
 void before_switch_note_start(struct apply *a, const struct run *run);
 void before_switch_note_report(struct apply *a, const struct run *run);
+/* Called when votes have changed, or a node has fallen silent. A run can't be trusted to have made
+ * a store read-only in a region that died during the run, or just before it ended. */
+void before_switch_note_health(struct apply *a);
 /* Called while SWITCH is applied, just before the active region changes. Updates the set of regions
  * in which a database may be writable. */
 void before_switch_note_switch(struct apply *a, uint32_t service);

@@ -181,6 +181,20 @@ bool leaders_gates_pass(const struct state *state, const struct command_decide *
            replica_set_gates_pass(state, c->service, c->to, 0, &c->mongo);
 }
 
+static bool is_within_bounds(const struct state *state, uint32_t service) {
+    return state->time_ms >= policy_cooldown_end_ms(state, service) &&
+           service_recent_moves(state, service) < state->spec.services[service].policy.max_moves;
+}
+
+/* From feature level 5 on, only the leader judges the destination's health. */
+static bool old_level_accepts_destination(const struct state *state, uint32_t service,
+                                          uint32_t to) {
+    return state_has(state, FEATURE_RULINGS) ||
+           (destination_is_healthy(state, service, to) && region_is_steady(state, service, to) &&
+            (!errors_are_the_reason(state, service) ||
+             errors_region_is_better(state, service, to)));
+}
+
 /* Recomputes the gates of an automatic failover from committed state, as far as that is
  * possible. */
 static enum core_error check_automatic_gates(const struct apply *a) {
@@ -197,19 +211,14 @@ static enum core_error check_automatic_gates(const struct apply *a) {
     if (suspect->rejected) {
         return CORE_VETOED;
     }
-    if (state->time_ms < policy_cooldown_end_ms(state, c->service)) {
+    if (!is_within_bounds(state, c->service) && !bounds_exempt_move(state, c->service)) {
         return CORE_GATE;
     }
-    if (service_recent_moves(state, c->service) >= spec->policy.max_moves) {
+    if (state->time_ms < bounds_fruitless_end_ms(state, c->service)) {
         return CORE_GATE;
     }
-    if (service->debt_count >= DEBT_MAX || !destination_is_healthy(state, c->service, c->to) ||
-        !region_is_steady(state, c->service, c->to) ||
-        !destination_has_room(state, c->service, c->to)) {
-        return CORE_GATE;
-    }
-    if (errors_are_the_reason(state, c->service) &&
-        !errors_region_is_better(state, c->service, c->to)) {
+    if (service->debt_count >= DEBT_MAX || !destination_has_room(state, c->service, c->to) ||
+        !old_level_accepts_destination(state, c->service, c->to)) {
         return CORE_GATE;
     }
     return leaders_gates_pass(state, c) ? check_overrides(state, c->service, c->to, 0) : CORE_GATE;
@@ -236,6 +245,9 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
     assert(service < a->state->spec.service_count);
     assert(plan->count <= STEP_MAX);
     struct service *s = &a->state->services[service];
+    bool has_untouched_zones = execution_is_open(&s->execution) || s->half_moved
+                                   ? s->execution.has_untouched_zones
+                                   : s->debt_count == 0;
     execution_give_way(a, service, ENDING_GAVE_WAY);
     if (state_has(a->state, FEATURE_LASTING_RAISE)) {
         s->raise = capacity_last_raise(a->state, service);
@@ -274,6 +286,8 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
         const struct spec_service *spec = &a->state->spec.services[service];
         execution->is_beyond_latch =
             spec_has_latch(spec) && to != spec->latch.region && to != spec->home;
+        execution->is_ruled = state_has(a->state, FEATURE_RULINGS);
+        execution->has_untouched_zones = execution->is_ruled && has_untouched_zones;
         standing_note_move(a->state, service);
     }
     struct event *event = event_add_service(a, EVENT_DECIDED, service);
@@ -348,9 +362,12 @@ enum core_error apply_decide(struct apply *a) {
     if (error != CORE_OK) {
         return error;
     }
+    bool is_exempt = !is_within_bounds(a->state, c->service);
     struct execution *execution =
         open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
     execution->automatic = true;
+    execution->has_evidence = execution->is_ruled;
+    execution->is_counted = is_exempt;
     if (execution->has_stages) {
         execution->of_errors = errors_are_the_reason(a->state, c->service);
         execution->turn = a->state->services[c->service].half_moved ? TURN_TAKEOVER : TURN_NONE;
@@ -396,11 +413,8 @@ static bool epoch_is_right(const struct state *state, const struct service *serv
 }
 
 /* Returns true if the service's open operation prevents a new operation of this kind. An open move
- * normally prevents every new operation. But a failover may replace an open move in two cases
- * (move_holds_failover has the exact rule):
- *
- * - The open move is a switchover that still waits for its copies to start.
- * - The open move's destination has become the active region, and is down. */
+ * normally prevents every new operation. But a failover may replace some moves
+ * (move_holds_failover). */
 static bool is_blocked_by_open_operation(const struct service *service, enum execution_kind kind) {
     const struct execution *execution = &service->execution;
     return kind == EXECUTION_FAILOVER
@@ -487,7 +501,7 @@ enum core_error move_open(struct apply *a, const struct command_move *c,
         return error;
     }
     struct execution *execution = open_execution(a, service, to, c->kind, c->epoch, &c->plan);
-    if (!execution_is_preparing(execution)) {
+    if (execution->is_ruled || !execution_is_preparing(execution)) {
         /* The person's operation replaces any open suspicion. */
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }

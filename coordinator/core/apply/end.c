@@ -11,6 +11,7 @@
 #include "old_moves.h"
 #include "plan_rules.h"
 #include "words.h"
+#include "core/level4_moves.h"
 
 /* Returns true if `step` can never start, because a step that it depends on has failed for good. */
 static bool can_never_start(const struct execution *execution, uint32_t step) {
@@ -104,8 +105,9 @@ static void execution_end(struct apply *a, uint32_t service) {
         /* The move has succeeded, so forget that DNS records may still point to an earlier region
          * (users_behind). Do so even if a person has given up a step `dns`, because that person is
          * then responsible for the records. */
-        s->users_behind = 0;
+        bounds_note_arrival(a->state, service);
     }
+    bounds_note_end(a->state, service);
     if (s->active == execution->to && lease_was_outlasted(execution)) {
         /* The execution has waited until all earlier leases ran out. That includes leases from an
          * older spec, which may have allowed longer ones. So the longest lease that can exist from
@@ -175,7 +177,11 @@ void execution_give_way(struct apply *a, uint32_t service, enum move_ending endi
     execution_end(a, service);
     if (execution->has_stages &&
         (execution->result == RESULT_CANCELLED || execution->result == RESULT_HALF_MOVED)) {
-        a->state->moves[(a->state->move_count - 1) % MOVE_MAX].ending = ending;
+        struct move *move = &a->state->moves[(a->state->move_count - 1) % MOVE_MAX];
+        const struct ruling *ruling = &a->state->services[service].ruling;
+        move->ending = ending;
+        move->cause =
+            ending >= ENDING_ENDED && ruling->epoch == execution->epoch ? ruling->reason : 0;
     }
 }
 
@@ -241,7 +247,7 @@ void execution_settle(struct apply *a, uint32_t service) {
         all_ended = all_ended && step_is_ended(execution->steps[i].phase);
     }
     if (all_ended && execution_transition_find(execution, ON_ALL_ENDED) != NULL) {
-        move_note_end(a->state, service);
+        level4_note_end(a->state, service);
         execution_end(a, service);
     }
 }

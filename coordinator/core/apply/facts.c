@@ -14,6 +14,7 @@
 #include "core/move.h"
 #include "plan_rules.h"
 #include "words.h"
+#include "core/level4_moves.h"
 
 void unsuspect(struct apply *a, uint32_t service, const char *why) {
     assert(service < a->state->spec.service_count);
@@ -345,6 +346,7 @@ enum core_error apply_opinion(struct apply *a) {
     set_opinion(a, opinion, c->value);
     set_errors(a, opinion, c->errors, c->is_better);
     standing_note_votes(state, c->service, c->region);
+    before_switch_note_health(a);
     if (changed) {
         struct event *event = event_add_service(a, EVENT_OPINION, c->service);
         (void)TEXT_COPY(event->region, region_name(state, c->region));
@@ -369,6 +371,7 @@ enum core_error apply_expire(struct apply *a) {
     node->sequence = c->sequence;
     node->expired = true;
     forget_opinions(a, n);
+    before_switch_note_health(a);
     struct event *event = event_add(a, EVENT_EXPIRE);
     memcpy(event->subject, node->name, sizeof event->subject);
     derive_unsuspect(a);
@@ -417,7 +420,9 @@ enum core_error apply_tick(struct apply *a) {
     overrides_end_expired(a);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         standing_note_time(state, s, reached);
-        move_end_if_due(a, s);
+        if (!state->services[s].execution.is_ruled) {
+            level4_end_if_due(a, s);
+        }
     }
     return CORE_OK;
 }

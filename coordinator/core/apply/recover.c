@@ -76,6 +76,8 @@ static void forget_present(struct service *s) {
     s->promoted_away = false;
     s->writable = 0;
     s->users_behind = 0;
+    s->unfenced = 0;
+    memset(&s->ruling, 0, sizeof s->ruling);
     memset(s->opinions, 0, sizeof s->opinions);
     memset(s->back_ms, 0, sizeof s->back_ms);
     memset(s->down_ms, 0, sizeof s->down_ms);

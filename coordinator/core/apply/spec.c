@@ -80,6 +80,22 @@ static void reindex_times(uint64_t times_ms[REGION_MAX], const struct spec *from
     memcpy(times_ms, kept_ms, sizeof kept_ms);
 }
 
+/* Regions get other indexes only while no move is open, so only the notes need to be kept. */
+static void reindex_ruling(struct ruling *ruling, const struct spec *from, const struct spec *to) {
+    struct ruling kept = {.time_ms = ruling->time_ms, .trial_ms = ruling->trial_ms};
+    bool is_same = from->region_count == to->region_count;
+    for (uint32_t r = 0; r < from->region_count; r++) {
+        uint32_t new_index = new_region_index(from, to, r);
+        is_same = is_same && new_index == r;
+        if (new_index != NONE_INDEX) {
+            kept.regions[new_index] = ruling->regions[r];
+        }
+    }
+    if (!is_same) {
+        *ruling = kept;
+    }
+}
+
 static void reindex_regions(struct service *service, const struct spec *from,
                             const struct spec *to) {
     struct opinion kept[REGION_MAX][NODE_MAX];
@@ -100,7 +116,9 @@ static void reindex_regions(struct service *service, const struct spec *from,
     bool has_stray =
         service->active < REGION_MAX && (writable & ~(UINT32_C(1) << service->active)) != 0;
     service->writable = has_runbook && has_stray ? writable : 0;
+    service->unfenced = has_runbook ? new_region_bits(from, to, service->unfenced) : 0;
     service->users_behind = new_region_bits(from, to, service->users_behind);
+    reindex_ruling(&service->ruling, from, to);
     if (service->execution.approved_by[0] != '\0') {
         uint32_t new_index = new_region_index(from, to, service->execution.approved_to);
         service->execution.approved_to = new_index == NONE_INDEX ? 0 : new_index;

@@ -15,6 +15,7 @@
 #include "core/move.h"
 #include "core/pending.h"
 #include "plan_rules.h"
+#include "core/level4_moves.h"
 
 /* Checks the fence in an INTENT entry, which begins a step. The leader has read that fence at the
  * step's target.
@@ -108,7 +109,7 @@ static void note_step_start(struct apply *a, struct service *service, struct ste
     }
     if (execution->has_stages) {
         step->start_index = a->index;
-        move_note_step(a->state, a->command->step.service);
+        level4_note_step(a->state, a->command->step.service);
     }
     if (move_holds_failover(service, true)) {
         /* The move has begun, so its confirm window is over. From now on a person can stop the move
@@ -264,12 +265,15 @@ static enum core_error apply_attempt(struct apply *a, struct service *service, s
          * may need its copies in a moment. */
         return CORE_GATE;
     }
-    if (attempt_is_held(a->state, c->service, step)) {
+    if (step->kind == STEP_DNS && move_hold_of(a->state, c->service, step->kind) != HOLD_NONE) {
         return CORE_GATE;
     }
     step->phase = row->to;
     step->attempts = c->attempt;
     step->attempt_term = a->command->term;
+    if (step->kind == STEP_DNS && !step_is_latch(step)) {
+        service->execution.has_untouched_zones = false;
+    }
     memset(step->change_id, 0, sizeof step->change_id);
     step_event(a, EVENT_ATTEMPT, step);
     return CORE_OK;
@@ -411,7 +415,8 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
         /* This step takes no OUTCOME entry. It ends when the run of its runbook ends. */
         return CORE_PHASE;
     }
-    if (c->cause != STEP_CAUSE_UNRECORDED && !state_has(a->state, FEATURE_STEP_CAUSES)) {
+    if ((c->cause != STEP_CAUSE_UNRECORDED && !state_has(a->state, FEATURE_STEP_CAUSES)) ||
+        (c->cause == STEP_CAUSE_TOO_FEW && !state_has(a->state, FEATURE_RULINGS))) {
         return CORE_NOT_SUPPORTED;
     }
     if (!outcome_is_proved(a->state, c->service, c->step, c)) {
@@ -494,6 +499,14 @@ static enum core_error apply_switch(struct apply *a, struct service *service, st
     if (service->execution.has_stages) {
         uint32_t users = move_users_region(service);
         service->users_behind = users == service->execution.to ? 0 : UINT32_C(1) << users;
+    }
+    if (service->execution.is_ruled && !stays) {
+        /* A confirm window can be open during a switchover. Its region is no longer active. */
+        memset(&service->suspect, 0, sizeof service->suspect);
+    }
+    if (!execution_kind_moves(service->execution.kind)) {
+        memset(&service->ruling, 0, sizeof service->ruling);
+        service->unfenced = 0;
     }
     service->active = service->execution.to;
     move_note_redirect(a->state, c->service);

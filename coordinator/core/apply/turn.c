@@ -1,45 +1,40 @@
-/* Gives up an open move whose destination is down. There are two ways to do that. A TICK entry may
- * simply end the move. Or the leader's TURN entry replaces the move with a failover, either back to
- * the active region (an undo) or to a third region (a redirection). core/move.c decides which of
- * these is due. See "When the destination is dead" in docs/internals/protocol.md. */
-#include <assert.h>
+/* Applies RULING, which records the answer of the leader's rule, and TURN, which replaces the open
+ * move. A TURN ends the move, brings the service's parts back to the users' region (an undo), or
+ * leads to another destination (a redirection). The leader chooses; this file only checks that the
+ * choice is harmless. See "What apply checks" in docs/internals/protocol.md. */
 #include <string.h>
 
 #include "apply.h"
 #include "base/text.h"
-#include "core/capacity.h"
+#include "core/level4_moves.h"
 #include "core/move.h"
-#include "old_moves.h"
 #include "plan_rules.h"
 #include "words.h"
 
-/* If the move that is being given up leads to a cold standby, remembers that the standby failed to
- * start. Without this record, an active region that keeps failing many probes would cause one
- * failover after another, and each would scale up the same standby. */
-static void note_failed_start(struct state *state, uint32_t service) {
-    uint32_t cold = capacity_warming_region(state, service);
-    if (cold != NONE_INDEX) {
-        state->services[service].failed_start_ms[cold] = committed_time_nonzero(state);
+enum core_error apply_ruling(struct apply *a) {
+    const struct command_ruling *c = &a->command->ruling;
+    struct state *state = a->state;
+    if (!state_has(state, FEATURE_RULINGS)) {
+        return CORE_NOT_SUPPORTED;
     }
-}
-
-void move_end_if_due(struct apply *a, uint32_t service) {
-    assert(service < a->state->spec.service_count);
-    struct execution *execution = &a->state->services[service].execution;
-    if (execution->approved_by[0] != '\0' &&
-        standing_is_alive(standing_of(a->state, service, execution->to))) {
-        /* A person has approved undoing or redirecting the move because its destination was down.
-         * The destination has recovered since, so drop the approval. */
-        memset(execution->approved_by, 0, sizeof execution->approved_by);
-        execution->approved_to = 0;
+    if (c->service >= state->spec.service_count) {
+        return CORE_NO_SERVICE;
     }
-    if (!execution->has_stages) {
-        old_move_note_time(a, service);
-    } else if (move_way_out_of(a->state, service) == WAY_END) {
-        note_failed_start(a->state, service);
-        execution_note_withdrawal(a, service, WORDS_ENDED);
-        execution_give_way(a, service, ENDING_ENDED);
+    struct service *s = &state->services[c->service];
+    if (c->spec_index != state->spec_index || c->epoch != s->epoch) {
+        return CORE_CHANGED;
     }
+    if (c->ruling.to >= state->spec.region_count || c->ruling.users >= state->spec.region_count ||
+        c->ruling.chosen >> state->spec.region_count != 0) {
+        return CORE_NO_REGION;
+    }
+    s->ruling = c->ruling;
+    if (s->execution.is_ruled && s->ruling.to == s->execution.to) {
+        /* The trouble for which a person has approved a turn is over. */
+        memset(s->execution.approved_by, 0, sizeof s->execution.approved_by);
+        s->execution.approved_to = 0;
+    }
+    return CORE_OK;
 }
 
 enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to) {
@@ -59,11 +54,15 @@ static enum core_error check_turn(const struct state *state, const struct comman
     if (c->service >= state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
-    if (c->spec_index != state->spec_index || c->epoch != state->services[c->service].epoch + 1) {
+    const struct service *s = &state->services[c->service];
+    if (c->spec_index != state->spec_index || c->epoch != s->epoch + 1) {
         return CORE_CHANGED;
     }
     if (c->to >= state->spec.region_count || !move_may_turn_to(state, c->service, c->to)) {
         return CORE_NO_REGION;
+    }
+    if (move_turn_only_ends(s, c->to)) {
+        return CORE_OK;
     }
     if (move_turn_gate(state, c->service, c->to) != GATE_COUNT || !leaders_gates_pass(state, c)) {
         return CORE_GATE;
@@ -73,54 +72,77 @@ static enum core_error check_turn(const struct state *state, const struct comman
     return is_sound ? CORE_OK : CORE_PLAN;
 }
 
+void turn_open(struct apply *a, bool undoes, const char *words) {
+    const struct command_decide *c = &a->command->decide;
+    /* `execution` points to the old move until open_execution stores the new move there. */
+    struct execution *execution = &a->state->services[c->service].execution;
+    bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == c->to;
+    char actor[ACTOR_SIZE] = "";
+    (void)TEXT_COPY(actor, is_approved ? execution->approved_by : WORDS_AUTO);
+    uint32_t given_up = execution->to;
+
+    execution_give_way(a, c->service, undoes ? ENDING_UNDONE : ENDING_REDIRECTED);
+    (void)open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
+    /* The new move begins at once, instead of waiting in the phase DECIDED for its first step. A
+     * move in that phase can still be dropped, and the old move would then have no replacement. */
+    execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
+    execution->begun_index = a->index;
+    execution->automatic = true;
+    execution->turn = undoes ? TURN_UNDO : TURN_REDIRECT;
+    memcpy(execution->actor, actor, sizeof execution->actor);
+    (void)TEXT_COPY(execution->reason, words);
+    (void)text_copy(execution->reason + strlen(execution->reason), NAME_SIZE,
+                    region_name(a->state, given_up));
+    memcpy(execution->gates, c->gates, sizeof execution->gates);
+    execution->mongo = c->mongo;
+}
+
+/* A lapsed move is in the history already. Its ending there pages people about the undo. */
+static void note_undo_of_lapsed(struct state *state, const struct service *s) {
+    for (uint64_t i = 1; i <= state->move_count && i <= MOVE_MAX; i++) {
+        struct move *move = &state->moves[(state->move_count - i) % MOVE_MAX];
+        if (move->epoch == s->execution.epoch && text_equal(move->service, s->name)) {
+            move->ending = ENDING_UNDONE;
+            move->cause = s->ruling.epoch == move->epoch ? s->ruling.reason : 0;
+            return;
+        }
+    }
+}
+
+static void replace_move(struct apply *a) {
+    const struct command_decide *c = &a->command->decide;
+    struct service *s = &a->state->services[c->service];
+    struct execution *execution = &s->execution;
+    bool undoes = c->to == move_users_region(s);
+    bool has_evidence = execution->has_evidence && execution_is_open(execution);
+    bool is_counted = execution->is_counted;
+    bool of_errors = execution->of_errors;
+    if (execution->result == RESULT_LAPSED) {
+        note_undo_of_lapsed(a->state, s);
+    }
+    turn_open(a, undoes, undoes ? WORDS_RETURN : WORDS_REPLACES);
+    execution->has_evidence = has_evidence;
+    execution->is_counted = is_counted;
+    execution->of_errors = of_errors && !undoes;
+    /* The active region has had the lease, so it may have writes that the return must keep. */
+    execution->hands_over = undoes && s->active != c->to &&
+                            standing_is_alive(standing_of(a->state, c->service, s->active));
+}
+
 enum core_error apply_turn(struct apply *a) {
     const struct command_decide *c = &a->command->decide;
     enum core_error error = check_turn(a->state, c);
     if (error != CORE_OK) {
         return error;
     }
-    struct service *s = &a->state->services[c->service];
-    /* `execution` points to the old move until open_execution is called below. That call stores the
-     * new move in the same place. */
-    struct execution *execution = &s->execution;
-    bool undoes = c->to == s->active;
-    /* The spec's key `max_moves` limits the number of automatic moves. is_counted is true if the
-     * new move must not add to that number.
-     *
-     * An undo or a first redirection only continues the old move. So it adds nothing if the old
-     * move was already counted, or was a person's move, to which the limit doesn't apply. A second
-     * or later redirection is always counted as a new move. */
-    bool was_counted = !execution->automatic || execution->is_counted;
-    bool is_counted = was_counted && (undoes || execution->turn != TURN_REDIRECT);
-    bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == c->to;
-    char actor[ACTOR_SIZE] = "";
-    (void)TEXT_COPY(actor, is_approved ? execution->approved_by : WORDS_AUTO);
-    uint32_t dead = execution->to;
-    note_failed_start(a->state, c->service);
-    execution_give_way(a, c->service, undoes ? ENDING_UNDONE : ENDING_REDIRECTED);
-    (void)open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
-    /* The new move begins at once, instead of waiting in the phase DECIDED for its first step. A
-     * move in that phase can still be dropped. The old move has already ended, so it would then
-     * have no replacement. move_hold_of still checks the health of both regions before the new
-     * move's steps start. */
-    execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
-    execution->begun_index = a->index;
-    execution->automatic = true;
-    execution->turn = undoes ? TURN_UNDO : TURN_REDIRECT;
-    execution->is_counted = is_counted;
-    for (uint32_t i = 0; undoes && i < execution->step_count; i++) {
-        if (execution->steps[i].kind == STEP_BEFORE_SWITCH) {
-            /* The new move undoes the old one. The old move's runbook `before_switch` may have made
-             * the active region's database read-only. The undo runs that runbook again, for the
-             * opposite direction, and may switch only if this run succeeds. */
-            execution->steps[i].continue_on_failure = false;
-        }
+    const struct service *s = &a->state->services[c->service];
+    if (!s->execution.is_ruled) {
+        level4_turn(a);
+    } else if (move_turn_only_ends(s, c->to)) {
+        execution_note_withdrawal(a, c->service, WORDS_NOT_NEEDED);
+        execution_give_way(a, c->service, ENDING_ENDED);
+    } else {
+        replace_move(a);
     }
-    memcpy(execution->actor, actor, sizeof execution->actor);
-    (void)TEXT_COPY(execution->reason, undoes ? WORDS_UNDO : WORDS_REDIRECT);
-    (void)text_copy(execution->reason + strlen(execution->reason), NAME_SIZE,
-                    region_name(a->state, dead));
-    memcpy(execution->gates, c->gates, sizeof execution->gates);
-    execution->mongo = c->mongo;
     return CORE_OK;
 }

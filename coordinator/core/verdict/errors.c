@@ -8,6 +8,7 @@
 #include "apply/apply.h"
 #include "core/capacity.h"
 #include "core/policy.h"
+#include "core/move.h"
 
 /* A condition on one node's opinion. The tests whose names end in "_since" require that the
  * condition has held since before the log entry `index`. The other tests ignore `index`. */
@@ -78,11 +79,13 @@ uint32_t errors_votes(const struct state *state, uint32_t service, uint64_t befo
 bool errors_call_for_move(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     uint32_t active = state->services[service].active;
-    /* Errors (too many failed probes) in the active region cause no new move while the move that
-     * brought the service there is still open. A failover may replace that move only if the region
-     * is down. */
+    /* Errors don't interrupt a switchover, or a move that is still bringing the service to the
+     * active region. At feature level 4, that is so until the move ends. */
     bool is_arriving =
-        execution->has_stages && execution_is_moving(execution) && execution->to == active;
+        execution->is_ruled
+            ? execution_is_open(execution) && !move_has_switched(execution) &&
+                  (!execution->automatic || execution->to == active)
+            : execution->has_stages && execution_is_moving(execution) && execution->to == active;
     if (is_arriving ||
         !is_verdict(tally_opinions(state, service, active, has_too_many_since, UINT64_MAX))) {
         return false;

@@ -11,7 +11,9 @@
 #include "core/capacity.h"
 #include "core/clocks.h"
 #include "core/errors.h"
+#include "core/level4_moves.h"
 #include "core/move.h"
+#include "core/rule.h"
 #include "plan_rules.h"
 
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region) {
@@ -20,7 +22,7 @@ bool under_maintenance(const struct state *state, uint32_t service, uint32_t reg
 }
 
 /* Returns true if each of the service's DNS records has a value for the region. */
-static bool target_has_values(const struct state *state, uint32_t service, uint32_t region) {
+bool destination_has_values(const struct state *state, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
     for (uint32_t i = 0; i < spec->record_count; i++) {
         if (spec->records[i].value[region].text[0] == '\0') {
@@ -55,15 +57,15 @@ bool destination_has_room(const struct state *state, uint32_t service, uint32_t 
  *
  * The exception is a cold standby that the open move is leaving. The nodes still probe that region,
  * so it passes only while they see it alive. */
-static bool passes_as_cold(const struct state *state, uint32_t service, uint32_t region) {
-    bool is_left = region != state->services[service].execution.to && region < REGION_MAX &&
-                   (capacity_probed_regions(state, service) >> region & 1) != 0;
+bool destination_passes_as_cold(const struct state *state, uint32_t service, uint32_t region) {
+    bool is_left = capacity_is_being_left(&state->services[service], region);
     return capacity_is_cold(state, service, region) &&
            (!is_left || standing_is_alive(standing_of(state, service, region)));
 }
 
 bool destination_is_healthy(const struct state *state, uint32_t service, uint32_t region) {
-    return votes_say_alive(state, service, region) || passes_as_cold(state, service, region);
+    return votes_say_alive(state, service, region) ||
+           destination_passes_as_cold(state, service, region);
 }
 
 bool policy_lacks_history(const struct state *state, const struct policy_input *input,
@@ -71,108 +73,39 @@ bool policy_lacks_history(const struct state *state, const struct policy_input *
     return input->fence_epochs[service] > state->services[service].epoch;
 }
 
-/* Returns the first gate that rules the region out as a destination, or GATE_COUNT if none does. */
-static enum gate first_failing_destination_gate(const struct state *state,
-                                                const struct policy_input *input, uint32_t service,
-                                                const struct mongo_view *view, uint32_t region) {
-    struct votes votes;
-    votes_count_without(state, service, region, input->absent_nodes, &votes);
-    enum opinion_value verdict = votes_verdict(&votes);
-    if (verdict != OPINION_UP && verdict != OPINION_DEGRADED &&
-        !passes_as_cold(state, service, region)) {
-        return GATE_TARGET_HEALTHY;
+/* Returns the rule's choice. During a confirm window that is the committed ruling, so all nodes
+ * name the same region, although only the leader has the readings. */
+static uint32_t read_choice(const struct state *state, const struct policy_input *input,
+                            uint32_t service, enum reason lacks[REGION_MAX]) {
+    const struct service *s = &state->services[service];
+    if (!s->suspect.open || s->ruling.suspect_index != s->suspect.index) {
+        struct situation situation;
+        situation_read(state, input, service, &situation);
+        return rule_choose(&situation, lacks);
     }
-    if (errors_are_the_reason(state, service) && !errors_region_is_better(state, service, region)) {
-        return GATE_TARGET_HEALTHY;
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        lacks[r] = (enum reason)s->ruling.regions[r].lack;
     }
-    if (under_maintenance(state, service, region)) {
-        return GATE_TARGET_MAINTENANCE;
-    }
-    if (!target_has_values(state, service, region) ||
-        !destination_has_room(state, service, region) ||
-        policy_lacks_history(state, input, service)) {
-        return GATE_TARGET_READY;
-    }
-    struct gate_reading gates[GATE_COUNT];
-    mongo_read_gates(&state->spec.services[service].mongo, view, region, gates);
-    if (gates[GATE_MONGO_MEMBER].result == GATE_FAIL) {
-        return GATE_MONGO_MEMBER;
-    }
-    return gates[GATE_REPLICATION_LAG].result == GATE_FAIL ? GATE_REPLICATION_LAG : GATE_COUNT;
-}
-
-static bool shares_risk(const struct spec *spec, uint32_t a, uint32_t b) {
-    return spec->regions[a].risk_group[0] != '\0' &&
-           text_equal(spec->regions[a].risk_group, spec->regions[b].risk_group);
-}
-
-/* Returns true if the region has nodes and all of them have stopped reporting. This is used for a
- * cold standby (a region scaled to zero copies). No check can show whether such a standby works,
- * but silent nodes suggest that its region is down. */
-static bool has_fallen_silent(const struct state *state, uint32_t region) {
-    uint32_t nodes = 0;
-    uint32_t silent = 0;
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        if (text_equal(state->nodes[n].region, region_name(state, region))) {
-            nodes++;
-            silent += state->nodes[n].expired;
-        }
-    }
-    return nodes > 0 && silent == nodes;
+    return s->ruling.chosen == 0 ? NONE_INDEX : (uint32_t)__builtin_ctz(s->ruling.chosen);
 }
 
 uint32_t policy_choose_destination(const struct state *state, const struct policy_input *input,
                                    uint32_t service, enum gate why_not[REGION_MAX]) {
     assert(service < SERVICE_MAX);
-    const struct spec_service *spec = &state->spec.services[service];
-    struct mongo_view view;
-    policy_merge_set_view(state, input, service, &view);
-    uint32_t active = state->services[service].active;
-    uint32_t order[REGION_MAX + 2];
-    uint32_t count = 0;
-    const struct suspect *suspect = &state->services[service].suspect;
-    if (suspect->approved && suspect->approved_to < state->spec.region_count) {
-        order[count++] = suspect->approved_to; /* a person's choice comes first */
-    }
-    order[count++] = spec->home;
-    for (uint32_t i = 0; i < spec->target_count; i++) {
-        order[count++] = spec->targets[i];
-    }
+    enum reason lacks[REGION_MAX];
+    uint32_t to = read_choice(state, input, service, lacks);
     for (uint32_t r = 0; r < REGION_MAX; r++) {
-        why_not[r] = GATE_COUNT;
+        why_not[r] = reason_gate(lacks[r]);
     }
-    uint32_t second_choice = NONE_INDEX;
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t region = order[i];
-        if (region == active) {
-            continue;
-        }
-        why_not[region] = first_failing_destination_gate(state, input, service, &view, region);
-        if (why_not[region] != GATE_COUNT) {
-            continue;
-        }
-        /* A region that passes the gates is still risky in these cases:
-         *
-         * - It has the same `risk_group` in the spec as the active region.
-         * - It was down lately, or it fails many probes.
-         * - It is a cold standby whose nodes have stopped reporting.
-         *
-         * A risky region is chosen only if a person has approved it, or if every region that passes
-         * the gates is risky. */
-        bool risky = active < state->spec.region_count && shares_risk(&state->spec, region, active);
-        risky = risky || !region_is_steady(state, service, region);
-        risky = risky || errors_are_seen(state, service, region);
-        risky =
-            risky || (capacity_is_cold(state, service, region) && has_fallen_silent(state, region));
-        if (!risky || (suspect->approved && region == suspect->approved_to)) {
-            return region;
-        }
-        if (second_choice == NONE_INDEX || (!region_is_steady(state, service, second_choice) &&
-                                            region_is_steady(state, service, region))) {
-            second_choice = region;
+    const struct spec_service *spec = &state->spec.services[service];
+    for (uint32_t i = 0; to == NONE_INDEX && i <= spec->target_count; i++) {
+        uint32_t r = i == 0 ? spec->home : spec->targets[i - 1];
+        if (lacks[r] == REASON_RETURNED && !capacity_is_cold(state, service, r)) {
+            to = r;
+            why_not[r] = GATE_COUNT;
         }
     }
-    return second_choice;
+    return to;
 }
 
 static struct gate_reading make_gate_reading(bool pass, uint64_t value, uint64_t limit) {
@@ -187,7 +120,8 @@ static struct gate_reading read_cooldown(const struct state *state, uint32_t ser
         return make_gate_reading(true, UINT64_MAX, limit_ms);
     }
     uint64_t since_ms = state->time_ms > end_ms ? state->time_ms - end_ms : 0;
-    return make_gate_reading(since_ms >= limit_ms, since_ms, limit_ms);
+    return make_gate_reading(since_ms >= limit_ms || bounds_exempt_move(state, service), since_ms,
+                             limit_ms);
 }
 
 uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service) {
@@ -216,14 +150,19 @@ static uint64_t limit_reached_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX],
 uint64_t policy_flapping_end_ms(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct spec_policy *policy = &state->spec.services[service].policy;
-    return limit_reached_until_ms(s->recent_move_ms, policy->max_moves,
-                                  policy->max_moves_window_ms);
+    uint64_t moves_ms =
+        limit_reached_until_ms(s->recent_move_ms, policy->max_moves, policy->max_moves_window_ms);
+    uint64_t fruitless_ms = bounds_fruitless_end_ms(state, service);
+    return moves_ms > fruitless_ms ? moves_ms : fruitless_ms;
 }
 
 static struct gate_reading read_flapping(const struct state *state, uint32_t service) {
     uint32_t moves = service_recent_moves(state, service);
     uint32_t limit = state->spec.services[service].policy.max_moves;
-    return make_gate_reading(moves < limit, moves, limit);
+    if (state->time_ms < bounds_fruitless_end_ms(state, service)) {
+        return make_gate_reading(false, GATE_FLAPPING_FRUITLESS, limit);
+    }
+    return make_gate_reading(moves < limit || bounds_exempt_move(state, service), moves, limit);
 }
 
 /* Evaluates the gate `clock`. The gate's value is the larger of two durations: how far the clocks
@@ -255,13 +194,15 @@ static void read_destination_gates(const struct state *state, const struct polic
         votes.up + votes.degraded + (votes.own == OPINION_UP || votes.own == OPINION_DEGRADED);
     gates[GATE_TARGET_HEALTHY] =
         make_gate_reading(verdict == OPINION_UP || verdict == OPINION_DEGRADED, alive, votes.need);
-    if (gates[GATE_TARGET_HEALTHY].result == GATE_FAIL && passes_as_cold(state, service, to)) {
+    if (gates[GATE_TARGET_HEALTHY].result == GATE_FAIL &&
+        destination_passes_as_cold(state, service, to)) {
         gates[GATE_TARGET_HEALTHY] = make_gate_reading(true, GATE_TARGET_IS_COLD, votes.need);
     }
     gates[GATE_TARGET_MAINTENANCE] =
         make_gate_reading(!under_maintenance(state, service, to), 0, 0);
     uint32_t room = state->spec.regions[to].max_active;
-    bool ready = target_has_values(state, service, to) && destination_has_room(state, service, to);
+    bool ready =
+        destination_has_values(state, service, to) && destination_has_room(state, service, to);
     gates[GATE_TARGET_READY] = make_gate_reading(ready, services_at_region(state, service, to),
                                                  room == 0 ? UINT64_MAX : room - 1);
     if (policy_lacks_history(state, input, service)) {
@@ -368,13 +309,19 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
  * person's move, except the gate in_progress. Returns the gate that blocks the turn, or GATE_COUNT
  * if none does. If the service's mode and another gate both block it, the other gate is
  * returned. */
-static enum gate read_turn_gates(const struct state *state, const struct policy_input *input,
+enum gate policy_read_turn_gates(const struct state *state, const struct policy_input *input,
                                  uint32_t service, uint32_t to,
                                  struct gate_reading gates[GATE_COUNT]) {
     enum gate first = move_turn_gate(state, service, to);
     uint32_t failing = policy_read_gates(state, input, service, to, false, 0, NULL, gates);
     gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
     failing &= ~GATE_BIT(GATE_IN_PROGRESS);
+    const struct service *s = &state->services[service];
+    if (s->execution.is_ruled && to == move_users_region(s)) {
+        /* The parts return even if the users' region is down. */
+        gates[GATE_TARGET_HEALTHY] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
+        failing &= ~GATE_BIT(GATE_TARGET_HEALTHY);
+    }
     bool is_open = first == GATE_COUNT || first == GATE_MODE;
     return is_open && failing != 0 ? (enum gate)__builtin_ctz(failing) : first;
 }
@@ -382,21 +329,13 @@ static enum gate read_turn_gates(const struct state *state, const struct policy_
 enum gate policy_choose_turn(const struct state *state, const struct policy_input *input,
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]) {
-    uint32_t regions[REGION_MAX];
-    uint32_t count = move_list_turns(state, service, regions);
-    enum gate best = GATE_COUNT;
-    *ret_to = NONE_INDEX;
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t region = regions[i];
-        enum gate gate = read_turn_gates(state, input, service, region, gates);
-        if (*ret_to == NONE_INDEX || gate == GATE_COUNT ||
-            (gate == GATE_MODE && best != GATE_MODE)) {
-            *ret_to = region;
-            best = gate;
-        }
-        if (gate == GATE_COUNT) {
-            break;
-        }
+    const struct service *s = &state->services[service];
+    if (!s->execution.is_ruled) {
+        return level4_choose_turn(state, input, service, ret_to, gates);
     }
-    return best;
+    *ret_to = move_turn_destination(state, service);
+    memset(gates, 0, GATE_COUNT * sizeof gates[0]);
+    return *ret_to == NONE_INDEX || move_turn_only_ends(s, *ret_to)
+               ? GATE_COUNT
+               : policy_read_turn_gates(state, input, service, *ret_to, gates);
 }

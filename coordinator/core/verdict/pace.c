@@ -25,7 +25,7 @@ uint64_t pace_results_ms(uint32_t interval_ms, uint32_t timeout_ms, uint32_t cou
  * its opinion "down". The service's slowest check sets this time, because a region that hangs may
  * still pass a quicker check, such as a TCP check. Checks that query Prometheus or CloudWatch are
  * ignored, because their data lags by an unknown time. */
-static uint64_t fall_ms(const struct spec_service *spec) {
+uint64_t pace_fall_ms(const struct spec_service *spec) {
     const struct spec_mongo *mongo = &spec->mongo;
     uint64_t slowest_ms =
         mongo->used ? pace_results_ms(mongo->interval_ms, mongo->timeout_ms, mongo->fall) : 0;
@@ -38,11 +38,11 @@ static uint64_t fall_ms(const struct spec_service *spec) {
 }
 
 uint64_t pace_window_ms(const struct state *state, uint32_t service) {
-    return larger(steady_confirm_ms(state, service), fall_ms(&state->spec.services[service]));
+    return larger(steady_confirm_ms(state, service), pace_fall_ms(&state->spec.services[service]));
 }
 
 uint64_t pace_decision_ms(const struct spec_service *spec, uint64_t confirm_ms) {
-    uint64_t run_ms = fall_ms(spec);
+    uint64_t run_ms = pace_fall_ms(spec);
     return larger(run_ms, ELECTION_MS) + larger(run_ms, confirm_ms) + ENTRIES_MS;
 }
 

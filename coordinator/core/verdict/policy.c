@@ -15,6 +15,7 @@
 #include "core/errors.h"
 #include "core/move.h"
 #include "core/repair.h"
+#include "core/rule.h"
 #include "core/schedule.h"
 #include "plan_rules.h"
 #include "policy_round.h"
@@ -268,8 +269,13 @@ static void propose_suspect(struct policy_round *r, uint32_t s) {
     const struct state *state = r->state;
     const struct service *service = &state->services[s];
     if (!service_is_managed(service) || service->suspect.open ||
-        move_holds_failover(service, true) || under_maintenance(state, s, service->active)) {
+        move_holds_failover(service, true) || under_maintenance(state, s, service->active) ||
+        ruling_excuses(&service->ruling, service->active)) {
         return;
+    }
+    if (move_may_be_replaced(service) && move_users_region(service) != service->active &&
+        !service->ruling.is_lost) {
+        return; /* the users are served elsewhere, so an undo is all that can be needed */
     }
     struct votes votes;
     votes_count(state, s, service->active, &votes);
@@ -433,11 +439,44 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
 }
 
 static void propose_turn(struct policy_round *r, uint32_t s) {
+    const struct service *service = &r->state->services[s];
     struct gate_reading gates[GATE_COUNT];
     uint32_t to;
-    if (policy_choose_turn(r->state, r->input, s, &to, gates) == GATE_COUNT && to != NONE_INDEX) {
-        (void)propose_move(r, COMMAND_TURN, s, to, gates);
+    if (policy_choose_turn(r->state, r->input, s, &to, gates) != GATE_COUNT || to == NONE_INDEX) {
+        return;
     }
+    if (!move_turn_only_ends(service, to)) {
+        (void)propose_move(r, COMMAND_TURN, s, to, gates);
+        return;
+    }
+    struct command *command = add_proposal(r, COMMAND_TURN);
+    if (command != NULL) {
+        command->decide.service = s;
+        command->decide.from = command->decide.to = to;
+        command->decide.spec_index = r->state->spec_index;
+        command->decide.epoch = service->epoch + 1;
+    }
+}
+
+/* Asks the rule, and proposes its answer if that differs from the committed ruling. Returns true in
+ * that case, so that nothing else is proposed on the grounds of the old answer. */
+static bool propose_ruling(struct policy_round *r, uint32_t s) {
+    const struct service *service = &r->state->services[s];
+    struct situation situation;
+    struct ruling ruling;
+    if (!rule_is_needed(r->state, s)) {
+        return false;
+    }
+    situation_read(r->state, r->input, s, &situation);
+    rule_judge(&situation, &ruling);
+    if (rulings_are_alike(&ruling, &service->ruling)) {
+        return false;
+    }
+    struct command *command = add_proposal(r, COMMAND_RULING);
+    if (command != NULL) {
+        command->ruling = (struct command_ruling){r->state->spec_index, service->epoch, s, ruling};
+    }
+    return true;
 }
 
 /* Proposes a LAPSE entry, which drops an automatic move, if the move has not begun within
@@ -465,6 +504,44 @@ static void propose_raises(struct policy_round *r) {
     }
 }
 
+/* Proposes what follows from the committed rulings, except for the services in the bitmask
+ * `changing`, whose rulings are out of date. */
+static void follow_rulings(struct policy_round *r, uint64_t changing) {
+    const struct state *state = r->state;
+    want_due_tick(r);
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct execution *execution = &state->services[s].execution;
+        if ((changing >> s & 1) != 0) {
+            continue;
+        }
+        propose_turn(r, s);
+        if (execution->phase == EXECUTION_DECIDED &&
+            (execution->automatic || !execution->is_ruled)) {
+            propose_lapse(r, s);
+        } else if (state->services[s].suspect.open) {
+            propose_in_window(r, s);
+        } else {
+            propose_suspect(r, s);
+            propose_repair(r, s);
+        }
+    }
+    if (r->wants_tick) {
+        propose_tick(r);
+    }
+    struct command_slot slot;
+    if (state_has(state, FEATURE_RUNBOOKS) && schedule_due(state, r->input, &slot)) {
+        struct command *command = add_proposal(r, COMMAND_SLOT);
+        if (command != NULL) {
+            command->slot = slot;
+        }
+    }
+    if (r->out->count == 0) {
+        /* An early raise must not take the place of another entry, so it gets a round of its own.
+         */
+        propose_raises(r);
+    }
+}
+
 void policy_next(const struct state *state, const struct policy_input *input,
                  struct policy_output *out) {
     assert(input != NULL);
@@ -477,31 +554,15 @@ void policy_next(const struct state *state, const struct policy_input *input,
         /* The entries about the nodes must be committed before anything is decided. */
         return;
     }
-    want_due_tick(&r);
+    uint64_t changing = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        propose_turn(&r, s);
-        if (state->services[s].execution.phase == EXECUTION_DECIDED) {
-            propose_lapse(&r, s);
-        } else if (state->services[s].suspect.open) {
-            propose_in_window(&r, s);
-        } else {
-            propose_suspect(&r, s);
-            propose_repair(&r, s);
-        }
+        changing |= (uint64_t)propose_ruling(&r, s) << s;
     }
-    if (r.wants_tick) {
-        propose_tick(&r);
-    }
-    struct command_slot slot;
-    if (state_has(state, FEATURE_RUNBOOKS) && schedule_due(state, input, &slot)) {
-        struct command *command = add_proposal(&r, COMMAND_SLOT);
-        if (command != NULL) {
-            command->slot = slot;
-        }
-    }
-    if (out->count == 0) {
-        /* An early raise must not take the place of another entry, so it gets a round of its own.
-         */
-        propose_raises(&r);
-    }
+    follow_rulings(&r, changing);
+}
+
+void policy_replay(const struct state *state, const struct policy_input *input,
+                   struct policy_output *out) {
+    out->count = 0;
+    follow_rulings(&(struct policy_round){.state = state, .input = input, .out = out}, 0);
 }

@@ -1,13 +1,17 @@
-/* Records and counts a service's recent automatic moves, for the gates `cooldown` and `flapping`
- * (`max_moves`), and counts its recent false alarms. core/apply/ calls move_note_*() as a move
- * proceeds. The functions are declared in plan_rules.h; old_moves.c has the rules below feature
- * level 4. */
+/* The two bounds that keep Noctua from moving a service in circles: one on moves of the users
+ * (`cooldown` and `max_moves`), and one on cut-overs that were given up. Also counts a service's
+ * recent false alarms. The functions are declared in plan_rules.h. */
 #include <assert.h>
 
 #include "apply/apply.h"
+#include "core/level4_moves.h"
 #include "core/move.h"
 #include "old_moves.h"
 #include "plan_rules.h"
+
+#define FRUITLESS_WINDOW_MS UINT64_C(3600000)
+/* A region that has been dead for this many times `confirm` may be left in spite of that bound. */
+#define FRUITLESS_DEAD_FACTOR 4
 
 void service_note_move(struct state *state, uint32_t service) {
     assert(service < SERVICE_MAX);
@@ -16,44 +20,64 @@ void service_note_move(struct state *state, uint32_t service) {
     s->recent_move_next = (s->recent_move_next + 1) % RECENT_MOVE_MAX;
 }
 
-static bool may_start_cooldown(const struct execution *execution) {
-    return execution->automatic && execution_kind_moves(execution->kind) &&
-           execution->turn != TURN_UNDO;
-}
-
-/* Counts an automatic move towards the limit `max_moves` as soon as its cut-over starts. Likewise,
- * move_note_redirect starts the cooldown as soon as users are sent to the new region.
- *
- * Neither function waits for the move's end, because a move may stay open indefinitely. If the two
- * limits were measured only from the move's end, such a move could block the next failover
- * indefinitely. */
-void move_note_step(struct state *state, uint32_t service) {
+void bounds_note_arrival(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
-    struct execution *execution = &s->execution;
-    if (execution->has_stages && execution->automatic && !execution->is_counted &&
-        move_has_cut_over(execution)) {
-        execution->is_counted = true;
-        service_note_move(state, service);
+    const struct execution *execution = &s->execution;
+    if (execution->is_ruled && s->users_behind != 0) {
+        s->was_exempt = execution->is_counted;
+        if (execution->automatic) {
+            s->last_move_end_ms = committed_time_nonzero(state);
+        }
+        if (execution->automatic && !execution->is_counted) {
+            service_note_move(state, service);
+        }
     }
+    s->users_behind = 0;
 }
 
 void move_note_redirect(struct state *state, uint32_t service) {
-    struct service *s = &state->services[service];
-    if (!move_has_redirected(s)) {
-        return;
-    }
-    s->users_behind = 0;
-    if (s->execution.has_stages && may_start_cooldown(&s->execution)) {
-        s->last_move_end_ms = committed_time_nonzero(state);
+    if (move_has_redirected(&state->services[service])) {
+        bounds_note_arrival(state, service);
+        level4_note_redirect(state, service);
     }
 }
 
-void move_note_end(struct state *state, uint32_t service) {
+void bounds_note_end(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
-    if (s->execution.has_stages && may_start_cooldown(&s->execution) &&
-        s->execution.begun_index != 0) {
-        s->last_move_end_ms = committed_time_nonzero(state);
+    const struct execution *execution = &s->execution;
+    bool is_persons_choice = execution->cancelled && !execution->withdrawn;
+    if (execution->is_ruled && move_has_cut_over(execution) && !is_persons_choice &&
+        execution->to != move_users_region(s)) {
+        s->fruitless_ms[1] = s->fruitless_ms[0];
+        s->fruitless_ms[0] = committed_time_nonzero(state);
     }
+}
+
+bool bounds_exempt_move(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    return s->adopted && s->ruling.trial_ms != 0 && !s->was_exempt &&
+           s->back_ms[s->active] == STEADY_DOWN;
+}
+
+bool bounds_were_fruitless(const struct state *state, uint32_t service) {
+    uint64_t older_ms = state->services[service].fruitless_ms[FRUITLESS_MAX - 1];
+    return older_ms != 0 && state->time_ms < older_ms + FRUITLESS_WINDOW_MS;
+}
+
+uint64_t bounds_fruitless_end_ms(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    if (!bounds_were_fruitless(state, service)) {
+        return 0;
+    }
+    uint64_t end_ms = s->fruitless_ms[FRUITLESS_MAX - 1] + FRUITLESS_WINDOW_MS;
+    if (standing_of(state, service, move_users_region(s)) != STANDING_DEAD) {
+        return end_ms;
+    }
+    uint64_t since_ms =
+        s->fruitless_ms[0] > s->suspect.since_ms ? s->fruitless_ms[0] : s->suspect.since_ms;
+    uint64_t dead_ms = since_ms + FRUITLESS_DEAD_FACTOR *
+                                      (uint64_t)state->spec.services[service].policy.confirm_ms;
+    return dead_ms < end_ms ? dead_ms : end_ms;
 }
 
 uint64_t service_last_move_ms(const struct state *state, uint32_t service) {

@@ -24,16 +24,25 @@ bool standing_is_starting(const struct state *state, uint32_t service, uint32_t 
 }
 
 enum standing standing_of(const struct state *state, uint32_t service, uint32_t region) {
-    const struct service *s = &state->services[service];
     if (region >= state->spec.region_count) {
         return STANDING_DEAD; /* a region of an earlier move that is no longer in the spec */
     }
-    if (s->back_ms[region] == STEADY_DOWN) {
-        bool is_dead =
-            s->down_ms[region] == DOWN_FOR_LONG && !standing_is_starting(state, service, region);
-        return is_dead ? STANDING_DEAD : STANDING_FAILING;
+    enum standing standing = standing_by_votes(state, service, region);
+    if (standing == STANDING_DEAD && standing_is_starting(state, service, region)) {
+        return STANDING_FAILING;
     }
-    if (!region_is_steady(state, service, region)) {
+    if (standing == STANDING_RETURNED && region_is_steady(state, service, region)) {
+        return errors_are_seen(state, service, region) ? STANDING_SICK : STANDING_WELL;
+    }
+    return standing;
+}
+
+enum standing standing_by_votes(const struct state *state, uint32_t service, uint32_t region) {
+    const struct service *s = &state->services[service];
+    if (s->back_ms[region] == STEADY_DOWN) {
+        return s->down_ms[region] == DOWN_FOR_LONG ? STANDING_DEAD : STANDING_FAILING;
+    }
+    if (s->back_ms[region] != 0) {
         return STANDING_RETURNED;
     }
     return errors_are_seen(state, service, region) ? STANDING_SICK : STANDING_WELL;

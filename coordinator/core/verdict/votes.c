@@ -111,3 +111,15 @@ bool votes_say_alive(const struct state *state, uint32_t service, uint32_t regio
     enum opinion_value verdict = votes_verdict(&votes);
     return verdict == OPINION_UP || verdict == OPINION_DEGRADED;
 }
+
+bool region_is_silent(const struct state *state, uint32_t region) {
+    uint32_t nodes = 0;
+    uint32_t silent = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if (text_equal(state->nodes[n].region, region_name(state, region))) {
+            nodes++;
+            silent += state->nodes[n].expired;
+        }
+    }
+    return nodes > 0 && silent == nodes;
+}

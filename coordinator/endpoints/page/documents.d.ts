@@ -109,6 +109,7 @@ interface FailingCheck {
 /** Why an open move waits, and where its users are meanwhile. */
 interface Course {
     waits_for: string;
+    reason: string | null;
     held: boolean;
     users_in: string;
     text: string;

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "dns.h"
+#include "explain/dns.h"
 #include "explain/backups.h"
 #include "explain/document_parts.h"
 #include "rows.h"

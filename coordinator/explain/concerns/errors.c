@@ -103,7 +103,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
         if (!errors_may_move_service(state, service) && !execution_is_moving(&s->execution)) {
             concern_say(concern->text,
                         ", but errors move the service only if the check has `errors`");
-            (void)outage_find_failover(facts, service, to, concern->command);
+            (void)outage_find_switchover(facts, service, to, concern->command);
         }
     }
     concern_say(concern->sentence, "%s has errors: %.300s", s->name, concern->text);

@@ -8,7 +8,7 @@
 #include "rows.h"
 #include "core/pending.h"
 #include "target_advice.h"
-#include "dns.h"
+#include "explain/dns.h"
 #include "explain/course.h"
 #include "explain/document_parts.h"
 #include "explain/ending.h"

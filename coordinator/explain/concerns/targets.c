@@ -9,7 +9,7 @@
 #include "core/repair.h"
 #include "rows.h"
 #include "target_advice.h"
-#include "dns.h"
+#include "explain/dns.h"
 #include "documents/sections.h"
 #include "explain/document_parts.h"
 #include "explain/open_facts.h"

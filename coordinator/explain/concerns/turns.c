@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "rows.h"
 #include "core/before_switch.h"
+#include "core/capacity.h"
+#include "core/move.h"
 #include "explain/course.h"
 #include "explain/document_parts.h"
 #include "explain/ending.h"
@@ -189,13 +191,29 @@ static void advise_move_to_active(const struct facts *facts, uint32_t service,
     }
 }
 
+/* Returns a region in which `before_switch` may have left the store writable, or NONE_INDEX. A
+ * region that was down during a successful run matters only once it answers again. Nobody probes a
+ * cold standby, so there a node's report counts as the answer. */
+static uint32_t find_writable_region(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    uint32_t found = before_switch_stray_region(s);
+    for (uint32_t r = 0; found == NONE_INDEX && r < state->spec.region_count; r++) {
+        bool answers = votes_say_alive(state, service, r) ||
+                       (capacity_is_cold(state, service, r) && !region_is_silent(state, r));
+        found = (s->unfenced >> r & 1) != 0 && r != s->active && answers ? r : NONE_INDEX;
+    }
+    return found;
+}
+
 bool concern_store_writable(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const char *runbook = state->spec.services[service].before_switch;
-    uint32_t stray = before_switch_stray_region(s);
-    if (stray == NONE_INDEX || !service_is_managed(s) ||
-        (execution_kind_moves(s->execution.kind) && execution_is_moving(&s->execution))) {
+    uint32_t stray = find_writable_region(state, service);
+    /* A move may still put this right, but not once only its records are left. */
+    bool may_run = execution_kind_moves(s->execution.kind) && execution_is_moving(&s->execution) &&
+                   !move_has_switched(&s->execution);
+    if (stray == NONE_INDEX || !service_is_managed(s) || may_run) {
         return false;
     }
     const char *other = document_region_name(state, stray);
@@ -204,7 +222,7 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
                 "before_switch may have left the store writable in %s, and the active region is "
                 "%s. Runbook %s must succeed from %s to %s",
                 other, active, runbook, other, active);
-    if (s->half_moved) {
+    if (s->half_moved && !execution_is_moving(&s->execution)) {
         concern_say(concern->text, "; a move to %s runs it", active);
         advise_move_to_active(facts, service, concern);
     } else {

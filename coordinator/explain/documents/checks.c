@@ -17,7 +17,7 @@
 /* Some result codes of probes (see probe/result.h) mean that the node can't carry out the check
  * until a person fixes something. This table lists those codes, each with an explanation for that
  * person. */
-static const struct reason {
+static const struct probe_reason {
     /* `words` is the explanation of `code`. If the code is about a file, the explanation is printed
      * after the file's name, as in "ca.pem isn't there". */
     const char *code, *words;
@@ -40,7 +40,7 @@ static const struct reason {
     {"auth", ""},
 };
 
-static const struct reason *find_reason_by_code(const char *code) {
+static const struct probe_reason *find_reason_by_code(const char *code) {
     for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
         if (text_equal(reasons[i].code, code)) {
             return &reasons[i];
@@ -140,13 +140,14 @@ static const char *file_of_code(const struct spec_check *check, const char *code
 /* Returns why the node can't carry out the check. The node's report has a result code for each
  * region. The function looks these codes up in the table `reasons`, and returns the first row that
  * matches. Returns NULL if none matches. */
-static const struct reason *find_reason_of_node(const struct facts *facts, uint32_t node,
-                                                uint32_t service, const char *check) {
+static const struct probe_reason *find_reason_of_node(const struct facts *facts, uint32_t node,
+                                                      uint32_t service, const char *check) {
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         const struct report_opinion *opinion = reported_opinion(facts, node, service, r);
-        const struct reason *reason = opinion != NULL && text_equal(opinion->worst_check, check)
-                                          ? find_reason_by_code(opinion->worst_code)
-                                          : NULL;
+        const struct probe_reason *reason =
+            opinion != NULL && text_equal(opinion->worst_check, check)
+                ? find_reason_by_code(opinion->worst_code)
+                : NULL;
         if (reason != NULL) {
             return reason;
         }
@@ -159,7 +160,7 @@ static const struct reason *find_reason_of_node(const struct facts *facts, uint3
 static void append_unmade_sentences(const struct facts *facts, uint32_t service,
                                     const struct spec_check *check, json_t *sentences) {
     for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
-        const struct reason *reason = &reasons[i];
+        const struct probe_reason *reason = &reasons[i];
         const char *file = file_of_code(check, reason->code);
         uint32_t nodes = 0;
         for (uint32_t n = 0; n < facts->state->node_count; n++) {

@@ -335,14 +335,17 @@ static const char *gate_value_words(enum gate gate, const struct gate_reading *r
         return value == 0 ? "no" : "yes";
     case GATE_TARGET_MAINTENANCE:
         return passes ? "no" : "yes";
+    case GATE_FLAPPING:
+        return value == GATE_FLAPPING_FRUITLESS ? "2 cut-overs given up" : NULL;
     case GATE_IN_PROGRESS:
         return value != 0 ? "one is open" : passes ? "none" : "half-moved";
     case GATE_TARGET_READY:
-        return passes                           ? "ready"
-               : value == GATE_TARGET_IS_NEWER  ? "its fence is newer than the group"
-               : value == GATE_TARGET_LACKS_DNS ? "DNS can't follow"
-               : value > reading->limit         ? "no room (max_active)"
-                                                : "a record has no value for it";
+        return passes                                ? "ready"
+               : value == GATE_TARGET_IS_NEWER       ? "its fence is newer than the group"
+               : value == GATE_TARGET_LACKS_DNS      ? "DNS can't follow"
+               : value == GATE_TARGET_NEEDS_FAILOVER ? "needs a failover"
+               : value > reading->limit              ? "no room (max_active)"
+                                                     : "a record has no value for it";
     case GATE_TARGET_HEALTHY:
         if (value == GATE_TARGET_WAS_DOWN) {
             return "up again for less than confirm";

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "core/pace.h"
 #include "core/steady.h"
-#include "dns.h"
+#include "explain/dns.h"
 #include "explain/promises.h"
 #include "sections.h"
 

@@ -8,7 +8,7 @@
 #include "base/advice.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "dns.h"
+#include "explain/dns.h"
 #include "explain/backups.h"
 #include "concerns/rows.h"
 #include "countdown.h"
@@ -67,7 +67,8 @@ static json_t *region_row(const struct facts *facts, uint32_t service, uint32_t 
     document_set(row, "verdict", document_text(opinion_text(votes_verdict(&votes))));
     document_set(row, "standing",
                  document_text(standing_word(standing_of(state, service, region))));
-    document_set(row, "may_be_writable", document_bool((s->writable >> region & 1) != 0));
+    document_set(row, "may_be_writable",
+                 document_bool(((s->writable | s->unfenced) >> region & 1) != 0));
     document_set(row, "votes", votes_object(&votes));
     document_set(row, "opinions", opinions_row(facts, service, region));
     document_set(row, "worst", document_worst_check(facts, service, region));

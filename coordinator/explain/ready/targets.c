@@ -7,7 +7,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "dns.h"
+#include "explain/dns.h"
 #include "ready.h"
 
 #define TTL_MAX_S 60

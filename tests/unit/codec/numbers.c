@@ -210,6 +210,10 @@ static const struct {
                NUMBER(STEP_CAUSE_WRONG_FENCE),
                NUMBER(STEP_CAUSE_NO_TARGET),
                NUMBER(STEP_CAUSE_SKIPPED),
+               NUMBER(STEP_CAUSE_TOO_FEW),
+               NUMBER(ALLOW_PREPARING),
+               NUMBER(ALLOW_CUT_OVER),
+               NUMBER(ALLOW_ALL),
 #define X(name, ...) NUMBER(GATE_##name),
                GATE_TABLE(X)
 #undef X
@@ -272,6 +276,7 @@ static const struct {
     {&noctua__step_kind__descriptor, STEP_KIND_COUNT},
     {&noctua__step_phase__descriptor, STEP_PHASE_COUNT},
     {&noctua__step_cause__descriptor, STEP_CAUSE_COUNT},
+    {&noctua__allowance__descriptor, ALLOWANCE_COUNT},
     {&noctua__event_kind__descriptor, EVENT_KIND_COUNT},
 };
 

@@ -18,8 +18,9 @@ static void restore(struct group *group) {
     free(read);
 }
 
-TEST(test_an_approved_undo_and_its_paused_run_come_back, PLAY) {
+TEST(test_at_level_4_an_approved_undo_and_its_paused_run_come_back, PLAY) {
     struct group *group = play_open(WITH_COLD | WITH_RUNBOOK);
+    group->state->feature_level = group->supports = 4;
     struct command *approval = group_new(COMMAND_APPROVE);
     play_failover_for_errors(group);
     play_vote(group, WEST, OPINION_UP);
@@ -41,8 +42,9 @@ TEST(test_an_approved_undo_and_its_paused_run_come_back, PLAY) {
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
-TEST(test_a_takeover_and_its_debt_come_back, PLAY) {
+TEST(test_at_level_4_a_takeover_and_its_debt_come_back, PLAY) {
     struct group *group = play_open(WITH_MORE_REGIONS);
+    group->state->feature_level = group->supports = 4;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_on(group);
     play_order(group, EXECUTION_SWITCHOVER, NORTH);
@@ -53,4 +55,22 @@ TEST(test_a_takeover_and_its_debt_come_back, PLAY) {
     restore(group);
     play_on(group);
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
+}
+
+TEST(test_a_ruling_and_the_undo_that_follows_it_come_back, PLAY) {
+    struct group *group = play_open(WITH_COPIES | WITH_RUNBOOK);
+    play_failover(group);
+    play_until(group, STEP_DNS);
+    play_vote(group, EAST, OPINION_UP);
+    play_kill(group, WEST);
+    assert_false(play_lead(group, 2));
+    const struct service *service = group_service(group);
+    assert_true(service->ruling.turn_ms != 0 && service->ruling.regions[WEST].due_ms != 0);
+    assert_int_not_equal(service->unfenced, 0);
+    restore(group);
+    assert_true(play_lead(group, 5 * CONFIRM_S));
+    assert_true(play_begin_run(group)->never_asks);
+    assert_true(service->fruitless_ms[0] != 0 && service->execution.has_untouched_zones);
+    restore(group);
+    play_assert_arrives(group, EAST);
 }

@@ -174,7 +174,7 @@ static bool is_alignment(const unsigned char *covered, size_t size, size_t at) {
     while (end < size && covered[end] == 0) {
         end++;
     }
-    return end - begin < 8 && end % 8 == 0;
+    return (end - begin < 8 && end % 8 == 0) || (end - begin < 4 && end % 4 == 0);
 }
 
 static void assert_covers(const struct bind_table *table, const unsigned char *used, size_t size,
@@ -274,6 +274,9 @@ TEST(every_byte_of_core_is_bound) {
     ASSERT_COVERS_LARGE(struct command_decide, command_table(COMMAND_TURN));
     ASSERT_COVERS(struct command_repair, command_table(COMMAND_REPAIR));
     ASSERT_COVERS(struct command_raise, command_table(COMMAND_RAISE));
+    ASSERT_COVERS(struct command_ruling, command_table(COMMAND_RULING));
+    ASSERT_COVERS(struct ruling, table_of("Ruling"));
+    ASSERT_COVERS(struct region_notes, table_of("RegionNotes"));
     ASSERT_COVERS(struct command_recover, command_table(COMMAND_RECOVER));
     ASSERT_COVERS(struct service_before, table_of("ServiceBefore"));
     ASSERT_COVERS(struct last_recovery, table_of("Recovery"));

@@ -6,6 +6,8 @@
 
 #include "base/allocate.h"
 #include "base/text.h"
+#include "core/move.h"
+#include "core/rule.h"
 
 #define START_MS UINT64_C(1700000000000)
 
@@ -13,6 +15,12 @@ const enum opinion_value all_up[REGION_MAX] = {OPINION_UP, OPINION_UP};
 const enum opinion_value east_down[REGION_MAX] = {OPINION_DOWN, OPINION_UP};
 const enum opinion_value both_down[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN};
 const char *const group_regions[] = {"us-east-1", "us-west-2", "eu-west-1", NULL};
+
+static uint32_t level_of_new_groups = FEATURE_LEVEL_NEWEST;
+
+void group_use_level(uint32_t level) {
+    level_of_new_groups = level;
+}
 
 struct spec *spec_example(void) {
     struct spec *spec = allocate_zeroed(sizeof *spec);
@@ -204,7 +212,11 @@ struct command *group_new_move(struct group *group, const char *to, enum executi
 
 enum core_error group_move(struct group *group, const char *to, enum execution_kind kind,
                            uint32_t skip) {
-    return group_do(group, group_new_move(group, to, kind, skip));
+    enum core_error error = group_do(group, group_new_move(group, to, kind, skip));
+    if (error == CORE_OK) {
+        group_rule(group, 0);
+    }
+    return error;
 }
 
 enum core_error group_step(struct group *group, enum command_kind kind,
@@ -259,7 +271,7 @@ void group_open_with(struct group *group, const struct spec *spec, const char *c
     memset(group, 0, sizeof *group);
     group->state = allocate_zeroed(sizeof *group->state);
     state_init(group->state);
-    group->state->feature_level = group->supports = FEATURE_LEVEL_NEWEST;
+    group->state->feature_level = group->supports = getenv("TMP_LEVEL") ? 4 : level_of_new_groups;
     group->now_ms = 1000000;
     group->wall_ms = START_MS;
     apply_nodes(group, regions);
@@ -525,6 +537,46 @@ bool group_run(struct group *group, uint32_t living, const enum opinion_value se
     return until == NULL;
 }
 
+struct command *group_new_ruling(const struct group *group, uint32_t service,
+                                 enum allowance allowance) {
+    const struct service *s = &group->state->services[service];
+    struct command *command = group_new(COMMAND_RULING);
+    command->ruling = (struct command_ruling){.spec_index = group->state->spec_index,
+                                              .epoch = s->epoch,
+                                              .service = service,
+                                              .ruling = {.time_ms = group->wall_ms,
+                                                         .epoch = s->execution.epoch,
+                                                         .users = move_users_region(s),
+                                                         .to = s->execution.to,
+                                                         .allowance = allowance,
+                                                         .trial_ms = s->ruling.trial_ms}};
+    memcpy(command->ruling.ruling.regions, s->ruling.regions, sizeof s->ruling.regions);
+    return command;
+}
+
+void group_allow(struct group *group, uint32_t service) {
+    const struct service *s = &group->state->services[service];
+    if (execution_is_open(&s->execution) && move_allowance(s) != ALLOW_ALL) {
+        must_succeed(group_do(group, group_new_ruling(group, service, ALLOW_ALL)));
+    }
+}
+
+void group_rule(struct group *group, uint32_t service) {
+    if (!rule_is_needed(group->state, service)) {
+        return;
+    }
+    struct situation situation;
+    struct command *command = group_new_ruling(group, service, ALLOW_PREPARING);
+    group->input.now_ms = group->now_ms;
+    group->input.wall_ms = group_leaders_wall_ms(group);
+    situation_read(group->state, &group->input, service, &situation);
+    rule_judge(&situation, &command->ruling.ruling);
+    if (!rulings_are_alike(&command->ruling.ruling, situation.last)) {
+        must_succeed(group_apply(group, command));
+    }
+    free(command);
+}
+
 struct service *group_service(struct group *group) {
     return &group->state->services[0];
 }
@@ -628,6 +680,7 @@ struct command *group_next_step(const struct group *group, uint32_t service) {
 }
 
 void group_carry_out_service(struct group *group, uint32_t service) {
+    group_allow(group, service);
     for (int guard = 0; guard < 400; guard++) {
         struct command *command = group_next_step(group, service);
         if (command == NULL) {

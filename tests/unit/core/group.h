@@ -44,6 +44,10 @@ struct group {
     uint64_t suspect_seen_index[SERVICE_MAX]; /* which */
 };
 
+/* Groups that are opened from now on have this feature level, and stay at it. At first it is the
+ * newest level. */
+void group_use_level(uint32_t level);
+
 /* Three nodes n1 east, n2 west, n3 eu; spec with service "nocturnal" (home east, target west, one
  * zone, one record), mode auto; not adopted. */
 void group_open(struct group *group);
@@ -124,13 +128,22 @@ bool group_run(struct group *group, uint32_t living, const enum opinion_value se
 struct command *group_await_decide(struct group *group, uint32_t living,
                                    const enum opinion_value seen[REGION_MAX]);
 
+/* A RULING, not applied. It keeps the last ruling's notes, and agrees with the service's move. */
+struct command *group_new_ruling(const struct group *group, uint32_t service,
+                                 enum allowance allowance);
+/* Lets the open move take all its steps, whatever the leader's rule would say. */
+void group_allow(struct group *group, uint32_t service);
+/* Commits the answer of the leader's rule, if it is new. The leader proposes nothing else. */
+void group_rule(struct group *group, uint32_t service);
+
 struct service *group_service(struct group *group);
 const struct execution *group_execution(const struct group *group);
 /* The next command that carries the open execution of a service out, against a target that always
  * says yes; NULL: nothing is to be done. */
 struct command *group_next_step(const struct group *group, uint32_t service);
 void group_carry_out_service(struct group *group, uint32_t service);
-/* Carries the open execution's next steps out against a target that always says yes. */
+/* Allows the open execution's next steps, and carries them out against a target that always says
+ * yes. */
 void group_carry_out(struct group *group);
 /* What the leader's own clock shows. */
 uint64_t group_leaders_wall_ms(const struct group *group);

@@ -8,6 +8,7 @@ core_play = static_library(
 foreach name : [
   'alike',
   'before_switch',
+  'bounds',
   'calendar',
   'capacity',
   'clocks',
@@ -47,9 +48,12 @@ foreach name : [
   'repair',
   'restored',
   'roster',
+  'rule',
+  'rulings',
   'run_programs',
   'runs',
   'schedule',
+  'situation',
   'spec_equal',
   'spec_rules',
   'stages',
@@ -58,6 +62,7 @@ foreach name : [
   'target',
   'turn_gates',
   'turns',
+  'unfenced',
   'votes',
   'window',
 ]

@@ -197,6 +197,7 @@ enum core_error play_end(struct group *group, enum step_kind kind, enum step_pha
 }
 
 void play_next(struct group *group) {
+    group_rule(group, 0);
     struct command *next = group_next_step(group, 0);
     assert_non_null(next);
     assert_int_equal(group_do(group, next), CORE_OK);
@@ -205,6 +206,7 @@ void play_next(struct group *group) {
 /* False: nothing is left to do, and no step of that kind came up. */
 static bool reaches(struct group *group, enum step_kind kind) {
     for (uint32_t round = 0; round < 4 * STEP_MAX; round++) {
+        group_rule(group, 0);
         struct command *next = group_next_step(group, 0);
         const struct run *run = state_find_before_switch(group->state, 0);
         if (next != NULL && group_execution(group)->steps[next->step.step].kind == kind) {

@@ -66,7 +66,7 @@ uint32_t play_place_of(const struct group *group, enum step_kind kind);
 /* Starts a step that has no fence, out of the plan's order. */
 enum core_error play_start(struct group *group, enum step_kind kind);
 enum core_error play_end(struct group *group, enum step_kind kind, enum step_phase outcome);
-/* Applies the move's next command. */
+/* Applies the move's next command. Here and below, the leader's rule is asked before each. */
 void play_next(struct group *group);
 /* Carries the move and its runbook out until a step of that kind is next, and asserts that it is.
  */

@@ -179,8 +179,9 @@ TEST(test_a_cancel_before_the_run_leaves_nothing, MOVES) {
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
-TEST(test_no_run_begins_for_a_region_that_is_down_while_home_is_alive, MOVES) {
+TEST(test_at_level_4_no_run_begins_for_a_region_that_is_down_while_home_is_alive, MOVES) {
     struct group *group = *state;
+    group->state->feature_level = group->supports = 4;
     assert_true(group_run(group, EVERYBODY, east_down, 60, 1000, has_decided));
     assert_int_equal(send(group, COMMAND_INTENT, STEP_LEASE, 0), CORE_OK);
     (void)group_run(group, EVERYBODY, only_home, 2, 1000, NULL);

@@ -98,6 +98,7 @@ TEST(test_a_failover_switches_behind_its_capacity, SCALED) {
     assert_true(needs(group, "switch", "capacity"));
     assert_false(needs(group, "switch", "scale-app"));
     assert_true(execution_is_moving(group_execution(group)));
+    assert_int_equal(step(group, COMMAND_INTENT, "lease", 0), CORE_OK);
     assert_int_equal(lease_region(group->state, 0), NONE_INDEX);
     group_carry_out(group);
     assert_int_equal(group_service(group)->active, WEST);
@@ -304,8 +305,9 @@ TEST(test_a_switchover_that_isnt_ready_moves_nothing, SCALED) {
 }
 
 /* Minutes later its region may be suspected, and the other one down or forbidden. */
-TEST(test_a_prepared_switchover_is_judged_anew, SCALED) {
+TEST(test_at_level_4_a_prepared_switchover_is_judged_anew, SCALED) {
     struct group *group = *state;
+    group->state->feature_level = group->supports = 4;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "capacity", 0), CORE_OK);
     assert_null(capacity_objection(group->state, 0));
@@ -320,8 +322,9 @@ TEST(test_a_prepared_switchover_is_judged_anew, SCALED) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-TEST(test_an_objection_names_its_cause, SCALED) {
+TEST(test_at_level_4_an_objection_names_its_cause, SCALED) {
     struct group *group = *state;
+    group->state->feature_level = group->supports = 4;
     struct state *s = group->state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     s->services[0].debt_count = DEBT_MAX;

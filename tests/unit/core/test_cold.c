@@ -95,6 +95,22 @@ TEST(test_users_leave_a_living_region_only_for_checks_that_pass, COLD) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_OK);
+    see(group, (const enum opinion_value[REGION_MAX]){OPINION_UP, OPINION_DOWN});
+    group_rule(group, 0);
+    assert_false(move_may_take_step(group->state, 0, STEP_SWITCH));
+    see(group, all_up);
+    group_rule(group, 0);
+    assert_true(move_may_take_step(group->state, 0, STEP_SWITCH));
+    group_carry_out(group);
+    assert_int_equal(group_service(group)->active, WEST);
+}
+
+TEST(test_at_level_4_apply_holds_the_switch_for_the_checks, COLD) {
+    struct group *group = *state;
+    group->state->feature_level = group->supports = 4;
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
+    assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_OK);
     assert_int_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_DOWN);
     see(group, all_up);
     group_carry_out(group);
@@ -120,8 +136,9 @@ TEST(test_a_person_may_skip_the_checks, COLD) {
 }
 
 /* While it starts, its checks fail: that must not keep a failover from taking over. */
-TEST(test_a_switchover_waits_for_the_checks, COLD) {
+TEST(test_at_level_4_a_switchover_waits_for_the_checks, COLD) {
     struct group *group = *state;
+    group->state->feature_level = group->supports = 4;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_GATE);

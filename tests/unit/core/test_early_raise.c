@@ -221,8 +221,9 @@ TEST(test_a_cold_standby_that_is_still_starting_delays_no_decision, PLAY) {
     assert_int_equal(standing_of(group->state, 0, WEST), STANDING_FAILING);
 }
 
-TEST(test_errors_raise_only_a_better_region, PLAY) {
+TEST(test_at_level_4_errors_raise_only_a_better_region, PLAY) {
     struct group *group = open_preparing(WITH_COPIES | WITH_MORE_REGIONS);
+    group->state->feature_level = group->supports = 4;
     play_errors(group, NORTH, ERRORS_FEW, true);
     play_errors(group, EAST, ERRORS_TOO_MANY, false);
     lead(group, 5);

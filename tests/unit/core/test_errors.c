@@ -94,13 +94,14 @@ TEST(test_a_veto_holds_the_move, ADOPTED) {
     assert_true(group_saw(group, EVENT_BLOCKED));
 }
 
-TEST(test_only_a_better_region_gets_the_users) {
+TEST(test_at_level_4_only_a_better_region_gets_the_users) {
     static const enum opinion_value seen[REGION_MAX] = {OPINION_UP, OPINION_UP, OPINION_UP,
                                                         OPINION_UP};
     struct group group;
     struct spec *spec = spec_example();
     uint32_t south = spec_add_region(spec, "ap-south-1");
     group_open_adopted_with(&group, spec);
+    group.state->feature_level = group.supports = 4;
     group.errors[EAST] = ERRORS_TOO_MANY;
     group.is_better[south] = true;
     struct command *decide = group_await_decide(&group, EVERYBODY, seen);

@@ -239,19 +239,15 @@ static void move_often(struct state *s) {
 static void owe(struct state *s) {
     s->services[0].debt_count = DEBT_MAX;
 }
-static void target_down(struct state *s) {
-    s->services[0].opinions[WEST][EU].value = OPINION_DOWN;
-}
 
 TEST(test_committed_gates, ADOPTED) {
     static const struct {
         void (*change)(struct state *);
         enum core_error error;
     } rows[] = {
-        {halt, CORE_GATE},        {half_move, CORE_GATE},        {observe, CORE_GATE},
-        {advise, CORE_GATE},      {advise_elsewhere, CORE_GATE}, {reject, CORE_VETOED},
-        {cool, CORE_GATE},        {move_often, CORE_GATE},       {owe, CORE_GATE},
-        {target_down, CORE_GATE},
+        {halt, CORE_GATE},   {half_move, CORE_GATE},        {observe, CORE_GATE},
+        {advise, CORE_GATE}, {advise_elsewhere, CORE_GATE}, {reject, CORE_VETOED},
+        {cool, CORE_GATE},   {move_often, CORE_GATE},       {owe, CORE_GATE},
     };
     struct good good = good_decide(*state);
     struct service *kept = allocate_zeroed(sizeof *kept);
@@ -269,6 +265,17 @@ TEST(test_committed_gates, ADOPTED) {
         s->spec.services[0].mode = MODE_AUTO;
     }
     free(kept);
+    assert_int_equal(decide(&good), CORE_OK);
+}
+
+TEST(test_from_level_5_on_only_the_leader_judges_the_destination, ADOPTED) {
+    struct good good = good_decide(*state);
+    struct good at_level_4 = {good.group, group_copy_command(good.decide)};
+    struct state *s = good.group->state;
+    s->services[0].opinions[WEST][EU].value = OPINION_DOWN;
+    s->feature_level = 4;
+    assert_int_equal(decide(&at_level_4), CORE_GATE);
+    s->feature_level = 5;
     assert_int_equal(decide(&good), CORE_OK);
 }
 

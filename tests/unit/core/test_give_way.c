@@ -454,3 +454,9 @@ TEST(test_a_cold_standby_counts_as_dead_only_while_it_is_probed, PLAY) {
     assert_true(move_keeps_users_in(group->state, 0, NORTH));
     assert_false(move_keeps_users_in(group->state, 0, EAST)); /* the move's origin is probed */
 }
+
+/* These are the frozen rules of level4_moves.c. test_rulings.c and test_rule.c have today's. */
+int main(void) {
+    group_use_level(4);
+    return test_run_all(NULL, NULL);
+}

@@ -50,7 +50,7 @@ TEST(test_a_move, ADOPTED) {
     assert_string_equal(execution->steps[0].name, "lease");
     assert_int_equal(execution->steps[1].kind, STEP_SWITCH);
     assert_int_equal(execution->steps[1].needs, 1);
-    assert_int_equal(holder(group), NONE_INDEX);
+    assert_int_equal(holder(group), EAST); /* until the step `lease` starts */
     assert_int_equal(group_step(group, COMMAND_SWITCH,
                                 &(struct command_step){.epoch = execution->epoch, .step = 1}),
                      CORE_NEEDS);
@@ -147,8 +147,9 @@ TEST(test_an_automatic_move_begins_at_once, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
     assert_true(group_run(group, WITHOUT_EAST, east_down, 60, 1000, has_decided));
-    assert_int_equal(holder(group), NONE_INDEX);
+    group_rule(group, 0);
     carry_out_one(group, COMMAND_INTENT);
+    assert_int_equal(holder(group), NONE_INDEX);
     for (unsigned i = 0; i < 30; i++) {
         group_second(group);
         group_report(group, WITHOUT_EAST, east_down);

@@ -335,7 +335,8 @@ TEST(test_an_undone_move_ends_the_outage_in_the_old_region, PLAY) {
     (void)play_begin_run(group);
     play_kill(group, WEST);
     play_revive(group, EAST);
-    play_assert_turns(group, TURN_UNDO, EAST);
+    assert_true(play_lead(group, 5 * CONFIRM_S));
+    assert_int_equal(group_execution(group)->turn, TURN_UNDO);
     play_assert_arrives(group, EAST);
     end_with(group, OUTAGE_PROOF_NAME_SERVERS);
     assert_int_equal(group->state->outage_count, 1);
@@ -344,7 +345,8 @@ TEST(test_an_undone_move_ends_the_outage_in_the_old_region, PLAY) {
 
 TEST(test_a_redirected_move_ends_the_outage_in_the_third_region, PLAY) {
     struct group *group = play_open_due_redirection(WITH_MORE_REGIONS);
-    play_assert_turns(group, TURN_REDIRECT, NORTH);
+    assert_true(play_lead(group, 5 * CONFIRM_S));
+    assert_int_equal(group_execution(group)->turn, TURN_REDIRECT);
     play_assert_arrives(group, NORTH);
     end_with(group, OUTAGE_PROOF_NAME_SERVERS);
     assert_int_equal(group->state->outage_count, 1);

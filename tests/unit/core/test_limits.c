@@ -204,6 +204,7 @@ TEST(test_debts, ADOPTED) {
         policy_plan(group->state, 0, EXECUTION_FAILOVER, WEST, 0, NULL, &move->move.plan), CORE_OK);
     assert_int_equal(move->move.plan.count, DEBT_MAX - 1 + 2);
     assert_int_equal(group_do(group, move), CORE_OK);
+    group_rule(group, 0);
     for (uint32_t i = 0; i < DEBT_MAX - 1; i++) {
         struct command_step fields = {.step = i};
         assert_int_equal(group_step(group, COMMAND_CLOSING, &fields), CORE_OK);

@@ -9,6 +9,7 @@
 #include "apply/apply.h"
 #include "base/allocate.h"
 #include "core/debts.h"
+#include "core/move.h"
 #include "core/recovery.h"
 
 #define COMMANDS 100000
@@ -51,6 +52,10 @@ static uint64_t near(struct world *w, uint64_t right) {
 
 static uint32_t near32(struct world *w, uint32_t right) {
     return (uint32_t)near(w, right);
+}
+
+static uint64_t any_time_ms(struct world *w) {
+    return chance(w, 60) ? 0 : chance(w, 20) ? RULING_UNDATED : w->group.wall_ms + below(w, 4000);
 }
 
 static const char *any_region(struct world *w) {
@@ -193,10 +198,47 @@ static void any_decide(struct world *w, struct command *c) {
             .knows_suspect = true,
             .suspect_age_ms = near(w, 40000)};
     }
-    (void)policy_plan(s, place, EXECUTION_FAILOVER, WEST, 0, NULL, &d->plan);
+    if (c->kind == COMMAND_TURN && chance(w, 70)) {
+        d->to = move_users_region(service);
+    }
+    (void)policy_plan(s, place, EXECUTION_FAILOVER, c->kind == COMMAND_TURN ? d->to : WEST, 0, NULL,
+                      &d->plan);
     if (chance(w, 10)) {
         d->plan.steps[below(w, STEP_MAX)].kind = (enum step_kind)below(w, STEP_KIND_COUNT + 1);
         d->plan.count = near32(w, d->plan.count);
+    }
+}
+
+/* Apply doesn't judge a ruling, so no answer may break an invariant. */
+static void any_ruling(struct world *w, struct command *c) {
+    const struct state *s = w->group.state;
+    uint32_t place = (uint32_t)below(w, SERVICES);
+    const struct service *service = &s->services[place];
+    struct ruling *ruling = &c->ruling.ruling;
+    c->ruling.service = near32(w, place);
+    c->ruling.spec_index = near(w, s->spec_index);
+    c->ruling.epoch = near(w, service->epoch);
+    ruling->time_ms = near(w, w->group.wall_ms) % TIME_MAX_MS;
+    ruling->epoch = near(w, service->epoch);
+    ruling->users = near32(w, (uint32_t)below(w, 3));
+    ruling->to = near32(w, (uint32_t)below(w, 3));
+    ruling->is_lost = chance(w, 50);
+    ruling->allowance = (enum allowance)below(w, ALLOWANCE_COUNT);
+    ruling->reason = near32(w, (uint32_t)below(w, REASON_COUNT + 1));
+    ruling->differs_ms = any_time_ms(w);
+    ruling->turn_ms = any_time_ms(w);
+    ruling->is_turn_due = chance(w, 50);
+    ruling->waived = (uint32_t)next(w);
+    ruling->suspect_index = near(w, service->suspect.index);
+    ruling->chosen = near32(w, (uint32_t)below(w, 8));
+    ruling->trial_ms = any_time_ms(w);
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        struct region_notes *notes = &ruling->regions[r];
+        notes->lack = near32(w, (uint32_t)below(w, REASON_COUNT + 1));
+        notes->due_ms = any_time_ms(w);
+        notes->has_answered = chance(w, 50);
+        notes->failed_ms = any_time_ms(w);
+        notes->excused_ms = any_time_ms(w);
     }
 }
 
@@ -249,6 +291,7 @@ static void any_step(struct world *w, struct command *c) {
     uint32_t attempts = f->step < e->step_count ? e->steps[f->step].attempts : 0;
     f->attempt = near32(w, c->kind == COMMAND_ATTEMPT ? attempts + 1 : attempts);
     f->begin_age_ms = chance(w, 90) ? 100 : next(w);
+    f->cause = (enum step_cause)below(w, STEP_CAUSE_COUNT);
     f->outcome = (enum step_phase)below(w, STEP_PHASE_COUNT + 1);
     any_fence(w, place, f->step, f->fence);
     (void)TEXT_COPY(f->change_id, chance(w, 80) ? "C1" : "");
@@ -471,6 +514,8 @@ static void any_command(struct world *w, struct command *command, struct spec *s
         any_by_person(w, command, spec);
     } else if (command->kind == COMMAND_DECIDE || command->kind == COMMAND_TURN) {
         any_decide(w, command);
+    } else if (command->kind == COMMAND_RULING) {
+        any_ruling(w, command);
     } else if (command->kind >= COMMAND_LAPSE && command->kind <= COMMAND_SWITCH) {
         any_step(w, command);
     } else {

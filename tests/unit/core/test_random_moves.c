@@ -22,6 +22,7 @@ static uint32_t below(uint32_t limit) {
 
 /* One entry of the move, or one program of its runbook. */
 static void go_on(struct group *group, enum run_step_phase program_end) {
+    group_rule(group, 0);
     const struct run *run = state_find_before_switch(group->state, 0);
     struct command *next = group_next_step(group, 0);
     if (next != NULL) {
@@ -84,7 +85,11 @@ static void assert_comes_to_rest(struct group *group) {
         group->errors[regions[i]] = ERRORS_FEW;
         play_vote(group, regions[i], OPINION_UP);
     }
-    assert_false(play_lead(group, 2 * CONFIRM_S));
+    /* The rule may still undo a move that isn't needed any more, but only once. */
+    if (play_lead(group, 5 * CONFIRM_S)) {
+        assert_true(group_execution(group)->is_ruled && group_execution(group)->turn == TURN_UNDO);
+        assert_false(play_lead(group, 5 * CONFIRM_S));
+    }
     play_on(group);
     assert_false(execution_is_open(group_execution(group)));
     assert_true(group_service(group)->half_moved ||
@@ -138,5 +143,12 @@ int main(void) {
     const char *seed_text = getenv("CORE_SEED");
     random_state = seed_text != NULL ? strtoull(seed_text, NULL, 10) : 20261226;
     printf("CORE_SEED=%llu\n", (unsigned long long)random_state);
-    return test_run_all(NULL, NULL);
+    int status = EXIT_SUCCESS;
+    for (uint32_t level = 4; level <= FEATURE_LEVEL_NEWEST && status == EXIT_SUCCESS; level++) {
+        printf("feature level %u\n", level);
+        memset(turns_seen, 0, sizeof turns_seen);
+        group_use_level(level);
+        status = test_run_all(NULL, NULL);
+    }
+    return status;
 }

@@ -512,3 +512,9 @@ TEST(test_a_change_of_the_nodes_counts_the_votes_again, PLAY) {
     assert_int_equal(group_do(group, command), CORE_OK);
     assert_int_equal(standing(group, WEST), STANDING_RETURNED);
 }
+
+/* These are the frozen rules of level4_moves.c. test_rulings.c and test_rule.c have today's. */
+int main(void) {
+    group_use_level(4);
+    return test_run_all(NULL, NULL);
+}

@@ -22,7 +22,7 @@ static int setup_scaled(void **state) {
     struct spec *spec = spec_example();
     (void)spec_add_capacity(spec, "app");
     group_open_adopted_with(&group, spec);
-    group.state->feature_level = group.supports = 3; /* test_stages.c has today's rules */
+    group.state->feature_level = group.supports = 3; /* test_stages.c has those of level 4 */
     *state = &group;
     return 0;
 }
@@ -65,8 +65,9 @@ TEST(test_clocks_that_were_ahead_keep_no_region_waiting, ADOPTED) {
     assert_true(region_is_steady(group->state, 0, WEST));
 }
 
-TEST(test_apply_refuses_a_target_that_was_down, ADOPTED) {
+TEST(test_at_level_4_apply_refuses_a_target_that_was_down, ADOPTED) {
     struct group *group = *state;
+    group->state->feature_level = group->supports = 4;
     struct command *decide = group_await_decide(group, WITHOUT_EAST, east_down);
     group_service(group)->back_ms[WEST] = group->state->time_ms;
     assert_int_equal(group_apply(group, decide), CORE_GATE);

@@ -144,3 +144,9 @@ TEST(test_apply_checks_every_part_of_a_turn, PLAY) {
     group->state->feature_level = 4;
     assert_int_equal(play_turn(group, NORTH), CORE_OK);
 }
+
+/* These are the frozen rules of level4_moves.c. test_rulings.c and test_rule.c have today's. */
+int main(void) {
+    group_use_level(4);
+    return test_run_all(NULL, NULL);
+}

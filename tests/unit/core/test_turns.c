@@ -2,9 +2,10 @@
 #include "core/errors.h"
 #include "mongo_test.h"
 #include "play.h"
+#include "core/level4_moves.h"
 
 static enum move_way_out way_out(const struct group *group) {
-    return move_way_out_of(group->state, 0);
+    return level4_way_out_of(group->state, 0);
 }
 
 static void assert_ended_with_the_lease_at_home(struct group *group) {
@@ -403,4 +404,10 @@ TEST(test_one_more_cold_standby_is_tried_before_users_go_to_a_silent_one, PLAY) 
     play_assert_turns(group, TURN_REDIRECT, NORTH);
     assert_int_equal(standing_of(group->state, 0, NORTH), STANDING_FAILING);
     play_assert_arrives(group, NORTH);
+}
+
+/* These are the frozen rules of level4_moves.c. test_rulings.c and test_rule.c have today's. */
+int main(void) {
+    group_use_level(4);
+    return test_run_all(NULL, NULL);
 }

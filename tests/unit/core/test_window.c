@@ -127,6 +127,7 @@ TEST(test_nodes_change_ends_the_window, ADOPTED) {
 TEST(test_nodes_change_in_mid_move, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
+    group_rule(group, 0);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
     assert_int_equal(nodes_again(group, 3), CORE_OK);
     assert_int_equal(group_execution(group)->phase, EXECUTION_RUNNING);
@@ -414,6 +415,7 @@ TEST(test_cooldown_after_an_automatic_move, ADOPTED) {
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_OK);
     group_carry_out(group);
     assert_int_equal(group_service(group)->last_move_end_ms, end_ms);
+    (void)group_run(group, EVERYBODY, all_up, 10, 1000, NULL); /* the east serves its users */
     assert_false(group_run(group, WITHOUT_EAST, east_down, 100, 1000, has_decided));
     assert_true(group_saw(group, EVENT_BLOCKED));
 }

@@ -373,6 +373,9 @@ void scene_pass_ms(struct scene *scene, uint64_t ms) {
 }
 
 void scene_turn(struct scene *scene) {
+    for (uint32_t s = 0; s < scene->group.state->spec.service_count; s++) {
+        (scene->allows_all ? group_allow : group_rule)(&scene->group, s);
+    }
     if (!scene->closed) {
         executor_poke(scene->executor);
     }

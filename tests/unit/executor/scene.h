@@ -76,6 +76,7 @@ struct scene {
     bool closed;
     uint64_t tick_proposed_ms;
     uint64_t lease_wait_ms;
+    bool allows_all; /* the leader's ruling allows every step, whatever its rule would say */
 
     struct played_target targets[SCENE_TARGET_MAX];
     uint32_t target_count;
@@ -109,7 +110,7 @@ void scene_act(struct scene *scene, enum execution_kind kind);
 /* An operator's failover of service `s` to us-west-2 (the core's plan), accepted by core. */
 void scene_move(struct scene *scene, uint32_t s);
 void scene_pass_ms(struct scene *scene, uint64_t ms);
-/* The executor looks once. */
+/* The leader's rulings are committed, and the executor looks once. */
 void scene_turn(struct scene *scene);
 
 /* The oldest open proposal; fails the test when there is none, or it is of another kind. */

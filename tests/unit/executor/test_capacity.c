@@ -122,6 +122,7 @@ TEST(test_an_earlier_leader_has_waited_too, SCALED) {
      */
     scene->group.state->time_ms += READY_WITHIN_MS + TICK_IN_WINDOW_MS;
     scene_pass_ms(scene, 1000);
+    group_report(&scene->group, WITHOUT_EAST, east_down);
     scene_turn(scene);
     assert_int_equal(scene->proposal_count, 0);
     /* The stopwatch is this leader's own; the clocks are older. */
@@ -402,8 +403,9 @@ TEST(test_a_cold_standby_takes_over_late_from_a_dead_region, SCALED) {
     assert_int_equal(group_service(&scene->group)->active, WEST);
 }
 
-TEST(test_a_cold_standby_that_fails_takes_no_users_from_a_living_region, SCALED) {
+TEST(test_at_level_4_a_cold_standby_that_fails_takes_no_users_from_a_living_region, SCALED) {
     struct scene *scene = *state;
+    scene->group.state->feature_level = scene->group.supports = 4;
     begin_cold_failover(scene);
     survivors_see(scene, EAST, OPINION_UP);
     play_api(scene, READY_WITHIN_MS + 2000, &all_ready, DRIVER_REPLY_ACCEPTED);

@@ -272,6 +272,10 @@ TEST(test_a_dead_region_is_left, LED) {
     scene_apply(&led->scene, decide);
     assert_int_equal(decide->answer, CORE_OK);
     scene_tell(&led->scene, decide, ERROR_OK);
+    struct played_proposal *ruling = await(led, COMMAND_RULING, WITHOUT_EAST, east_is_down, 1);
+    assert_non_null(ruling);
+    scene_apply(&led->scene, ruling);
+    scene_tell(&led->scene, ruling, ERROR_OK);
     /* And the executor's first entry is young enough to begin on. */
     led->scene.tick_proposed_ms = leader_tick_proposed_ms(led->leader);
     executor_lead(led->scene.executor, true, led->scene.group.term);

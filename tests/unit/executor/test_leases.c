@@ -62,6 +62,7 @@ TEST(test_none_while_it_moves) {
     struct group group;
     open_with_lease(&group, 2);
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(group_step(&group, COMMAND_INTENT, &(struct command_step){0}), CORE_OK);
     leases_grant(&book, group.state, UINT64_MAX, 50000, &answer);
     assert_int_equal(answer.grant_count, 1);
     assert_string_equal(answer.grants[0].service, "s1");

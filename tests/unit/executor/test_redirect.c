@@ -33,6 +33,7 @@ static int setup_three_regions(void **state) {
 
 /* The east is dead, and a failover has switched to the west. Its read of the zone is under way. */
 static void switch_from_dead_east(struct scene *scene) {
+    scene->allows_all = true; /* the executor's own check must stand without the rule */
     play_vote(&scene->group, NORTH, OPINION_UP);
     play_vote(&scene->group, WEST, OPINION_UP);
     play_kill(&scene->group, EAST);

@@ -6,6 +6,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "core/message.h"
+#include "core/move.h"
 #include "core/steady.h"
 #include "explain/course.h"
 #include "explain/ending.h"
@@ -58,12 +59,14 @@ static void pass(const enum opinion_value seen[REGION_MAX], uint32_t seconds) {
 
 /* Carries the move out, up to the first step of that kind. */
 static void carry_on_until(enum step_kind kind) {
+    group_rule(&group, 0);
     for (struct command *next; (next = group_next_step(&group, 0)) != NULL;) {
         if (group_execution(&group)->steps[next->step.step].kind == kind) {
             free(next);
             return;
         }
         assert_int_equal(group_do(&group, next), CORE_OK);
+        group_rule(&group, 0);
     }
 }
 
@@ -73,6 +76,7 @@ static void begin_step(enum step_kind kind) {
         .epoch = execution->epoch,
         .step = (uint32_t)(execution_find_step(execution, kind) - execution->steps)};
     assert_int_equal(group_step(&group, COMMAND_INTENT, &fields), CORE_OK);
+    group_rule(&group, 0);
 }
 
 static void end_lease(void) {
@@ -90,6 +94,7 @@ static void tell_of_program(enum run_step_phase phase) {
     command->run_step = (struct command_run_step){
         .number = run->number, .step = run->step, .phase = phase, .node_id = EU + 1};
     assert_int_equal(group_do(&group, command), CORE_OK);
+    group_rule(&group, 0);
 }
 
 static void finish_runbook(void) {
@@ -177,7 +182,7 @@ TEST(test_a_runbook_that_hangs_pages_after_a_minute, SHOWN) {
                   "The move of nocturnal to us-west-2 waits: runbook prepare is at step 1 of 2. "
                   "Users are in us-east-1, which is down; no region has the lease; before_switch "
                   "may have made us-west-2 writable. If the runbook hasn't ended by 22:23:54Z, the "
-                  "move goes on without it. The run: noctuactl runs 28");
+                  "step fails. The run: noctuactl runs 31");
 }
 
 TEST(test_a_failover_that_waits_for_copies_pages, SHOWN) {
@@ -190,7 +195,7 @@ TEST(test_a_failover_that_waits_for_copies_pages, SHOWN) {
     expect_alarms(HELP);
     expect_course("copies", "The move waits: us-west-2 has too few copies ready. Users are in "
                             "us-east-1, which is down; no region has the lease. The move goes on "
-                            "when us-west-2 is ready, or when ready_within is over.");
+                            "when us-west-2 is ready. ready_within is over at 22:16:54Z.");
 }
 
 TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
@@ -216,7 +221,7 @@ TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
     expect_alarms(0);
     expect_course("copies", "The move waits: us-west-2 has too few copies ready. Users are in "
                             "us-east-1, which has errors and has the lease. The cut-over begins "
-                            "when us-west-2 is ready, or when ready_within is over.");
+                            "when us-west-2 is ready. ready_within is over at 22:16:54Z.");
     pass(east_down, 5);
     assert_int_not_equal(course_progress(group.state, 0), 0);
 }
@@ -237,16 +242,17 @@ TEST(test_a_pause_inside_the_runbook, SHOWN) {
 
 /* --- a destination in trouble --- */
 
-TEST(test_a_switchover_waits_and_is_ended, SHOWN) {
+TEST(test_at_level_4_a_switchover_waits_and_is_ended, SHOWN) {
     open_with(0);
+    group.state->feature_level = group.supports = 4;
     begin_switchover(STEP_SWITCH);
     pass(west_down, 5);
     expect_alarms(HELP);
     expect_status(
         "SWITCH WAITS",
         "The move of nocturnal to us-west-2 waits: us-west-2 is down. Users are in us-east-1, "
-        "which is up; no region has the lease. The move goes on when us-west-2 is up. If it stays "
-        "down, Noctua ends the move. The choices: noctuactl explain nocturnal");
+        "which is up; no region has the lease. The move goes on when us-west-2 is up. "
+        "The choices: noctuactl explain nocturnal");
     pass(west_down, 30);
     expect_alarms(TURNED);
     expect_status("MOVE ENDED",
@@ -257,6 +263,20 @@ TEST(test_a_switchover_waits_and_is_ended, SHOWN) {
     explain();
     expect_text("headline", "NOT MOVED: epoch 2: us-west-2 could not take the users, so Noctua "
                             "ended the switchover; nothing was promoted");
+    pass(all_up, 300);
+    expect_alarms(0);
+}
+
+TEST(test_a_switchover_that_has_taken_only_the_lease_is_ended_at_once, SHOWN) {
+    open_with(0);
+    begin_switchover(STEP_SWITCH);
+    pass(west_down, 2);
+    expect_alarms(TURNED);
+    expect_status("MOVE ENDED",
+                  "nocturnal: us-west-2 was down, so Noctua ended the switchover; "
+                  "nothing was promoted. Users are in us-east-1, which is up and has the lease. "
+                  "The details: noctuactl status nocturnal");
+    expect_ending("ended");
     pass(all_up, 300);
     expect_alarms(0);
 }
@@ -287,25 +307,32 @@ TEST(test_a_destination_may_fail_during_the_runbook, SHOWN) {
     pass(west_down, 5);
     expect_alarms(0);
     finish_runbook();
+    expect_course(
+        "step", "The move waits: us-west-2 doesn't pass its checks yet, since before_switch began. "
+                "Users are in us-east-1, which is up; no region has the lease; before_switch may "
+                "have made us-west-2 writable. The move goes on when that changes.");
+    pass(west_down, 32); /* it has `confirm` to come back */
     expect_alarms(HELP);
 }
 
-TEST(test_a_destination_that_has_returned_or_is_sick, SHOWN) {
+TEST(test_at_level_4_a_destination_that_has_returned_or_is_sick, SHOWN) {
     open_with(0);
+    group.state->feature_level = group.supports = 4;
     begin_failover(east_down);
     carry_on_until(STEP_SWITCH);
     pass(both_down, 3);
     expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
                           "down; no region has the lease. The move goes on when us-west-2 has been "
-                          "up for 30s. If us-east-1 is up for 30s first, Noctua ends the move.");
+                          "up for 30s.");
     pass(east_down, 3);
     expect_course("returned",
                   "The move waits: us-west-2 was down a moment ago. Users are in us-east-1, which "
                   "is down; no region has the lease. The move goes on when us-west-2 has been up "
-                  "for 30s. If us-east-1 is up for 30s first, Noctua ends the move.");
+                  "for 30s.");
     expect_alarms(HELP);
 
     open_with(0);
+    group.state->feature_level = group.supports = 4;
     begin_failover(east_down);
     carry_on_until(STEP_SWITCH);
     group.errors[WEST] = ERRORS_MANY;
@@ -313,14 +340,14 @@ TEST(test_a_destination_that_has_returned_or_is_sick, SHOWN) {
     expect_course(
         "sick", "The move waits: us-west-2 fails many of its probes. Users are in us-east-1, which "
                 "is up; no region has the lease. The move goes on when us-west-2 is clearly better "
-                "than us-east-1. If us-east-1 is up for 30s first, Noctua ends the move.");
+                "than us-east-1.");
 }
 
 TEST(test_an_undo_asks_nobody_to_mend_the_service, SHOWN) {
     open_with(WITH_RUNBOOK);
     begin_switchover(STEP_SWITCH);
     tell_of_program(RUN_STEP_STARTED);
-    pass(west_down, 35);
+    pass(west_down, 155); /* the runbook may explain the first two minutes */
     assert_true(group_execution(&group)->turn == TURN_UNDO && group_service(&group)->half_moved);
     carry_on_until(STEP_SWITCH);
     group.reports[EU]->applied_index = 0;
@@ -347,7 +374,7 @@ TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
     open_with(WITH_RUNBOOK);
     set_mode(MODE_ADVISE);
     begin_switchover(STEP_SWITCH);
-    pass(west_down, 35);
+    pass(west_down, 155);
     expect_alarms(HELP | ALARM_BIT(ALARM_APPROVAL_WANTED));
     expect_status("WAITS FOR APPROVAL",
                   "The move of nocturnal to us-west-2 waits: us-west-2 is down. Users are in "
@@ -375,9 +402,8 @@ TEST(test_a_redirection, SHOWN) {
     carry_on_until(STEP_SWITCH);
     pass(only_north, 5);
     expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
-                          "down; no region has the lease. The move goes on when us-west-2 has been "
-                          "up for 30s. If us-east-1 is up for 30s first, Noctua ends the move. If "
-                          "both stay down, it goes to another region that is well.");
+                          "down; no region has the lease. Unless that changes, Noctua redirects "
+                          "the move to ca-central-1 at 22:14:25Z.");
     pass(only_north, 30);
     group_carry_out(&group);
     expect_alarms(TURNED);
@@ -420,8 +446,9 @@ TEST(test_errors_say_why_a_cold_standby_is_not_tried_again, SHOWN) {
                 "start, so errors don't raise it again before 22:43:23Z");
 }
 
-TEST(test_records_wait_and_give_way, SHOWN) {
+TEST(test_at_level_4_records_wait_and_give_way, SHOWN) {
     open_with(0);
+    group.state->feature_level = group.supports = 4;
     begin_switchover(STEP_DNS);
     pass(west_down, 8);
     expect_alarms(HELP);
@@ -431,8 +458,7 @@ TEST(test_records_wait_and_give_way, SHOWN) {
     expect_text("concerns.1.word", "RECORDS WAIT");
     expect_text("concerns.1.text",
                 "the move to us-west-2 waits: us-west-2 is down. Users are in us-east-1, which is "
-                "up; us-west-2 has the lease. The records follow when us-west-2 is up. If it stays "
-                "down, the next failover takes this move's place");
+                "up; us-west-2 has the lease. The records follow when us-west-2 is up");
     expect_text("services.0.state", "confirming");
     pass(west_down, 30);
     assert_int_equal(group_execution(&group)->turn, TURN_TAKEOVER);
@@ -462,15 +488,18 @@ static void expect_course_part(uint32_t node, const char *part) {
 }
 
 TEST(test_no_undo_is_promised_for_a_half_moved_service, SHOWN) {
-    open_with(0);
-    begin_switchover(STEP_SWITCH);
-    group_service(&group)->half_moved = true;
-    pass(west_down, 60);
-    expect_course_part(LEADER_PLACE, "Noctua doesn't give this move up by itself");
-    assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
-    expect_course_part(LEADER_PLACE, "us-west-2 is down, and alice paused moves");
-    expect_course_part(LEADER_PLACE, "After the pause, the move goes on when us-west-2 is up");
-    expect_text("command", "noctuactl cancel nocturnal --reason \"...\"");
+    for (uint32_t level = 4; level <= 5; level++) {
+        open_with(0);
+        group.state->feature_level = group.supports = level;
+        begin_switchover(STEP_SWITCH);
+        group_service(&group)->half_moved = true;
+        pass(west_down, 60);
+        expect_course_part(LEADER_PLACE, "Noctua doesn't give this move up by itself");
+        assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+        expect_course_part(LEADER_PLACE, "us-west-2 is down, and alice paused moves");
+        expect_course_part(LEADER_PLACE, "After the pause, the move goes on when us-west-2 is up");
+        expect_text("command", "noctuactl cancel nocturnal --reason \"...\"");
+    }
 }
 
 TEST(test_a_step_at_work_does_not_hide_a_dead_destination, SHOWN) {
@@ -483,15 +512,16 @@ TEST(test_a_step_at_work_does_not_hide_a_dead_destination, SHOWN) {
     expect_course_part(LEADER_PLACE, "not yet in force everywhere, and us-west-2 is down");
 }
 
-TEST(test_a_step_at_work_promises_no_switch_to_a_dead_destination, SHOWN) {
+TEST(test_at_level_4_a_step_at_work_promises_no_switch_to_a_dead_destination, SHOWN) {
     open_with(0);
+    group.state->feature_level = group.supports = 4;
     begin_switchover(STEP_LEASE);
     begin_step(STEP_LEASE);
     struct execution *execution = &group_service(&group)->execution;
     execution->steps[execution_find_step(execution, STEP_LEASE) - execution->steps].kind =
         STEP_PROMOTE;
     group.state->services[0].back_ms[WEST] = STEADY_DOWN;
-    expect_course_part(LEADER_PLACE, "goes on after that if us-west-2 is up. If it stays down");
+    expect_course_part(LEADER_PLACE, "goes on after that if us-west-2 is up");
 }
 
 static void expect_users_in(size_t region_count) {
@@ -547,9 +577,10 @@ TEST(test_users_may_be_where_a_zone_points, SHOWN) {
 
 TEST(test_only_the_leader_knows_the_gates_of_a_replica_set, SHOWN) {
     open_with(WITH_RUNBOOK);
+    set_mode(MODE_ADVISE);
     begin_switchover(STEP_SWITCH);
-    pass(west_down, 5);
-    group_service(&group)->down_ms[WEST] = DOWN_FOR_LONG;
+    pass(west_down, 155);
+    group.state->spec.services[0].mode = MODE_AUTO;
     group.state->spec.services[0].mongo.used = true;
     expect_course_part(0, "back to us-east-1, unless a gate of the replica set blocks that");
 }
@@ -563,8 +594,10 @@ TEST(test_a_cold_standby_gets_the_users_of_a_dead_region, SHOWN) {
     begin_step(STEP_CAPACITY);
     pass(seen, 35);
     end_lease();
-    expect_course_part(LEADER_PLACE,
-                       "After ready_within, the move switches although the checks fail");
+    expect_course_part(LEADER_PLACE, "doesn't pass its checks yet");
+    expect_course_part(LEADER_PLACE, "ready_within is over at 22:16:54Z");
+    pass(seen, 150);
+    assert_true(move_may_take_step(group.state, 0, STEP_DNS));
 }
 
 TEST(test_released_records_do_not_play_down_a_later_outage, SHOWN) {
@@ -585,11 +618,26 @@ TEST(test_a_move_below_level_4, SHOWN) {
     expect_alarms(HELP);
     expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
                           "down; no region has the lease. The move goes on when us-west-2 has been "
-                          "up for 30s. If us-east-1 is up for 30s first, Noctua ends the move.");
+                          "up for 30s.");
     pass(east_down, 35);
     carry_on_until(STEP_DNS);
     expect_course("step", "The move waits: step dns has not ended. Users are in us-east-1, which "
                           "is down; us-west-2 has the lease. The move goes on after that.");
+}
+
+TEST(test_at_level_4_a_failover_outlasts_its_runbook_and_its_copies, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    group.state->feature_level = group.supports = 4;
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    expect_course_part(LEADER_PLACE, "ended by 22:23:54Z, the move goes on without it");
+
+    open_with(WITH_COPIES);
+    group.state->feature_level = group.supports = 4;
+    begin_failover(east_down);
+    begin_step(STEP_CAPACITY);
+    end_lease();
+    expect_course_part(LEADER_PLACE, "when us-west-2 is ready, or when ready_within is over");
 }
 
 /* --- what stays behind --- */

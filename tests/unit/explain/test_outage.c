@@ -393,7 +393,7 @@ TEST(test_errors_without_the_key, SHOWN) {
     expect_alarms(EU, ALARM_BIT(ALARM_ERRORS));
     expect_text("services.0.state", "errors");
     expect_within("summary", "us-east-1 fails 33% of its probes");
-    expect_within("summary", FAILOVER);
+    expect_within("summary", "noctuactl switchover nocturnal --to us-west-2");
     assert_int_equal(json_integer_value(at("services.0.errors.0.day_percent")), 64);
     pass_seconds(EVERYBODY, east_down, 4); /* a run of failures is no second page */
     assert_true(group_service(&group)->suspect.open);

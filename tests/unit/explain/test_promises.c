@@ -70,6 +70,7 @@ static void pass(uint32_t seconds) {
 /* Carries the move out until the first step of that kind is in that phase. */
 static void carry_on_until(enum step_kind kind, enum step_phase phase) {
     while (execution_find_step(group_execution(&group), kind)->phase != phase) {
+        group_rule(&group, 0);
         struct command *next = group_next_step(&group, 0);
         assert_non_null(next);
         assert_int_equal(group_do(&group, next), CORE_OK);
@@ -239,7 +240,8 @@ TEST(test_the_plan, PROMISED) {
     drill(25);
     show_plan(EXECUTION_FAILOVER);
     expect_text("served.text", "about 97s"); /* the copies start while the lease runs out */
-    expect_text("served_after_outage.text", "about 137s");
+    /* After an outage, a service with nothing to promote keeps its lease until they are ready. */
+    expect_text("served_after_outage.text", "about 153s");
     show_plan(EXECUTION_SWITCHOVER);
     expect_text("served.text", "about 113s");
     show_plan(EXECUTION_REPAIR);

@@ -104,6 +104,7 @@ TEST(test_it_is_not_released, MAJORITY_LOST) {
     open_as(&tester, ADMIN);
     make_failover(dead, false);
     expect(ask(&tester, &request), 0, "");
+    group_rule(group, 0);
     while (group_execution(group)->steps[0].phase != STEP_ATTEMPTED) {
         assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
     }

@@ -26,6 +26,7 @@
 #define PROGRAM "noctuactl "
 
 static struct tester admin;
+static uint64_t asked_ms; /* when `admin` last sent a request */
 static uint32_t seed, turn_number;
 static uint64_t chance;
 /* How often each rule had something to check. */
@@ -207,6 +208,13 @@ static bool begins_with_any(const char *command, const char *const *words) {
 }
 
 static const Noctua__Reply *ask_group(Noctua__Request *request, bool command) {
+    /* After the walk's clock has jumped ahead or back, the server may close the connection as idle.
+     */
+    if (node.boottime_ms - asked_ms >= OPERATOR_IDLE_MS) {
+        leave(&admin);
+        open_as(&admin, ADMIN);
+    }
+    asked_ms = node.boottime_ms;
     fill(request);
     request->sequence = command ? ++node.sequence : 0;
     return ask(&admin, request);
@@ -305,6 +313,7 @@ static void walk(void) {
         node.group.state->spec.services[0].checks[0].timeout_ms = 10000;
     }
     open_as(&admin, ADMIN);
+    asked_ms = node.boottime_ms;
     node.group.state->spec.services[0].mode = modes[seed % 4 % 3];
     chance = seed;
     typed = json_object();

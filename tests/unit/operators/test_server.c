@@ -171,8 +171,8 @@ TEST(test_watch_a_move, set_up, tear_down) {
     Noctua__Request request;
     char words[1024];
     open_as(&tester, VIEWER);
+    make_watch(&request, &watch, node.group.index, 2);
     assert_int_equal(group_move(&node.group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
-    make_watch(&request, &watch, node.group.index - 1, 2);
     assert_true(ask(&tester, &request)->more);
     carry_out_the_switch();
     operator_server_on_applied(node.server);

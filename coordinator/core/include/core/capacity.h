@@ -23,23 +23,29 @@ uint32_t capacity_enough(const struct spec_capacity *capacity, uint32_t wanted);
  * No check can show that an idle cold standby works. So a move first scales it up, and then waits
  * for its checks to pass. */
 bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region);
+/* Whether the region is a cold standby whenever it isn't active. */
+bool capacity_rests_cold(const struct state *state, uint32_t service, uint32_t region);
 
 /* Returns the destination of the open move if that region is a cold standby (a region scaled to
  * zero replicas), which the move has to scale up. Otherwise returns NONE_INDEX. */
 uint32_t capacity_warming_region(const struct state *state, uint32_t service);
 
+/* Whether the open move takes the service or its users out of the region. */
+bool capacity_is_being_left(const struct service *service, uint32_t region);
 /* Returns a bitmask of the cold standbys that the nodes must now probe with every check, because
- * the open move leads to them, or has just taken the service out of them. At other times a cold
- * standby is probed only during an early raise (core/early_raise.h). */
+ * the open move leads to them or has just left them, or because the rule still waits for copies
+ * that an earlier move asked for. Otherwise a cold standby is probed only during an early raise. */
 uint32_t capacity_probed_regions(const struct state *state, uint32_t service);
 
 /* Whether the open move is scaling up a cold standby (a region scaled to zero replicas), and the
  * service's checks don't pass there yet. */
 bool capacity_awaits_checks(const struct state *state, uint32_t service);
 
-/* The step `capacity` waits for the replicas in the destination. During that wait, a reason may
- * arise not to go on with the move. For example, the active region may become suspected while a
- * switchover waits. Returns that reason as text, or NULL if the step may end as done. */
+#define CAPACITY_CHECKS_FAIL                                                                       \
+    "the cold standby's checks don't pass, so users stay in the active region"
+
+/* Returns why state_apply wouldn't let the step `capacity` end as done, or NULL. From feature
+ * level 5 on, the only reason is an override that holds a switchover. */
 const char *capacity_objection(const struct state *state, uint32_t service);
 
 /* Returns the index, in the current spec, of the capacity that a step `scale` scales up. The step

@@ -138,6 +138,13 @@ struct command_raise {
     uint32_t service, region;
 };
 
+struct command_ruling {
+    /* The entry is refused unless these are the current spec and the service's epoch. */
+    uint64_t spec_index, epoch;
+    uint32_t service;
+    struct ruling ruling;
+};
+
 /* Records what the leader has observed of a service's open outage (core/ledger.h). */
 struct command_outage {
     /* The first five fields say under which spec, in which epoch, during which outage and with
@@ -364,6 +371,7 @@ struct command {
         struct command_outage outage;
         struct command_raise raise;
         struct command_recover recover;
+        struct command_ruling ruling;
     };
 };
 

@@ -1,6 +1,6 @@
 /* What the leader has observed about a service's DNS records: the answers of name servers, and the
- * status of Route 53's health checks. These facts are only shown to people. No decision depends on
- * them. */
+ * status of Route 53's health checks. People are shown these facts, and the rule for moves learns
+ * from them whether users can be sent to a region. */
 #ifndef CORE_DNS_H
 #define CORE_DNS_H
 

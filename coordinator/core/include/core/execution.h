@@ -168,6 +168,7 @@ enum step_cause {
     STEP_CAUSE_WRONG_FENCE, /* the fence belongs to another service or group, or to a later epoch */
     STEP_CAUSE_NO_TARGET,   /* the target doesn't exist */
     STEP_CAUSE_SKIPPED,     /* the step is done, but the name server has skipped a record */
+    STEP_CAUSE_TOO_FEW,     /* the step `capacity` has stopped waiting, and lacks `enough` copies */
     STEP_CAUSE_COUNT
 };
 
@@ -235,7 +236,7 @@ struct cited_report {
  * or redirects a move, and a DECIDE entry decides a failover. */
 enum execution_turn {
     TURN_NONE,
-    TURN_UNDO,     /* a TURN entry sends the service back to the active region */
+    TURN_UNDO,     /* a TURN entry sends the service back to the users' region */
     TURN_REDIRECT, /* a TURN entry sends the service to a third region */
     /* A DECIDE entry starts a new failover, because the active region failed while the earlier move
      * was still open. */
@@ -289,16 +290,16 @@ struct execution {
     struct step steps[STEP_MAX];
     uint32_t step_count;
     /* From feature level 4 on: */
-    /* True for a move that was opened at feature level 4 or later. Such a move follows the rules in
-     * core/move.h. Older moves follow the rules in old_moves.c. */
+    /* True for a move that was opened at feature level 4 or later. Older moves follow the rules in
+     * old_moves.c. */
     bool has_stages;
     /* True for a failover whose origin was still alive, but failed too many probes. */
     bool of_errors;
     /* Another move replaced this move before it had finished. */
     bool gave_way;
-    /* True once this move has been counted towards the limit `max_moves`. A move that undoes or
-     * redirects another move may have this set from its start, so that the two moves count as
-     * one. */
+    /* True if this move must not add to the number that `max_moves` limits. From feature level 5
+     * on, that is so for an exempt move (bounds_exempt_move). At level 4, the move has been
+     * counted, or it continues a move that has. */
     bool is_counted;
     enum execution_turn turn;
     /* A person may approve that Noctua undoes or redirects this move. This is the new destination
@@ -316,6 +317,18 @@ struct execution {
     /* True if a person has named such an adoption's region although the targets disagree about it.
      * The steps then don't check to which region a target leads. */
     bool overrules;
+
+    /* From feature level 5 on: */
+    /* True for a move that follows the leader's rule (core/rule.h). It also has `has_stages`. */
+    bool is_ruled;
+    /* True if DECIDE has confirmed a failure for this move, or for the move that it replaces. */
+    bool has_evidence;
+    /* True for an undo out of a living region that has been active. It moves the data as carefully
+     * as a switchover does. */
+    bool hands_over;
+    /* True as long as every zone is known to lead to the users' region, because no step has sent a
+     * change. An undo then needs no zone's API. */
+    bool has_untouched_zones;
 };
 
 /* The following types make up the two transition tables in execution.c: step_transitions for the

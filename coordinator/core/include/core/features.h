@@ -11,7 +11,7 @@
 
 #define FEATURE_LEVEL_FIRST 1
 /* The highest level of the product. To begin a new level, raise this number. */
-#define FEATURE_LEVEL_OF_PRODUCT 4
+#define FEATURE_LEVEL_OF_PRODUCT 5
 
 /* The highest level of this build. The tests' build that plays the next version has one more. */
 #ifdef NOCTUA_NEXT

@@ -34,15 +34,15 @@
     X(IN_PROGRESS, "in_progress", true, NONE, \
       "no operation is open for the service; for an automatic move, it isn't half-moved either") \
     X(COOLDOWN, "cooldown", false, MS, \
-      "the last automatic move ended at least `cooldown` ago; operators' moves don't count") \
+      "Noctua last moved the users at least `cooldown` ago, or to a region that has never answered them; operators' moves don't count") \
     X(FLAPPING, "flapping", false, COUNT, \
-      "fewer automatic moves than `max_moves` allows") \
+      "fewer automatic moves than `max_moves` allows, and fewer than two cut-overs given up within an hour") \
     X(TARGET_HEALTHY, "target_healthy", true, VOTES, \
       "enough regions see the target up, or it is a cold standby, which the move scales up and probes first; for an automatic move, a target that was down has been up for `confirm`; for a move because of `errors`, the target is clearly better") \
     X(TARGET_MAINTENANCE, "target_maintenance", true, NONE, \
       "the target is not in maintenance") \
     X(TARGET_READY, "target_ready", true, NONE, \
-      "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover with `switchover_needs_dns`, DNS can follow. It can't be skipped while a fence is newer") \
+      "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover, the active region isn't suspected of being dead, and with `switchover_needs_dns`, DNS can follow. It can't be skipped while a fence is newer") \
     X(REPLICATION_LAG, "replication_lag", true, MS, \
       "the member to promote is at most `max_lag` behind, measured at most `max_lag_age` ago") \
     X(MONGO_MEMBER, "mongo_member", true, COUNT, \
@@ -80,8 +80,15 @@ _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 #define GATE_TARGET_IS_NEWER UINT64_MAX
 
 /* The gate target_ready fails with this value if DNS couldn't send users to a switchover's
- * destination. That is tested only if the spec sets `switchover_needs_dns`. */
+ * destination. Without `switchover_needs_dns` in the spec, the gate passes with this value, and
+ * the preview warns. */
 #define GATE_TARGET_LACKS_DNS (UINT64_MAX - 1)
+
+/* The gate target_ready fails with this value for a switchover out of a region that is suspected of
+ * being dead. */
+#define GATE_TARGET_NEEDS_FAILOVER (UINT64_MAX - 2)
+/* The gate flapping fails with this value if two cut-overs were given up within an hour. */
+#define GATE_FLAPPING_FRUITLESS UINT64_MAX
 
 /* The gate target_healthy passes with this value if the destination is a cold standby (a region
  * scaled to zero replicas; see core/capacity.h). */

@@ -70,6 +70,7 @@
 #define REPAIR_MAX 3 /* automatic repairs of a service in an hour */
 /* How many recent moves each service remembers, in order to enforce the spec's limit
  * `max_moves`. */
+#define FRUITLESS_MAX 2 /* cut-overs that may be given up within an hour */
 #define RECENT_MOVE_MAX 16
 /* Below feature level 2, the state may store only this many states of targets (struct blob),
  * instead of BLOB_MAX. */

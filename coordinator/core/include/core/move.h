@@ -1,14 +1,15 @@
-/* The rules for an open move: whether a step may go ahead, and what becomes of the move when its
- * destination is dead. See "One rule for a move" in docs/internals/protocol.md, and the model in
- * tests/model/stages.pml. All answers follow from committed state, so state_apply, the executor and
- * `status` agree. */
+/* An open move, as committed state shows it: how far it has come, whether a step may go ahead, and
+ * what may replace it. The leader's rule (core/rule.h) chooses within these limits, and state_apply
+ * enforces them. See "What apply checks" in docs/internals/protocol.md, and the model in
+ * tests/model/turns.pml. */
 #ifndef CORE_MOVE_H
 #define CORE_MOVE_H
 
 #include "core/command.h"
 #include "core/standing.h"
 
-/* Why a step has to wait. */
+/* Why state_apply would refuse a step. From feature level 5 on, the only reason is HOLD_DOWN, and
+ * only for the records. */
 enum move_hold {
     HOLD_NONE,
     HOLD_PREPARING, /* the origin is alive, so the move waits for the destination's replicas */
@@ -18,10 +19,11 @@ enum move_hold {
     HOLD_DOWN      /* the destination is failing or dead */
 };
 
-/* Returns why a step of this kind must wait, or HOLD_NONE if the step may go ahead. The answer
- * depends on the standings of the move's origin and destination. docs/internals/protocol.md calls
- * this test "the question". */
 enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind);
+/* Returns how far the last ruling lets the open operation go. */
+enum allowance move_allowance(const struct service *service);
+/* Whether the leader may start a step of this kind: the ruling allows it, and nothing holds it. */
+bool move_may_take_step(const struct state *state, uint32_t service, enum step_kind kind);
 
 /* Whether the open move must wait before it changes DNS records that now point to `region`. It must
  * wait while its destination is down, so that users aren't sent to a region that can't serve them.
@@ -32,35 +34,23 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
  * and then calls this function with the region that it found in them. */
 bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region);
 
-/* What Noctua does with an open move whose destination is unable to take over. It may end the move,
- * or undo or redirect it with the log entry TURN. With WAY_NONE, the move stays open. */
-enum move_way_out {
-    WAY_NONE,
-    WAY_END,     /* state_apply ends the move at the next TICK entry */
-    WAY_UNDO,    /* the leader proposes a TURN entry that leads back to the active region */
-    WAY_REDIRECT /* the leader proposes a TURN entry that leads to a third region */
-};
-
-enum move_way_out move_way_out_of(const struct state *state, uint32_t service);
-/* Whether the open move is one that Noctua may end, undo or redirect by itself. */
-bool move_may_be_given_up(const struct service *service);
-
-/* Whether Noctua should undo or redirect the open move, and `region` could be the new
- * destination. */
+/* Whether Noctua may replace the service's last move with a TURN entry. It never replaces a
+ * person's failover, a person's move of a half-moved service, a move whose check of the destination
+ * was skipped, or a move that forces a config. Always false below feature level 5. */
+bool move_may_be_replaced(const struct service *service);
+/* Whether the move still has to take the users or the active region away from where they are. */
+bool move_is_leaving(const struct service *service);
+/* Whether a TURN entry may lead to the region, if its gates pass. Only a move that rests on a
+ * confirmed failure may turn to a region that is neither the users' nor the active one. */
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
-/* Lists the regions to which the open move could be undone or redirected (see move_may_turn_to),
- * and returns their number. Regions whose standing is "well" come first. Otherwise the regions are
- * in the order of the spec. */
-uint32_t move_list_turns(const struct state *state, uint32_t service, uint32_t regions[REGION_MAX]);
-/* Chooses the region to which the open move should be undone or redirected, from the list that
- * move_list_turns makes. It prefers the first region for which all gates pass, apart from a missing
- * approval by a person. If gates fail for every region, it returns the first region of the list.
- * Returns NONE_INDEX if the list is empty. */
+/* Whether such a TURN only ends the move, because all parts of the service are in the region. */
+bool move_turn_only_ends(const struct service *service, uint32_t region);
+/* Returns the region to which the move is due to turn now, or NONE_INDEX. */
 uint32_t move_turn_destination(const struct state *state, uint32_t service);
-/* Returns the first gate that forbids undoing or redirecting the open move to this region, or
- * GATE_COUNT if all gates pass. GATE_MODE is tested last. So if GATE_MODE is returned, all other
- * gates pass, and only a person's approval is missing. The gates of a replica set aren't tested
- * here, because they need the nodes' reports about the set. */
+/* Returns the first gate that forbids turning the open move to this region, or GATE_COUNT if all
+ * gates pass. GATE_MODE is tested last. So if GATE_MODE is returned, all other gates pass, and only
+ * a person's approval is missing. The gates of a replica set aren't tested here, because they need
+ * the nodes' reports about the set. */
 enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t region);
 
 /* Whether a new failover must wait because of the service's open operation. Pass true as
@@ -81,11 +71,18 @@ uint32_t move_origin(const struct service *service, uint32_t to);
 
 /* Whether a step of the cut-over has started. */
 bool move_has_cut_over(const struct execution *execution);
+bool move_has_switched(const struct execution *execution);
 /* Whether the move has sent a request, or started the runbook `before_switch`, that may have made a
  * database in its destination writable. A step that was refused doesn't count. */
 bool move_has_promoted(const struct execution *execution);
 /* Whether the move has sent users to its destination, through records or the latch. For a service
  * without zones, that is so as soon as the move has switched. */
 bool move_has_redirected(const struct service *service);
+/* Whether ending the open move now would leave the service half-moved. */
+bool move_would_leave_parts(const struct service *service);
+bool move_is_persons_failover(const struct execution *execution);
+/* Whether the open move reacts to the health of its destination. It doesn't below feature level 4,
+ * while it is being cancelled, or if a person has skipped the gate `target_healthy`. */
+bool move_follows_standings(const struct execution *execution);
 
 #endif

@@ -13,6 +13,8 @@
 /* Returns the longest time from the start of a probe until the next `count` probes have ended. */
 uint64_t pace_results_ms(uint32_t interval_ms, uint32_t timeout_ms, uint32_t count);
 
+/* Returns the longest time that a node needs to see a dead region down. */
+uint64_t pace_fall_ms(const struct spec_service *spec);
 /* Returns the longest time for which a confirm window stays open before the failover is decided, if
  * the active region is dead. Normally that is `confirm`. It is longer if the slowest check needs
  * more time to fail again as often in a row as its setting `fall` requires. */

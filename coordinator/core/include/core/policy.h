@@ -191,6 +191,18 @@ void report_copy(struct report *to, const struct report *from);
  * already be zero beyond that. */
 void report_clear(struct report *report);
 
+/* The leader's readings for the rule for moves. All zero means that nothing speaks against a
+ * move. */
+struct service_readings {
+    bool zones_fail;        /* the leader can't reach a zone's API */
+    bool zones_are_unread;  /* a zone's API hasn't answered within the last seconds */
+    bool answers_are_right; /* the name servers lead to the active region */
+    bool latch_fails;       /* the leader can't write the latch */
+    /* Bitmasks of the regions to which DNS wouldn't send users for another reason, such as a
+     * missing fence, and of those in which all copies are ready. */
+    uint32_t refused_regions, ready_regions;
+};
+
 /* What the leader knows besides the committed state. It is discarded when the leader's Raft term
  * ends. */
 struct policy_input {
@@ -216,6 +228,7 @@ struct policy_input {
      * point to r. Only zones that this leader has read since the service's last operation are
      * included. */
     uint8_t stray_zones[SERVICE_MAX][REGION_MAX];
+    struct service_readings readings[SERVICE_MAX];
     /* A bitmask of the nodes that the gates treat as silent, as if their committed opinions had
      * expired. It is 0, except when the module `explain` works out in advance what would happen
      * after a failure. */
@@ -239,6 +252,11 @@ struct policy_output {
  * earlier call are still uncommitted. */
 void policy_next(const struct state *state, const struct policy_input *input,
                  struct policy_output *out);
+
+/* Like policy_next, but takes the committed opinions and rulings as current. Given the reports that
+ * a DECIDE entry cites, it makes that decision again (invariant 21). */
+void policy_replay(const struct state *state, const struct policy_input *input,
+                   struct policy_output *out);
 
 /* How many regions agree with a statement about one region (the "judged" region), such as "it is
  * down". */
@@ -273,12 +291,12 @@ enum opinion_value votes_verdict(const struct votes *votes);
 /* Whether the verdict on (service, region) is up or degraded. */
 bool votes_say_alive(const struct state *state, uint32_t service, uint32_t region);
 
-/* Returns the destination for an automatic move, or NONE_INDEX. A region that a person has approved
- * is tried first, and then the others in the spec's order. For each region r that is tried,
- * why_not[r] is set to the first gate that fails, or to GATE_COUNT if none fails.
- *
- * Some regions are chosen only if no other region passes the gates. Examples are a region in which
- * many probes fail, and one with the same `risk_group` as the failed region. */
+/* Whether the region has nodes, and all of them have stopped reporting. */
+bool region_is_silent(const struct state *state, uint32_t region);
+
+/* Returns the destination that the rule (rule_choose) gives an automatic move, or NONE_INDEX. If it
+ * gives none, a region that must only stay up a little longer is returned. why_not[r] is the gate
+ * that stands for what region r lacks, or GATE_COUNT. */
 uint32_t policy_choose_destination(const struct state *state, const struct policy_input *input,
                                    uint32_t service, enum gate why_not[REGION_MAX]);
 

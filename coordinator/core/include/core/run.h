@@ -126,9 +126,11 @@ struct run {
     /* The time at which a pause stopped the run between two steps, or 0 if no pause is stopping
      * it. */
     uint64_t paused_wall_ms;
-    /* True if the move that started this run undoes another move. If a step of such a run fails, a
-     * person is asked what to do. */
+    /* True if the move that started this run undoes another move. */
     bool of_undo;
+    /* From feature level 5 on: */
+    bool never_asks;  /* the run's move goes on if the run fails */
+    bool doubts_from; /* the region `from` may have been out of the programs' reach */
 };
 
 /* The history of one runbook of the spec, which outlasts its runs. */

@@ -24,6 +24,8 @@ enum standing {
 };
 
 enum standing standing_of(const struct state *state, uint32_t service, uint32_t region);
+/* The same without the exceptions for a cold standby. */
+enum standing standing_by_votes(const struct state *state, uint32_t service, uint32_t region);
 
 static inline bool standing_is_alive(enum standing standing) {
     return standing < STANDING_FAILING;

@@ -15,6 +15,7 @@
 #include "core/gate.h"
 #include "core/ledger.h"
 #include "core/limits.h"
+#include "core/ruling.h"
 #include "core/run.h"
 #include "core/spec.h"
 
@@ -238,13 +239,13 @@ struct service {
     /* The region that the service left in its last move. It is "" if there has been no move since
      * the group reached feature level 3. */
     char left[NAME_SIZE];
-    /* The remaining fields are used from feature level 4 on. */
+    /* The next fields are used from feature level 4 on. */
     /* For each region, the time at which it went down, by the clocks of a majority of the nodes. It
      * is 0 while the region is up. It stays 0 after a failure until the next TICK entry supplies
      * the time. After the time `confirm`, it becomes DOWN_FOR_LONG. */
     uint64_t down_ms[REGION_MAX];
     /* For each region that is a cold standby, the time at which a move gave up waiting for the
-     * service to start there. It is 0 if that hasn't happened. */
+     * service to start there. It is 0 if that hasn't happened. Only moves of level 4 set it. */
     uint64_t failed_start_ms[REGION_MAX];
     /* A bitmask of the regions in which the runbook `before_switch` may have left a data store
      * writable. It is 0 if only the active region is writable. */
@@ -263,6 +264,15 @@ struct service {
      * standby is still raised, or if the service's spec has changed since. */
     uint32_t early_copies[CAPACITY_MAX];
     struct service_before before; /* all zero unless the service awaits adoption after RECOVER */
+    /* The remaining fields are used from feature level 5 on. */
+    struct ruling ruling;
+    /* When the last two cut-overs were given up, the newer first; 0 if there was none. */
+    uint64_t fruitless_ms[FRUITLESS_MAX];
+    /* True if the last move of the users was exempt from `cooldown` and `max_moves`. */
+    bool was_exempt;
+    /* A bitmask of the regions that `before_switch` has reported as read-only, although they were
+     * down or silent during its run. */
+    uint32_t unfenced;
 };
 
 enum override_kind {
@@ -378,6 +388,7 @@ struct move {
     enum execution_kind kind;
     enum execution_result result;
     enum move_ending ending;
+    uint32_t cause; /* the rule's reason for that ending (enum reason), or 0 */
     bool would_have;
     /* True if the move's plan tested the new primary with a w:1 write instead of a majority write
      * (see mongo_writes_alone). */

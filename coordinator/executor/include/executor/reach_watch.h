@@ -49,6 +49,10 @@ void reach_watch_compare_report(struct reach_watch *watch, const struct report *
  * tests only one. */
 const struct reach_record *reach_watch_find_latch_test(const struct reach_watch *watch,
                                                        uint32_t service);
+/* Tells the rule for moves whether the APIs of the service's zones and latch answer. The leader
+ * tests those zones every few seconds while the rule needs to know (rule_needs_dns). */
+void reach_watch_read_dns(const struct reach_watch *watch, uint32_t service,
+                          struct service_readings *ret);
 /* Adds this node's results for network paths to report->routes. It adds each path that fails on
  * this node. On a follower, it also adds each path that the leader can't use, if tests have proved
  * that the follower can. */

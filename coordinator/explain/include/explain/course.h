@@ -1,6 +1,6 @@
 /* Describes the course of a service's open move: where the users are, why the move waits, and what
  * happens next. `status`, `explain`, the web page and the alarms all take their words from here.
- * The descriptions follow the rules in core/move.h. */
+ * The reasons are those of the committed ruling (core/ruling.h). */
 #ifndef EXPLAIN_COURSE_H
 #define EXPLAIN_COURSE_H
 
@@ -27,12 +27,14 @@ enum course_wait {
     COURSE_SICK,
     COURSE_RETURNED,
     COURSE_DOWN,
+    COURSE_UNFIT,   /* the rule has another reason against the destination */
     COURSE_GATE,    /* a failing gate keeps Noctua from undoing or redirecting the move */
     COURSE_APPROVAL /* Noctua needs a person's approval to undo or redirect the move */
 };
 
 struct course {
     enum course_wait wait;
+    enum reason reason; /* why the rule doesn't let the move go further */
     /* True while the move is only preparing the destination, for example by scaling it up. Users
      * are still served by the old region, as before. */
     bool only_prepares;

@@ -83,6 +83,11 @@ bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
 bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
                           char command[CONCERN_TEXT_SIZE]);
 
+/* The same for a switchover, which is the advice about a region that still answers. Its users must
+ * not lose their service while the destination starts, or if DNS can't follow. */
+bool outage_find_switchover(const struct facts *facts, uint32_t service, uint32_t to,
+                            char command[CONCERN_TEXT_SIZE]);
+
 /* Returns how many more regions could stop voting before the group becomes unable to vote an active
  * region down. For example, the result is 1 if three regions vote and two votes are needed. A node
  * that is still making its first probes is treated as able to vote.

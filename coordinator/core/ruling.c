@@ -1,0 +1,54 @@
+/* The words of the rule's reasons, and the comparison of rulings (core/ruling.h). */
+#include "core/ruling.h"
+
+#include <stddef.h>
+
+static const struct {
+    const char *word, *text, *past;
+    enum gate gate;
+} reasons[REASON_COUNT + 1] = {
+#define X(number, NAME, word, gate, text, past) [number] = {word, text, past, GATE_##gate},
+#include "core/reasons.def"
+#undef X
+    [REASON_COUNT] = {"other", "is held back for a reason that only the leader's version knows",
+                      NULL, GATE_COUNT},
+};
+
+static uint32_t known(uint32_t reason) {
+    return reason < REASON_COUNT ? reason : REASON_COUNT;
+}
+
+const char *reason_word(uint32_t reason) {
+    return reasons[known(reason)].word;
+}
+
+const char *reason_text(uint32_t reason) {
+    return reasons[known(reason)].text;
+}
+
+const char *reason_past_text(uint32_t reason) {
+    const char *past = reasons[known(reason)].past;
+    return past != NULL ? past : "could not take the users";
+}
+
+enum gate reason_gate(uint32_t reason) {
+    return reasons[known(reason)].gate;
+}
+
+static bool notes_are_equal(const struct region_notes *a, const struct region_notes *b) {
+    return a->lack == b->lack && a->due_ms == b->due_ms && a->has_answered == b->has_answered &&
+           a->failed_ms == b->failed_ms && a->excused_ms == b->excused_ms;
+}
+
+bool rulings_are_alike(const struct ruling *a, const struct ruling *b) {
+    bool are_alike = a->epoch == b->epoch && a->users == b->users && a->is_lost == b->is_lost &&
+                     a->to == b->to && a->allowance == b->allowance && a->reason == b->reason &&
+                     a->differs_ms == b->differs_ms && a->turn_ms == b->turn_ms &&
+                     a->is_turn_due == b->is_turn_due && a->waived == b->waived &&
+                     a->trial_ms == b->trial_ms && a->suspect_index == b->suspect_index &&
+                     a->chosen == b->chosen;
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        are_alike = are_alike && notes_are_equal(&a->regions[r], &b->regions[r]);
+    }
+    return are_alike;
+}

@@ -1,0 +1,312 @@
+/* Gathers what the rule for moves needs to know (core/rule.h), from committed state and from the
+ * leader's readings. Nothing here weighs one fact against another. */
+#include <string.h>
+
+#include "apply/apply.h"
+#include "base/text.h"
+#include "core/capacity.h"
+#include "core/clocks.h"
+#include "core/errors.h"
+#include "core/lease.h"
+#include "core/move.h"
+#include "core/pace.h"
+#include "core/pending.h"
+#include "core/promise.h"
+#include "core/rule.h"
+#include "plan_rules.h"
+#include "words.h"
+
+/* A zone that has got this many requests within this time, and has taken none, counts as down. */
+#define DNS_STUCK_ATTEMPTS 3
+#define DNS_STUCK_MS 30000
+
+/* A step at the replica set that holds the switch for this long counts as failed. It is long enough
+ * for three attempts to hand the primary over. */
+#define SET_STUCK_MS 90000
+
+struct reading {
+    const struct state *state;
+    const struct policy_input *input;
+    uint32_t service;
+    const struct service *s;
+    const struct spec_service *spec;
+    struct mongo_view view;
+    bool knows_set; /* the view has members, or the service has no replica set */
+    bool zones_fail;
+};
+
+/* Whether the rule judges the service's last move. */
+static bool is_judged(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    bool goes_on = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
+    return execution->is_ruled && (goes_on || move_may_be_replaced(service));
+}
+
+bool rule_is_needed(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    bool has_notes =
+        s->ruling.epoch != 0 || s->ruling.trial_ms != 0 || s->ruling.suspect_index != 0;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        const struct region_notes *notes = &s->ruling.regions[r];
+        has_notes =
+            has_notes || notes->due_ms != 0 || notes->failed_ms != 0 || notes->excused_ms != 0;
+    }
+    return state_has(state, FEATURE_RULINGS) && service_is_managed(s) &&
+           (is_judged(s) || s->suspect.open || has_notes);
+}
+
+bool rule_needs_dns(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    return state_has(state, FEATURE_RULINGS) &&
+           (s->suspect.open || (move_may_be_replaced(s) && move_is_leaving(s)));
+}
+
+/* --- regions --- */
+
+/* The lag was measured recently enough when the move was decided, so for its destination only the
+ * lag itself counts. */
+static enum reason find_set_lack(const struct reading *r, uint32_t region, bool is_destination) {
+    struct gate_reading gates[GATE_COUNT];
+    const struct gate_reading *lag = &gates[GATE_REPLICATION_LAG];
+    mongo_read_gates(&r->spec->mongo, &r->view, region, gates);
+    if (gates[GATE_MONGO_MEMBER].result == GATE_FAIL) {
+        return REASON_NO_MEMBER;
+    }
+    return lag->result == GATE_FAIL && (!is_destination || lag->value > lag->limit) ? REASON_LAG
+                                                                                    : REASON_NONE;
+}
+
+static enum reason find_failing_gate(const struct reading *r, uint32_t region,
+                                     bool is_destination) {
+    if (under_maintenance(r->state, r->service, region)) {
+        return REASON_MAINTENANCE;
+    }
+    /* A move has its place in the destination, unless it is a switchover that still prepares. */
+    bool has_place = is_destination && !execution_is_preparing(&r->s->execution);
+    if (!destination_has_values(r->state, r->service, region) ||
+        !(has_place || destination_has_room(r->state, r->service, region)) ||
+        policy_lacks_history(r->state, r->input, r->service)) {
+        return REASON_NOT_PREPARED;
+    }
+    if (!state_has(r->state, FEATURE_RULINGS) && errors_are_the_reason(r->state, r->service) &&
+        !errors_region_is_better(r->state, r->service, region)) {
+        return REASON_ERRORS; /* state_apply would refuse this destination */
+    }
+    /* A missing reading never replaces a move. */
+    return is_destination && !r->knows_set ? REASON_NONE : find_set_lack(r, region, is_destination);
+}
+
+/* Returns the median of the nodes' shares of failed probes. */
+static uint32_t find_errors_percent(const struct reading *r, uint32_t region) {
+    uint64_t shares[NODE_MAX];
+    uint32_t count = 0;
+    for (uint32_t n = 0; n < r->state->node_count; n++) {
+        const struct report *report = r->input->reports[n];
+        if (report != NULL && report->spec_index == r->state->spec_index &&
+            !r->state->nodes[n].expired &&
+            report->opinions[r->service][region].value != OPINION_UNKNOWN) {
+            shares[count++] = report->opinions[r->service][region].errors_percent;
+        }
+    }
+    return (uint32_t)value_at_rank(shares, count, count / 2);
+}
+
+static bool latch_leads_to(const struct reading *r, uint32_t region) {
+    return r->s->armed && !r->input->readings[r->service].latch_fails &&
+           (region == r->spec->home || region == r->spec->latch.region);
+}
+
+static bool shares_risk(const struct spec *spec, uint32_t a, uint32_t b) {
+    return b < spec->region_count && spec->regions[a].risk_group[0] != '\0' &&
+           text_equal(spec->regions[a].risk_group, spec->regions[b].risk_group);
+}
+
+static struct region_facts read_region(const struct reading *r, const struct situation *is,
+                                       uint32_t region) {
+    const struct service_readings *readings = &r->input->readings[r->service];
+    const struct execution *execution = &r->s->execution;
+    struct votes votes;
+    votes_count_without(r->state, r->service, region, r->input->absent_nodes, &votes);
+    enum opinion_value verdict = votes_verdict(&votes);
+    bool is_destination = is->move.mover != MOVER_NONE && is->move.to == region;
+    bool is_alive = verdict == OPINION_UP || verdict == OPINION_DEGRADED;
+    /* A move's switch makes a cold standby active, but it is starting until the users arrive. */
+    bool is_cold = is_destination && region != is->users
+                       ? capacity_rests_cold(r->state, r->service, region)
+                       : destination_passes_as_cold(r->state, r->service, region);
+    return (struct region_facts){
+        .gate = find_failing_gate(r, region, is_destination),
+        .standing = standing_by_votes(r->state, r->service, region),
+        .is_voted_alive = is_alive,
+        .is_silent = region_is_silent(r->state, region),
+        .is_cold = is_cold,
+        .shares_risk = shares_risk(&r->state->spec, region, is->users),
+        .can_get_users = (readings->refused_regions >> region & 1) == 0 &&
+                         (!r->zones_fail || latch_leads_to(r, region)),
+        .has_copies = r->spec->capacity_count == 0 || (readings->ready_regions >> region & 1) != 0,
+        .was_lowered = execution->kind == EXECUTION_STANDBY && execution->to == region,
+        /* The probes of a cold standby fail until it has started. */
+        .errors_percent = is_cold && !is_alive ? 0 : find_errors_percent(r, region),
+    };
+}
+
+/* --- the move --- */
+
+static void read_steps(const struct execution *execution, uint64_t now_ms,
+                       struct move_facts *move) {
+    move->has_all_copies = move->has_waited = true;
+    bool is_wait_released = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool has_failed = step->phase == STEP_REFUSED || step->phase == STEP_UNKNOWN;
+        if (step->kind == STEP_SCALE) {
+            move->has_all_copies =
+                move->has_all_copies && step_is_ended(step->phase) && !has_failed;
+        } else if (step->kind == STEP_CAPACITY) {
+            move->has_waited = step_is_ended(step->phase);
+            move->gets_too_few = step->cause == STEP_CAUSE_TOO_FEW;
+            is_wait_released = step->phase == STEP_RELEASED;
+        } else if (step->kind == STEP_BEFORE_SWITCH) {
+            move->awaits_runbook = !step_is_ended(step->phase);
+        } else if (step_kinds[step->kind].target == TARGET_SET && step->phase != STEP_WAITING &&
+                   !step_is_ended(step->phase) && !move->has_switched) {
+            move->has_failed = move->has_failed || now_ms >= step->started_wall_ms + SET_STUCK_MS;
+        }
+        move->has_failed =
+            move->has_failed || (has_failed && step_kinds[step->kind].move_stage == MOVE_CUTS_OVER);
+    }
+    move->has_all_copies = move->has_all_copies || is_wait_released;
+}
+
+static void read_dns_steps(struct reading *r, struct situation *is) {
+    const struct execution *execution = &r->s->execution;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool is_sent = step->phase == STEP_ATTEMPTED || step->phase == STEP_CLOSING;
+        if (step->kind != STEP_DNS) {
+            continue;
+        }
+        uint64_t shows_ms;
+        if (step_is_latch(step)) {
+            bool moves_users = step->attempts > 0 && service_latch_moves_users(r->s);
+            is->notice_ms += moves_users ? LATCH_FOLLOWS_MS : 0;
+            shows_ms = moves_users ? LATCH_FOLLOWS_MS : 0;
+        } else {
+            shows_ms = promise_zone_ms(&r->spec->zones[step->zone]);
+            is->move.is_arriving = is->move.is_arriving || step->phase == STEP_ACCEPTED;
+            r->zones_fail = r->zones_fail || (is_sent && step->attempts >= DNS_STUCK_ATTEMPTS &&
+                                              is->now_ms >= step->started_wall_ms + DNS_STUCK_MS);
+        }
+        if (is_sent && shows_ms > is->move.may_arrive_ms) {
+            is->move.may_arrive_ms = shows_ms;
+        }
+    }
+    /* Name servers still answer when an API has taken a change and died before its reply. */
+    if (is->move.may_arrive_ms != 0 && r->input->readings[r->service].answers_are_right) {
+        is->users = r->s->active;
+    }
+}
+
+static void read_move(const struct reading *r, struct situation *is) {
+    const struct execution *execution = &r->s->execution;
+    const struct run *run = state_find_before_switch(r->state, r->service);
+    struct move_facts *move = &is->move;
+    move->mover = execution->has_evidence      ? MOVER_NOCTUA
+                  : move_may_be_replaced(r->s) ? MOVER_ORDER
+                                               : MOVER_PERSON;
+    move->ordered = execution->turn == TURN_UNDO ? r->s->active : execution->to;
+    move->epoch = execution->epoch;
+    move->to = execution->to;
+    move->has_lapsed = !execution_is_open(execution);
+    move->has_switched = move_has_switched(execution);
+    move->skipped_gates = execution->skipped_gates;
+    move->is_by_person = !execution->automatic && !text_equal(execution->actor, WORDS_SCHEDULE);
+    move->was_warned_of_dns = execution->gates[GATE_TARGET_READY].value == GATE_TARGET_LACKS_DNS;
+    move->has_cut_over = move_has_cut_over(execution);
+    move->has_promoted = r->s->promoted_away || (r->s->active != is->users && is->promotes) ||
+                         (execution->to != is->users && move_has_promoted(execution));
+    move->needs_permission = r->spec->mode != MODE_AUTO || r->state->halted ||
+                             check_overrides(r->state, r->service, NONE_INDEX, 0) != CORE_OK;
+    if (!move->has_lapsed) {
+        read_steps(execution, is->now_ms, move);
+    }
+    move->asks = run != NULL && run->phase == RUN_ASKS;
+    move->is_runbook_active = run != NULL && !move->asks;
+    move->has_failed = move->has_failed || move->asks;
+    is->runbook_timeout_ms = run != NULL ? run->timeout_ms : 0;
+
+    bool has_lease =
+        r->spec->policy.lease_ms == 0 || lease_region(r->state, r->service) == is->users;
+    is->is_deprived = !has_lease || move->has_promoted;
+    is->is_confirmed_dead = execution->suspect_index != 0 && !execution->of_errors &&
+                            r->s->ruling.epoch != execution->epoch;
+    is->cannot_return =
+        move->has_promoted && r->knows_set && find_set_lack(r, is->users, false) != REASON_NONE;
+    const struct service_readings *readings = &r->input->readings[r->service];
+    bool knows_dns = !readings->zones_are_unread || latch_leads_to(r, execution->to);
+    is->is_set_unread = !r->knows_set;
+    is->is_dns_unread = !knows_dns;
+    is->approved = execution->approved_by[0] != '\0' ? execution->approved_to : is->approved;
+}
+
+/* --- the situation --- */
+
+/* Time stands still for the rule while no majority of the clocks agrees, as just after an
+ * election. Committed time is no substitute, because it jumps when a wrong clock comes or goes. */
+static uint64_t read_time_ms(const struct reading *r) {
+    struct clocks clocks;
+    clocks_read(r->state, r->input, &clocks);
+    uint64_t now_ms = clocks.agree ? clocks.wall_ms : r->s->ruling.time_ms;
+    return now_ms == 0 ? 1 : now_ms;
+}
+
+static void read_spec(const struct reading *r, struct situation *is) {
+    const struct spec_service *spec = r->spec;
+    is->confirm_ms = spec->policy.confirm_ms;
+    is->notice_ms = pace_fall_ms(spec) + REPORT_INTERVAL_MS;
+    is->promotes = spec_promotes(&spec->mongo) || spec->before_switch[0] != '\0';
+    is->has_parts = is->promotes || spec->policy.lease_ms > 0;
+    for (uint32_t c = 0; c < spec->capacity_count; c++) {
+        uint64_t within_ms = spec->capacity[c].ready_within_ms;
+        is->ready_within_ms = within_ms > is->ready_within_ms ? within_ms : is->ready_within_ms;
+    }
+    for (uint32_t i = 0; i <= spec->target_count && i < REGION_MAX; i++) {
+        is->order[is->order_count++] = i == 0 ? spec->home : spec->targets[i - 1];
+    }
+}
+
+void situation_read(const struct state *state, const struct policy_input *input, uint32_t service,
+                    struct situation *ret) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    struct reading r = {.state = state,
+                        .input = input,
+                        .service = service,
+                        .s = s,
+                        .spec = &state->spec.services[service]};
+    policy_merge_set_view(state, input, service, &r.view);
+    r.knows_set = !r.spec->mongo.used || r.view.facts.member_count > 0;
+
+    r.zones_fail = input->readings[service].zones_fail;
+
+    memset(ret, 0, sizeof *ret);
+    read_spec(&r, ret);
+    ret->now_ms = read_time_ms(&r);
+    ret->last = &s->ruling;
+    /* A new failover leaves the active region, even if an older move has left the users behind. */
+    ret->users = is_judged(s) ? move_users_region(s) : s->adopted ? s->active : r.spec->home;
+    ret->suspect_index = s->suspect.index;
+    ret->is_suspected_of_errors = errors_are_the_reason(state, service);
+    ret->approved = s->suspect.approved ? s->suspect.approved_to : NONE_INDEX;
+    ret->was_fruitless = bounds_were_fruitless(state, service);
+    ret->is_bounded = state->time_ms < bounds_fruitless_end_ms(state, service);
+    bool has_stopped = execution->result == RESULT_STOPPED && s->ruling.epoch == execution->epoch;
+    ret->stopped_at = has_stopped && move_has_cut_over(execution) ? execution->to : NONE_INDEX;
+    if (is_judged(s)) {
+        read_dns_steps(&r, ret);
+        read_move(&r, ret);
+    }
+    for (uint32_t i = 0; i < ret->order_count; i++) {
+        ret->regions[ret->order[i]] = read_region(&r, ret, ret->order[i]);
+    }
+}

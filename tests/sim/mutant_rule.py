@@ -1,0 +1,234 @@
+"""The clauses of the rule for moves, each taken out in turn. The score must notice that users miss it."""
+
+from mutant import CORE, Mutant
+
+FAULTS = ["worse-than-nothing", "stranded", "sent-to-worse", "needless-pause", "repeated-pauses", "long-pause",
+          "restless", "two-stores"]
+
+
+def clause(what, old, new, night=None):
+    """`what` says how the rule behaves without the clause. `night` is a seed that is known to show it."""
+    return Mutant(what, FAULTS, [(CORE + "verdict/rule.c", old, new)], world=night and (night, 150),
+                  options=("--nights",))
+
+
+RULE_MUTANTS = {
+    # 1. Leaving needs a reason.
+    "reason-never-ends": clause(
+        "a move goes on although the users' region is well again",
+        "is->regions[is->users].standing != STANDING_WELL ||",
+        "true ||",
+    ),
+    "reason-ends-early": clause(
+        "a recovery of the users' region interrupts a cut-over",
+        "bool is_whole = !is->is_deprived && !j->move->has_cut_over;",
+        "bool is_whole = true;",
+    ),
+    "undo-interrupted": clause(
+        "an undo to a region that answers is turned round again",
+        "return j->is_lost && !j->move->has_switched;",
+        "return !j->move->has_switched;",
+    ),
+    "undo-never-turned": clause(
+        "an undo to a lost region is never turned round",
+        "return j->is_lost && !j->move->has_switched;",
+        "return false;",
+    ),
+    # 2. Candidates are ranked.
+    "gates-ignored": clause(
+        "a destination stays a candidate when a gate closes",
+        "{region->gate, region->gate != REASON_NONE},",
+        "{region->gate, region->gate != REASON_NONE && is_new_try},",
+        night=195,
+    ),
+    "unsteady-candidate": clause(
+        "a region that has only just returned is a candidate",
+        "(standing_is_settled(region->standing) &&",
+        "(standing_is_alive(region->standing) &&",
+    ),
+    "starting-for-ever": clause(
+        "a cold standby that doesn't start stays a candidate",
+        "return j->is->regions[r].is_cold && !is_overdue(j, r);",
+        "return j->is->regions[r].is_cold;",
+    ),
+    "rank-ignores-dns": clause(
+        "a region to which users can't be sent ranks like any other",
+        "        !region->can_get_users,\n",
+        "",
+        night=283,
+    ),
+    "rank-ignores-failure": clause(
+        "a region whose cut-over has failed ranks like any other",
+        "        j->ruling->regions[r].failed_ms != 0 && !is_destination(j, r),\n",
+        "",
+    ),
+    "rank-ignores-copies": clause(
+        "a region whose copies didn't come ranks like any other",
+        "        lacks_copies(j, r),\n",
+        "",
+    ),
+    "rank-ignores-errors": clause(
+        "a region with errors ranks like any other",
+        "        region->standing == STANDING_SICK,\n",
+        "",
+    ),
+    "rank-ignores-last-resort": clause(
+        "a cold standby that has never answered ranks like any other",
+        "        is_last_resort(j, r) || (region->is_cold && region->is_silent),\n",
+        "",
+    ),
+    "rank-ignores-destination": clause(
+        "a move is redirected to an equal region that comes earlier in the spec",
+        "        !is_destination(j, r),\n",
+        "",
+    ),
+    # 3. The users' region sets the bar.
+    "leaves-without-dns": clause(
+        "a region that answers is left although users can't follow",
+        "!j->is_lost && !region->can_get_users && is->has_parts}",
+        "false}",
+        night=2,
+    ),
+    "leaves-for-errors": clause(
+        "a region that answers is left for one with as many errors",
+        "!j->is_lost && has_too_many_errors(j, r)}",
+        "has_too_many_errors(j, r) && false}",
+    ),
+    "leaves-after-failure": clause(
+        "a region that answers is left although the cut-over has failed",
+        "(!j->is_lost || is_undo) && has_failed(j, r)}",
+        "is_undo && has_failed(j, r)}",
+        night=47,
+    ),
+    "failure-forgotten": clause(
+        "a cut-over that has failed is tried again at once",
+        "return j->ruling->regions[r].failed_ms != 0 || (",
+        "return (",
+        night=47,
+    ),
+    "waits-for-overdue-copies": clause(
+        "a move waits for copies that don't come, instead of trying another region",
+        "!j->is_lost && lacks_copies(j, r)}",
+        "false}",
+    ),
+    "waits-without-parts": clause(
+        "a region that answers lacks its parts while the destination starts",
+        "!j->is_lost && is->is_deprived && !(is_steady(j, r) && has_copies(j, r))}",
+        "has_copies(j, r) && false}",
+        night=312,
+    ),
+    "cuts-over-before-copies": clause(
+        "a region that answers is left before all copies are ready",
+        "} else if (!j->move->has_all_copies) {",
+        "} else if (false) {",
+    ),
+    "cuts-over-before-checks": clause(
+        "a region that answers is left for a cold standby that hasn't stayed up",
+        "if (!is_steady(j, to) && (j->ruling->waived",
+        "if (false && (j->ruling->waived",
+    ),
+    "cuts-over-unread": clause(
+        "a cut-over begins without a current reading",
+        "} else if (is_unread && !j->move->has_cut_over) {",
+        "} else if (is_unread && false) {",
+    ),
+    "switches-unseen-runbook": clause(
+        "the switch doesn't wait until the rule has seen how the runbook ended",
+        "    if (j->move->awaits_runbook) {\n",
+        "    if (false) {\n",
+    ),
+    "lease-goes-first": clause(
+        "a failover takes the lease before the destination is ready",
+        "j->is->promotes ? ALLOW_CUT_OVER : ALLOW_PREPARING;",
+        "ALLOW_CUT_OVER;",
+    ),
+    "last-resort-again": clause(
+        "users are sent from one region that has never answered to the next",
+        "j->ruling->trial_ms == 0;",
+        "true;",
+    ),
+    "primary-can-always-return": clause(
+        "a region to which the primary can't return still counts as answering",
+        " || is->cannot_return;",
+        ";",
+    ),
+    # 4. Without a reason or a destination, the answer is the users' region.
+    "undo-to-silent-region": clause(
+        "parts are brought back to a region whose nodes are silent",
+        "is->regions[is->users].is_silent &&",
+        "false &&",
+    ),
+    # 5. A different answer replaces the open move.
+    "no-patience": clause(
+        "a move is replaced as soon as the answer differs",
+        "return may_recover || gains_nothing ? LONG_WAIT * is->confirm_ms : is->confirm_ms;",
+        "return (may_recover || gains_nothing) * 0;",
+    ),
+    "no-patience-with-recovery": clause(
+        "a destination that has just returned gets no extra time",
+        "return may_recover || gains_nothing ?",
+        "return (may_recover && false) || gains_nothing ?",
+    ),
+    "hurries-to-dead-region": clause(
+        "parts return to a region that is down as quickly as to one that is well",
+        "return may_recover || gains_nothing ?",
+        "return may_recover || (gains_nothing && false) ?",
+    ),
+    "lease-returns-late": clause(
+        "a region that answers waits for its lease although nothing was promoted",
+        "is_certain || lacks_only_lease)",
+        "is_certain || (lacks_only_lease && false))",
+        night=55,
+    ),
+    "undo-despite-sent-change": clause(
+        "a move is undone although its change of DNS may have taken effect",
+        "ruling->reason == REASON_NO_DNS &&",
+        "false &&",
+        night=104,
+    ),
+    "asks-for-ever": clause(
+        "a switchover's failed runbook waits for a person although the users' region is down",
+        "if (j->move->asks && !is_voted_down(j, is->users)) {",
+        "if (j->move->asks) {",
+    ),
+    # 6. Noctua's own effects are no evidence.
+    "restart-counts": clause(
+        "a restart by the runbook counts as an outage of the destination",
+        "bool is_restarted = is_destination(j, r) && j->move->is_runbook_active;",
+        "bool is_restarted = false;",
+        night=18,
+    ),
+    "deprivation-counts": clause(
+        "an outage that the cut-over causes counts against the users' region",
+        "bool is_deprived = r == is->users && is->is_deprived;",
+        "bool is_deprived = false;",
+        night=55,
+    ),
+    "silence-excused": clause(
+        "a region whose nodes are silent is excused too",
+        "if (is->regions[r].is_silent || (r == is->users && is->cannot_return)) {",
+        "if (false) {",
+        night=3,
+    ),
+    "switches-to-restarting-region": clause(
+        "users are sent to a destination that hasn't come back after the runbook",
+        "} else if (is_voted_down(j, to) && !j->move->awaits_runbook) {",
+        "} else if (false) {",
+    ),
+    "switches-to-down-region": clause(
+        "users of a lost region are sent to a destination that is down",
+        "if (is_voted_down(j, to) && !is_last_resort(j, to)) {",
+        "if (false) {",
+    ),
+    # 7. Two bounds prevent loops.
+    "no-trial": clause(
+        "`cooldown` holds users in a region that has never answered them",
+        "ruling->trial_ms = find_trial_ms(&j);",
+        "ruling->trial_ms = find_trial_ms(&j) * 0;",
+    ),
+    "fruitless-without-dns": clause(
+        "after two fruitless cut-overs, another begins although users can't follow",
+        "!region->can_get_users && is_new_try && is->was_fruitless}",
+        "false}",
+    ),
+}

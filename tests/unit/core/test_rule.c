@@ -1,0 +1,715 @@
+/* The rule for moves, on hand-made situations. The sections are the clauses of "Where a service
+ * should be" in docs/internals/protocol.md. test_situation.c tests where the facts come from. */
+#include "core/rule.h"
+#include "play.h"
+
+#define CONFIRM_MS UINT64_C(30000)
+#define READY_WITHIN_MS UINT64_C(180000)
+#define NOTICE_MS UINT64_C(5000)
+#define HOUR_MS UINT64_C(3600000)
+
+static struct situation is;
+static struct ruling ruling; /* the last answer */
+
+static void judge(void) {
+    struct ruling last = ruling;
+    is.last = &last;
+    rule_judge(&is, &ruling);
+    is.last = &ruling;
+}
+
+static void pass(uint64_t time_ms) {
+    is.now_ms += time_ms;
+    judge();
+}
+
+static void set_standing(uint32_t region, enum standing standing) {
+    is.regions[region].standing = standing;
+    is.regions[region].is_voted_alive = standing_is_alive(standing);
+    is.regions[region].errors_percent = standing == STANDING_SICK ? 40 : 0;
+}
+
+static void make_cold(uint32_t region) {
+    set_standing(region, STANDING_DEAD);
+    is.regions[region].is_cold = true;
+    is.regions[region].has_copies = false;
+    is.move.has_all_copies = is.move.has_waited = region != is.move.to;
+}
+
+/* A service with a lease and a store moves from the east to the west. The west and the north are
+ * well and ready. The rule hasn't judged the move yet. */
+static void begin(enum mover mover, enum standing of_users) {
+    ruling = (struct ruling){0};
+    is = (struct situation){.now_ms = 10 * HOUR_MS,
+                            .confirm_ms = CONFIRM_MS,
+                            .ready_within_ms = READY_WITHIN_MS,
+                            .runbook_timeout_ms = RUNBOOK_TIMEOUT_MS,
+                            .notice_ms = NOTICE_MS,
+                            .has_parts = true,
+                            .promotes = true,
+                            .users = EAST,
+                            .order = {EAST, WEST, NORTH},
+                            .order_count = 3,
+                            .approved = NONE_INDEX,
+                            .stopped_at = NONE_INDEX,
+                            .move = {.mover = mover,
+                                     .epoch = 2,
+                                     .to = WEST,
+                                     .ordered = WEST,
+                                     .is_by_person = mover != MOVER_NOCTUA,
+                                     .has_all_copies = true,
+                                     .has_waited = true},
+                            .last = &ruling};
+    for (uint32_t i = 0; i < is.order_count; i++) {
+        is.regions[is.order[i]] = (struct region_facts){.can_get_users = true, .has_copies = true};
+        set_standing(is.order[i], STANDING_WELL);
+    }
+    set_standing(EAST, of_users);
+}
+
+/* The same without the north. */
+static void begin_between_two(enum mover mover, enum standing of_users) {
+    begin(mover, of_users);
+    is.order_count = 2;
+}
+
+static void take_lease(void) {
+    is.move.has_cut_over = is.is_deprived = true;
+}
+
+static void promote(void) {
+    take_lease();
+    is.move.has_promoted = true;
+}
+
+/* Macros, so that a failure names the line of the test. */
+#define EXPECT(region, how_far, why)                                                               \
+    do {                                                                                           \
+        judge();                                                                                   \
+        assert_int_equal(ruling.to, region);                                                       \
+        assert_string_equal(reason_word(ruling.reason), reason_word(REASON_##why));                \
+        assert_int_equal(ruling.allowance, ALLOW_##how_far);                                       \
+    } while (0)
+#define EXPECT_TURN(region, why, after_ms)                                                         \
+    do {                                                                                           \
+        EXPECT(region, PREPARING, why);                                                            \
+        assert_int_equal(ruling.turn_ms - ruling.differs_ms, after_ms);                            \
+    } while (0)
+
+/* --- the users' region --- */
+
+TEST(test_it_is_lost_from_its_death_until_it_is_voted_up) {
+    static const struct {
+        enum standing standing;
+        bool is_lost;
+    } story[] = {{STANDING_SICK, false},
+                 {STANDING_FAILING, false},
+                 {STANDING_DEAD, true},
+                 {STANDING_FAILING, true},
+                 {STANDING_RETURNED, false}};
+    begin(MOVER_NOCTUA, STANDING_SICK);
+    for (size_t i = 0; i < ARRAY_LENGTH(story); i++) {
+        set_standing(EAST, story[i].standing);
+        judge();
+        assert_int_equal(ruling.is_lost, story[i].is_lost);
+    }
+}
+
+TEST(test_it_is_lost_if_its_primary_cannot_return) {
+    begin_between_two(MOVER_NOCTUA, STANDING_WELL);
+    promote();
+    is.cannot_return = true;
+    set_standing(WEST, STANDING_SICK);
+    EXPECT(WEST, ALL, NONE);
+}
+
+/* --- 1. Leaving needs a reason --- */
+
+TEST(test_a_failure_is_a_reason_until_the_region_is_well) {
+    begin(MOVER_NOCTUA, STANDING_RETURNED);
+    EXPECT(WEST, ALL, NONE);
+    set_standing(EAST, STANDING_WELL);
+    EXPECT_TURN(EAST, RECOVERED, 0);
+}
+
+TEST(test_it_stays_a_reason_while_the_region_lacks_a_part) {
+    begin(MOVER_NOCTUA, STANDING_WELL);
+    take_lease();
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_a_lapsed_decision_is_no_reason) {
+    begin(MOVER_NOCTUA, STANDING_WELL);
+    promote();
+    is.move.has_lapsed = true;
+    EXPECT_TURN(EAST, LAPSED, 0);
+}
+
+/* --- 2. Candidates are ranked --- */
+
+TEST(test_a_candidate_passes_its_gates_now) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    EXPECT(WEST, ALL, NONE);
+    is.regions[WEST].gate = REASON_LAG;
+    EXPECT(NORTH, PREPARING, LAG);
+    is.regions[NORTH].gate = REASON_MAINTENANCE;
+    EXPECT(EAST, PREPARING, LAG);
+}
+
+TEST(test_a_candidate_has_been_up_for_confirm_or_is_starting) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    set_standing(WEST, STANDING_DEAD);
+    set_standing(NORTH, STANDING_RETURNED);
+    EXPECT(EAST, PREPARING, DOWN);
+    make_cold(NORTH);
+    EXPECT(NORTH, PREPARING, DOWN);
+}
+
+/* The flaws of a candidate, the worst first. */
+enum flaw { UNAPPROVED, NO_DNS, FAILED, OVERDUE, ERRORS, NOT_THE_DESTINATION, RISK, FLAW_COUNT };
+
+static void give_flaw(uint32_t region, enum flaw flaw) {
+    uint32_t other = WEST + NORTH - region;
+    if (flaw == UNAPPROVED) {
+        is.approved = other;
+    } else if (flaw == NO_DNS) {
+        is.regions[region].can_get_users = false;
+    } else if (flaw == FAILED) {
+        ruling.regions[region].failed_ms = is.now_ms;
+    } else if (flaw == OVERDUE) {
+        ruling.regions[region].due_ms = is.now_ms;
+        is.regions[region].has_copies = false;
+    } else if (flaw == ERRORS) {
+        set_standing(region, STANDING_SICK);
+    } else if (flaw == NOT_THE_DESTINATION) {
+        is.move.to = other;
+    } else {
+        is.regions[region].shares_risk = true;
+    }
+}
+
+TEST(test_each_flaw_is_worse_than_all_later_ones_and_the_spec_breaks_ties) {
+    for (unsigned worse = 0; worse <= FLAW_COUNT; worse++) {
+        begin(MOVER_NOCTUA, STANDING_DEAD);
+        is.move.to = SOUTH;
+        is.move.has_all_copies = false;
+        for (unsigned flaw = worse; flaw < FLAW_COUNT; flaw++) {
+            /* An earlier failure doesn't count against the present destination. */
+            if (worse != FAILED || flaw != NOT_THE_DESTINATION) {
+                give_flaw(flaw == worse ? WEST : NORTH, flaw);
+            }
+        }
+        judge();
+        assert_int_equal(ruling.to, worse < FLAW_COUNT ? NORTH : WEST);
+    }
+}
+
+TEST(test_a_usable_destination_is_not_left_to_wait_for_a_person) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    set_standing(WEST, STANDING_SICK);
+    EXPECT(NORTH, PREPARING, OUTRANKED);
+    is.move.needs_permission = true;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_a_failed_step_is_remembered_for_an_hour) {
+    enum reason lacks[REGION_MAX];
+    begin(MOVER_NONE, STANDING_DEAD);
+    is.stopped_at = WEST;
+    judge();
+    is.stopped_at = NONE_INDEX;
+    pass(HOUR_MS);
+    assert_int_equal(rule_choose(&is, lacks), NORTH);
+    pass(1);
+    assert_int_equal(rule_choose(&is, lacks), WEST);
+}
+
+/* --- 3. The users' region sets the bar --- */
+
+TEST(test_only_a_lost_region_is_left_for_a_flawed_one) {
+    static const struct {
+        enum flaw flaw;
+        enum reason reason;
+    } rows[] = {{NO_DNS, REASON_NO_DNS},
+                {FAILED, REASON_FAILED},
+                {OVERDUE, REASON_FEW_COPIES},
+                {ERRORS, REASON_ERRORS}};
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+        is.move.has_all_copies = false;
+        give_flaw(WEST, rows[i].flaw);
+        judge();
+        assert_int_equal(ruling.to, EAST);
+        assert_int_equal(ruling.reason, rows[i].reason);
+        set_standing(EAST, STANDING_DEAD);
+        EXPECT(WEST, ALL, NONE);
+    }
+}
+
+TEST(test_errors_lead_only_to_a_clearly_better_region) {
+    enum reason lacks[REGION_MAX];
+    begin(MOVER_NONE, STANDING_SICK);
+    is.suspect_index = 7;
+    is.is_suspected_of_errors = true;
+    is.regions[WEST].errors_percent = 30;
+    is.regions[NORTH].errors_percent = 5;
+    assert_int_equal(rule_choose(&is, lacks), NORTH);
+    judge();
+    assert_int_equal(ruling.suspect_index, 7);
+    assert_int_equal(ruling.chosen, BIT(NORTH));
+    assert_int_equal(ruling.regions[WEST].lack, REASON_ERRORS);
+}
+
+TEST(test_nothing_is_taken_from_a_region_that_answers_until_all_is_ready) {
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    make_cold(WEST);
+    is.is_set_unread = true;
+    EXPECT(WEST, PREPARING, STARTING);
+    set_standing(WEST, STANDING_RETURNED);
+    EXPECT(WEST, PREPARING, RETURNED);
+    set_standing(WEST, STANDING_WELL);
+    EXPECT(WEST, PREPARING, COPIES);
+    is.move.has_all_copies = true;
+    EXPECT(WEST, PREPARING, UNREAD);
+    is.is_set_unread = false;
+    is.move.awaits_runbook = true;
+    EXPECT(WEST, CUT_OVER, RUNBOOK);
+    is.move.awaits_runbook = false;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_from_a_lost_region_only_a_promotion_begins_at_once) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    is.move.has_all_copies = is.move.has_waited = false;
+    EXPECT(WEST, CUT_OVER, COPIES);
+    is.promotes = false;
+    EXPECT(WEST, PREPARING, COPIES);
+    is.move.has_waited = true; /* with `enough` copies */
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_users_without_service_do_not_wait_for_copies_that_will_not_come) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    is.move.has_all_copies = is.move.has_waited = is.regions[WEST].has_copies = false;
+    EXPECT(WEST, CUT_OVER, COPIES);
+    is.now_ms += READY_WITHIN_MS;
+    EXPECT(WEST, ALL, NONE);
+
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    is.move.has_all_copies = is.regions[WEST].has_copies = false;
+    is.move.gets_too_few = true;
+    EXPECT(NORTH, PREPARING, OUTRANKED);
+}
+
+TEST(test_a_region_that_answers_but_lacks_a_part_waits_for_no_copies) {
+    begin_between_two(MOVER_NOCTUA, STANDING_RETURNED);
+    is.move.has_all_copies = is.regions[WEST].has_copies = false;
+    EXPECT(WEST, PREPARING, COPIES);
+    promote();
+    EXPECT(EAST, PREPARING, NOT_READY);
+}
+
+TEST(test_a_service_without_parts_does_not_wait_for_dns) {
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    is.has_parts = is.promotes = is.regions[WEST].can_get_users = false;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_a_cold_standby_that_never_answers_is_the_last_resort) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    make_cold(WEST);
+    set_standing(NORTH, STANDING_DEAD);
+    EXPECT(WEST, CUT_OVER, STARTING);
+    is.now_ms += READY_WITHIN_MS;
+    EXPECT(WEST, ALL, NONE);
+    set_standing(NORTH, STANDING_SICK);
+    EXPECT(NORTH, PREPARING, OUTRANKED);
+}
+
+TEST(test_it_is_none_for_users_whose_own_region_never_answered) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    make_cold(WEST);
+    ruling.trial_ms = 1;
+    judge();
+    is.now_ms += READY_WITHIN_MS;
+    EXPECT(EAST, PREPARING, NOT_STARTED);
+}
+
+TEST(test_nor_is_one_that_has_answered_and_died) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    make_cold(WEST);
+    set_standing(WEST, STANDING_RETURNED);
+    judge();
+    set_standing(WEST, STANDING_DEAD);
+    is.now_ms += READY_WITHIN_MS;
+    EXPECT(EAST, PREPARING, DOWN);
+}
+
+/* --- 4. Without a reason or a destination, the answer is the users' region --- */
+
+TEST(test_the_parts_return_to_a_dead_region_unless_its_nodes_are_silent) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    promote();
+    set_standing(WEST, STANDING_DEAD);
+    is.regions[EAST].is_silent = true;
+    judge();
+    pass(HOUR_MS);
+    assert_int_equal(ruling.turn_ms, RULING_UNDATED);
+    assert_false(ruling.is_turn_due);
+    is.regions[EAST].is_silent = false;
+    EXPECT(EAST, PREPARING, DOWN);
+    assert_true(ruling.is_turn_due);
+}
+
+/* --- 5. A different answer replaces the open move --- */
+
+TEST(test_the_move_is_held_at_once_and_replaced_after_confirm) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    set_standing(WEST, STANDING_FAILING);
+    EXPECT(NORTH, PREPARING, DOWN);
+    pass(CONFIRM_MS - 1);
+    assert_false(ruling.is_turn_due);
+    pass(1);
+    assert_true(ruling.is_turn_due);
+    set_standing(WEST, STANDING_WELL);
+    EXPECT(WEST, ALL, NONE);
+    assert_true(!ruling.is_turn_due && ruling.differs_ms == 0);
+}
+
+TEST(test_a_destination_that_has_just_returned_gets_four_times_as_long) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    set_standing(WEST, STANDING_RETURNED);
+    EXPECT_TURN(NORTH, RETURNED, 4 * CONFIRM_MS);
+}
+
+TEST(test_so_does_a_move_whose_undo_would_gain_nothing) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    promote();
+    set_standing(WEST, STANDING_DEAD);
+    EXPECT_TURN(EAST, DOWN, 4 * CONFIRM_MS);
+    set_standing(EAST, STANDING_WELL);
+    EXPECT_TURN(EAST, DOWN, CONFIRM_MS);
+}
+
+TEST(test_a_failed_step_is_acted_on_at_once) {
+    begin(MOVER_NOCTUA, STANDING_SICK);
+    promote();
+    is.move.has_failed = true;
+    EXPECT_TURN(NORTH, FAILED, 0);
+    assert_int_equal(ruling.regions[WEST].failed_ms, is.now_ms);
+}
+
+TEST(test_a_region_that_lacks_only_its_lease_gets_it_back_at_once) {
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    take_lease();
+    set_standing(WEST, STANDING_FAILING);
+    EXPECT_TURN(EAST, DOWN, 0);
+}
+
+TEST(test_an_undo_is_interrupted_only_if_its_region_is_lost) {
+    begin(MOVER_NOCTUA, STANDING_SICK);
+    promote();
+    is.move.to = EAST;
+    EXPECT(EAST, ALL, NONE);
+    set_standing(EAST, STANDING_DEAD);
+    EXPECT_TURN(WEST, DOWN, 0);
+    is.move.has_switched = true; /* only a new failover leaves it now */
+    EXPECT(EAST, ALL, NONE);
+}
+
+TEST(test_an_undo_waits_until_a_change_without_a_reply_would_show) {
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    promote();
+    is.regions[WEST].can_get_users = false;
+    is.move.may_arrive_ms = 2 * CONFIRM_MS;
+    EXPECT_TURN(EAST, NO_DNS, 2 * CONFIRM_MS);
+}
+
+TEST(test_clocks_that_go_back_do_not_put_a_turn_off) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    set_standing(WEST, STANDING_DEAD);
+    judge();
+    is.now_ms -= HOUR_MS;
+    judge();
+    assert_int_equal(ruling.turn_ms, is.now_ms + CONFIRM_MS);
+    assert_int_equal(ruling.regions[WEST].due_ms, is.now_ms + READY_WITHIN_MS);
+}
+
+/* --- 6. Noctua's own effects are no evidence --- */
+
+static void restart_the_west(void) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    promote();
+    is.move.is_runbook_active = is.move.awaits_runbook = true;
+    judge();
+    set_standing(WEST, STANDING_FAILING);
+    EXPECT(WEST, CUT_OVER, RESTARTING);
+}
+
+TEST(test_a_runbook_excuses_its_destination_for_four_times_confirm) {
+    restart_the_west();
+    is.now_ms += 4 * CONFIRM_MS - 1;
+    EXPECT(WEST, CUT_OVER, RESTARTING);
+    is.now_ms++;
+    EXPECT(NORTH, PREPARING, DOWN);
+}
+
+TEST(test_after_the_runbook_it_has_confirm_to_come_back_and_gets_no_users_meanwhile) {
+    restart_the_west();
+    is.move.is_runbook_active = is.move.awaits_runbook = false;
+    EXPECT(WEST, CUT_OVER, RESTARTING);
+    is.now_ms += CONFIRM_MS;
+    EXPECT(NORTH, PREPARING, DOWN);
+
+    restart_the_west();
+    is.move.is_runbook_active = is.move.awaits_runbook = false;
+    set_standing(WEST, STANDING_RETURNED);
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_silent_nodes_always_count) {
+    restart_the_west();
+    is.regions[WEST].is_silent = true;
+    EXPECT(NORTH, PREPARING, DOWN);
+}
+
+TEST(test_an_outage_from_before_the_runbook_has_no_excuse) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    set_standing(WEST, STANDING_FAILING);
+    is.move.is_runbook_active = true;
+    EXPECT(NORTH, PREPARING, DOWN);
+}
+
+TEST(test_the_users_region_is_not_lost_because_its_parts_were_taken) {
+    begin_between_two(MOVER_ORDER, STANDING_WELL);
+    judge();
+    promote();
+    judge();
+    set_standing(EAST, STANDING_DEAD);
+    pass(HOUR_MS);
+    assert_false(ruling.is_lost);
+    is.move = (struct move_facts){.mover = MOVER_NONE};
+    is.is_deprived = false;
+    judge();
+    assert_true(ruling_excuses(&ruling, EAST));
+    pass(CONFIRM_MS);
+    assert_false(ruling_excuses(&ruling, EAST));
+}
+
+/* --- 7. Two bounds prevent loops --- */
+
+TEST(test_a_region_is_on_trial_until_it_has_answered_its_new_users) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    judge();
+    is.users = WEST;
+    is.move.has_switched = is.move.is_arriving = true;
+    pass(HOUR_MS);
+    is.move.is_arriving = false;
+    judge();
+    pass(NOTICE_MS - 1);
+    assert_int_not_equal(ruling.trial_ms, 0);
+    set_standing(WEST, STANDING_FAILING);
+    pass(HOUR_MS);
+    assert_int_not_equal(ruling.trial_ms, 0);
+    set_standing(WEST, STANDING_RETURNED);
+    judge();
+    assert_int_equal(ruling.trial_ms, 0);
+}
+
+TEST(test_after_two_fruitless_cut_overs_a_new_try_needs_time_and_dns) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    is.was_fruitless = is.is_bounded = true;
+    EXPECT(WEST, ALL, NONE);
+    set_standing(WEST, STANDING_DEAD);
+    EXPECT(EAST, PREPARING, DOWN);
+    is.is_bounded = is.regions[NORTH].can_get_users = false;
+    EXPECT(EAST, PREPARING, DOWN);
+    is.regions[NORTH].can_get_users = true;
+    EXPECT(NORTH, PREPARING, DOWN);
+}
+
+/* --- missing readings --- */
+
+TEST(test_a_missing_reading_only_delays_a_cut_over_from_a_region_that_answers) {
+    begin(MOVER_NOCTUA, STANDING_SICK);
+    is.regions[WEST].is_voted_alive = false;
+    EXPECT(WEST, PREPARING, UNREAD);
+    take_lease();
+    EXPECT(WEST, ALL, NONE);
+
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    is.is_set_unread = true;
+    is.regions[WEST].is_voted_alive = false;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_a_region_that_dies_during_a_window_about_errors_is_lost) {
+    enum reason lacks[REGION_MAX];
+    begin_between_two(MOVER_NONE, STANDING_SICK);
+    is.is_suspected_of_errors = true;
+    is.regions[WEST].can_get_users = false;
+    assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
+    set_standing(EAST, STANDING_DEAD);
+    assert_int_equal(rule_choose(&is, lacks), WEST);
+}
+
+TEST(test_a_cold_standby_that_has_answered_an_earlier_move_is_raised_anew) {
+    enum reason lacks[REGION_MAX];
+    begin_between_two(MOVER_NONE, STANDING_DEAD);
+    make_cold(WEST);
+    ruling.regions[WEST] = (struct region_notes){.due_ms = is.now_ms - 1000, .has_answered = true};
+    assert_int_equal(rule_choose(&is, lacks), WEST);
+    is.move.mover = MOVER_NOCTUA;
+    EXPECT(WEST, CUT_OVER, STARTING);
+}
+
+TEST(test_a_failed_runbook_does_not_redirect_a_failover_out_of_a_dead_region) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    promote();
+    is.move.has_failed = true;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_records_are_tried_until_the_move_is_undone_for_lack_of_dns) {
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    take_lease();
+    is.move.has_switched = true;
+    is.move.may_arrive_ms = 60000;
+    is.regions[WEST].can_get_users = false;
+    EXPECT(EAST, ALL, NO_DNS);
+    assert_int_equal(ruling.turn_ms - ruling.differs_ms, 60000);
+}
+
+TEST(test_a_region_without_votes_is_no_new_candidate) {
+    enum reason lacks[REGION_MAX];
+    begin(MOVER_NONE, STANDING_DEAD);
+    is.regions[WEST].is_voted_alive = false;
+    assert_int_equal(rule_choose(&is, lacks), NORTH);
+    assert_int_equal(lacks[WEST], REASON_UNSEEN);
+}
+
+/* --- people's moves --- */
+
+TEST(test_a_switchover_is_a_reason_with_one_candidate) {
+    begin(MOVER_ORDER, STANDING_WELL);
+    EXPECT(WEST, ALL, NONE);
+    set_standing(WEST, STANDING_FAILING);
+    EXPECT_TURN(EAST, DOWN, CONFIRM_MS);
+}
+
+static void order_with_warnings(void) {
+    begin(MOVER_ORDER, STANDING_WELL);
+    set_standing(WEST, STANDING_SICK);
+    is.regions[WEST].gate = REASON_LAG;
+    is.regions[WEST].can_get_users = false;
+    is.move.skipped_gates = GATE_BIT(GATE_REPLICATION_LAG);
+    is.move.was_warned_of_dns = true;
+}
+
+TEST(test_it_waives_what_the_person_skipped_or_was_shown) {
+    order_with_warnings();
+    EXPECT(WEST, ALL, NONE);
+    is.regions[WEST].gate = REASON_MAINTENANCE;
+    EXPECT(EAST, PREPARING, MAINTENANCE);
+
+    begin(MOVER_ORDER, STANDING_WELL);
+    set_standing(WEST, STANDING_RETURNED);
+    EXPECT(WEST, ALL, NONE);
+    set_standing(WEST, STANDING_SICK);
+    EXPECT(EAST, PREPARING, ERRORS);
+}
+
+TEST(test_a_switchover_that_was_warned_of_dns_needs_no_reading_of_it) {
+    order_with_warnings();
+    is.is_dns_unread = true;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_a_switchover_that_is_tried_again_is_undone_if_it_fails_again) {
+    begin(MOVER_ORDER, STANDING_WELL);
+    ruling.regions[WEST].failed_ms = is.now_ms - 1000;
+    EXPECT(WEST, ALL, NONE);
+    promote();
+    is.move.asks = is.move.has_failed = true;
+    EXPECT_TURN(EAST, FAILED, RUNBOOK_TIMEOUT_MS);
+}
+
+TEST(test_a_switchover_ends_if_its_cold_standby_dies_after_it_has_started) {
+    begin(MOVER_ORDER, STANDING_WELL);
+    make_cold(WEST);
+    judge();
+    set_standing(WEST, STANDING_RETURNED);
+    is.move.has_all_copies = is.move.has_waited = true;
+    judge();
+    set_standing(WEST, STANDING_DEAD);
+    pass(READY_WITHIN_MS);
+    EXPECT_TURN(EAST, DOWN, CONFIRM_MS);
+}
+
+TEST(test_the_undo_of_a_switchover_turns_back_if_the_users_region_dies) {
+    begin(MOVER_ORDER, STANDING_DEAD);
+    is.move.to = EAST;
+    is.move.is_by_person = false;
+    promote();
+    EXPECT_TURN(WEST, DOWN, 0);
+}
+
+TEST(test_a_region_whose_members_have_died_has_no_excuse) {
+    begin(MOVER_ORDER, STANDING_WELL);
+    judge();
+    promote();
+    judge();
+    set_standing(EAST, STANDING_DEAD);
+    judge();
+    assert_true(ruling_excuses(&ruling, EAST));
+    is.cannot_return = true;
+    judge();
+    assert_false(ruling_excuses(&ruling, EAST));
+}
+
+TEST(test_a_schedule_waives_nothing) {
+    order_with_warnings();
+    is.move.is_by_person = false;
+    EXPECT(EAST, PREPARING, LAG);
+}
+
+TEST(test_a_failed_runbook_waits_for_a_person_while_the_users_region_is_up) {
+    begin(MOVER_ORDER, STANDING_WELL);
+    judge();
+    promote();
+    is.move.asks = is.move.has_failed = true;
+    EXPECT_TURN(EAST, FAILED, RUNBOOK_TIMEOUT_MS);
+    set_standing(EAST, STANDING_FAILING);
+    EXPECT_TURN(EAST, FAILED, 0);
+}
+
+TEST(test_a_persons_failover_only_waits_while_its_destination_is_down) {
+    begin(MOVER_PERSON, STANDING_WELL);
+    set_standing(WEST, STANDING_SICK);
+    is.regions[WEST].can_get_users = false;
+    EXPECT(WEST, ALL, NONE);
+    set_standing(WEST, STANDING_DEAD);
+    EXPECT(WEST, PREPARING, DOWN);
+    set_standing(EAST, STANDING_DEAD); /* the promotion may be what brings the west up */
+    EXPECT(WEST, CUT_OVER, DOWN);
+}
+
+TEST(test_it_takes_a_silent_cold_standby_only_from_a_dead_region) {
+    begin(MOVER_PERSON, STANDING_WELL);
+    make_cold(WEST);
+    EXPECT(WEST, CUT_OVER, STARTING);
+    is.move.has_waited = true;
+    EXPECT(WEST, PREPARING, STARTING);
+    set_standing(EAST, STANDING_DEAD);
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_without_the_gate_target_healthy_a_move_waits_only_for_copies) {
+    begin(MOVER_PERSON, STANDING_WELL);
+    set_standing(WEST, STANDING_DEAD);
+    is.move.skipped_gates = GATE_BIT(GATE_TARGET_HEALTHY);
+    is.move.has_waited = false;
+    EXPECT(WEST, CUT_OVER, COPIES);
+    is.move.has_waited = true;
+    EXPECT(WEST, ALL, NONE);
+}

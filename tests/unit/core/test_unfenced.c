@@ -1,0 +1,84 @@
+/* The stores that `before_switch` reports as read-only, although it can hardly have reached them.
+ */
+#include "core/before_switch.h"
+#include "play.h"
+
+static void silence_the_east(struct group *group) {
+    const struct node *node = &group->state->nodes[EAST];
+    struct command *command = group_new(COMMAND_EXPIRE);
+    command->expire = (struct command_expire){node->id, node->boot, node->sequence};
+    assert_int_equal(group_do(group, command), CORE_OK);
+}
+
+static struct group *open_switchover(void) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    return group;
+}
+
+static struct group *open_failed_over(void) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    play_failover(group);
+    play_assert_arrives(group, WEST);
+    return group;
+}
+
+TEST(test_a_region_that_answers_is_fenced, PLAY) {
+    struct group *group = open_switchover();
+    play_assert_arrives(group, WEST);
+    assert_int_equal(group_service(group)->unfenced, 0);
+}
+
+TEST(test_a_region_that_is_down_when_the_run_begins_is_not, PLAY) {
+    struct group *group = open_failed_over();
+    assert_int_equal(group_service(group)->unfenced, BIT(EAST));
+    assert_int_equal(before_switch_stray_region(group_service(group)), NONE_INDEX);
+}
+
+TEST(test_nor_is_one_whose_nodes_fall_silent_during_the_run, PLAY) {
+    struct group *group = open_switchover();
+    const struct run *run = play_begin_run(group);
+    silence_the_east(group);
+    play_finish_run(group, run);
+    assert_int_equal(group_service(group)->unfenced, BIT(EAST));
+}
+
+TEST(test_silence_counts_for_15_s_after_the_run, PLAY) {
+    for (uint32_t seconds = 14; seconds <= 15; seconds++) {
+        struct group *group = open_switchover();
+        play_assert_arrives(group, WEST);
+        play_wait(group, seconds);
+        silence_the_east(group);
+        assert_int_equal(group_service(group)->unfenced, seconds < 15 ? BIT(EAST) : 0);
+    }
+}
+
+TEST(test_a_persons_run_fences_it_only_once_it_answers, PLAY) {
+    struct group *group = open_failed_over();
+    const struct run *run = group_start_run(group, "prepare");
+    assert_string_equal(run->from, "us-east-1");
+    play_finish_run(group, run);
+    assert_int_equal(group_service(group)->unfenced, BIT(EAST));
+    play_revive(group, EAST);
+    play_finish_run(group, group_start_run(group, "prepare"));
+    assert_int_equal(group_service(group)->unfenced, 0);
+}
+
+TEST(test_a_move_back_or_an_adoption_forgets_it, PLAY) {
+    for (int adopts = 0; adopts < 2; adopts++) {
+        struct group *group = open_failed_over();
+        play_revive(group, EAST);
+        play_order(group, adopts ? EXECUTION_ADOPT : EXECUTION_SWITCHOVER, adopts ? WEST : EAST);
+        play_on(group);
+        assert_int_equal(group_service(group)->unfenced, 0);
+    }
+}
+
+TEST(test_level_4_remembers_none, PLAY) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    group->state->feature_level = group->supports = 4;
+    play_failover(group);
+    play_assert_arrives(group, WEST);
+    silence_the_east(group);
+    assert_int_equal(group_service(group)->unfenced, 0);
+}

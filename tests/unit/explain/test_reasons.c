@@ -1,0 +1,271 @@
+/* What people are told of each reason that the leader's rule gives. The tests commit the rulings
+ * themselves, so they don't depend on when the rule gives which reason. */
+#include <stdio.h>
+
+#include "explain/course.h"
+#include "explain/ending.h"
+#include "play.h"
+#include "shown.h"
+
+#define FOLLOWER_PLACE 2
+#define UNKNOWN_REASON 1000
+#define SAID_SIZE 1024
+
+static struct group *played;
+
+static int end_test(void **state) {
+    json_decref(document);
+    document = NULL;
+    return play_teardown(state);
+}
+#define TOLD NULL, end_test
+
+/* What stands between "us-west-2" and the rest of the sentence, now and afterwards. */
+static const struct words {
+    uint32_t reason;
+    const char *word, *waits_for, *now, *past;
+} objections[] = {
+    {REASON_MAINTENANCE, "maintenance", "unfit", "is in maintenance", "was in maintenance"},
+    {REASON_NOT_PREPARED, "target_ready", "unfit", "fails the gate target_ready",
+     "failed the gate target_ready"},
+    {REASON_NO_MEMBER, "mongo_member", "unfit", "has no member that can be promoted",
+     "had no member that could be promoted"},
+    {REASON_LAG, "replication_lag", "unfit", "has no member within max_lag",
+     "had no member within max_lag"},
+    {REASON_DOWN, "down", "down", "is down", "was down"},
+    {REASON_NOT_STARTED, "not_started", "down", "didn't pass its checks within ready_within",
+     "didn't pass its checks within ready_within"},
+    {REASON_RETURNED, "returned", "returned", "was down a moment ago", "didn't stay up"},
+    {REASON_UNSEEN, "unseen", "unfit", "isn't seen up by enough regions",
+     "wasn't seen up by enough regions"},
+    {REASON_NO_DNS, "dns", "unfit", "can't get the users while DNS can't be changed",
+     "couldn't get the users through DNS"},
+    {REASON_FEW_COPIES, "few_copies", "unfit", "didn't get all its copies within ready_within",
+     "didn't get all its copies"},
+    {REASON_ERRORS, "errors", "sick", "fails many of its probes", "had errors too"},
+    {REASON_FAILED, "failed", "unfit",
+     "couldn't be prepared, because a step of the cut-over failed", "couldn't be prepared"},
+    {REASON_NOT_READY, "not_ready", "unfit", "isn't ready, and the users' region answers again",
+     "wasn't ready when the users' region answered again"},
+    {REASON_FRUITLESS, "fruitless", "unfit",
+     "isn't tried, because two cut-overs were given up within an hour", "could not take the users"},
+    {REASON_RECOVERED, "recovered", "unfit", "isn't needed any more", "wasn't needed any more"},
+    {REASON_OUTRANKED, "outranked", "unfit", "is a worse choice than another region",
+     "was a worse choice than another region"},
+    {REASON_LAPSED, "lapsed", "unfit", "was the destination of a failover that lapsed",
+     "was the destination of a failover that lapsed"},
+    {UNKNOWN_REASON, "other", "unfit",
+     "is held back for a reason that only the leader's version knows", "could not take the users"},
+};
+_Static_assert(ARRAY_LENGTH(objections) == REASON_COPIES, "each objection, and an unknown one");
+
+static void rule(uint32_t to, enum allowance allowance, uint32_t reason, uint64_t turn_ms) {
+    struct command *command = group_new_ruling(played, 0, allowance);
+    struct ruling *ruling = &command->ruling.ruling;
+    ruling->to = to;
+    ruling->reason = reason;
+    ruling->turn_ms = turn_ms;
+    ruling->is_turn_due = turn_ms != 0 && turn_ms <= played->wall_ms;
+    assert_int_equal(group_do(played, command), CORE_OK);
+}
+
+/* The east is dead, and a failover to the west has come as far as its switch. */
+static void open_failover(uint32_t features) {
+    played = play_open(features | WITH_MORE_REGIONS);
+    play_failover(played);
+    play_until(played, STEP_SWITCH);
+}
+
+static void expect_part(const char *path, const char *part) {
+    const char *text = json_string_value(at(path));
+    if (text == NULL || strstr(text, part) == NULL) {
+        fail_msg("%s: '%s' isn't in: %s", path, part, text == NULL ? "nothing" : text);
+    }
+}
+
+/* The leader and a follower must say the same. */
+static void expect_said(json_t *(*build)(const struct facts *), const char *path,
+                        const char *part) {
+    for (uint32_t node = LEADER_PLACE; node <= FOLLOWER_PLACE; node++) {
+        struct facts facts;
+        scene_facts(played, node, &facts);
+        facts.waiting[0].step = NONE_INDEX;
+        keep(build(&facts));
+        expect_part(path, part);
+    }
+}
+
+static json_t *course_of_service(const struct facts *facts) {
+    return course_document(facts, 0);
+}
+
+static void expect_course(const char *part) {
+    expect_said(course_of_service, "text", part);
+}
+
+static void expect_status(const char *word, const char *part) {
+    expect_said(document_status, "summary", part);
+    expect_text("concerns.0.word", word);
+}
+
+/* --- while the move is open --- */
+
+TEST(test_each_objection_is_named_with_the_coming_turn, TOLD) {
+    open_failover(0);
+    for (size_t i = 0; i < ARRAY_LENGTH(objections); i++) {
+        char said[SAID_SIZE];
+        rule(NORTH, ALLOW_PREPARING, objections[i].reason, played->wall_ms + 30000);
+        (void)snprintf(said, sizeof said,
+                       "waits: us-west-2 %s. Users are in us-east-1, which is down; no region has "
+                       "the lease. Unless that changes, Noctua redirects the move to north at "
+                       "22:14:56Z.",
+                       objections[i].now);
+        expect_course(said);
+        expect_text("reason", objections[i].word);
+        expect_text("waits_for", objections[i].waits_for);
+        assert_true(json_is_true(at("held")));
+        expect_status("SWITCH WAITS", said);
+    }
+}
+
+TEST(test_the_three_turns_are_announced, TOLD) {
+    open_failover(0);
+    rule(EAST, ALLOW_PREPARING, REASON_RECOVERED, played->wall_ms + 30000);
+    expect_course("Unless that changes, Noctua ends the move at 22:14:56Z.");
+    rule(EAST, ALLOW_PREPARING, REASON_RECOVERED, played->wall_ms);
+    expect_course("Noctua ends the move now.");
+    rule(NORTH, ALLOW_PREPARING, REASON_DOWN, played->wall_ms);
+    expect_course("Noctua redirects the move to north now.");
+    expect_text("turn_to", "north");
+
+    open_failover(WITH_RUNBOOK);
+    rule(EAST, ALLOW_PREPARING, REASON_DOWN, RULING_UNDATED);
+    expect_course("Noctua undoes the move, back to us-east-1, when a node there reports again.");
+    rule(EAST, ALLOW_PREPARING, REASON_DOWN, played->wall_ms);
+    expect_course("Noctua undoes the move, back to us-east-1, now.");
+}
+
+TEST(test_a_turn_that_is_due_names_what_holds_it, TOLD) {
+    open_failover(0);
+    rule(NORTH, ALLOW_PREPARING, REASON_LAG, played->wall_ms);
+    played->state->spec.services[0].mode = MODE_ADVISE;
+    expect_status("WAITS FOR APPROVAL", "redirects the move to north when you approve. To approve: "
+                                        "noctuactl approve nocturnal --to north");
+    group_service(played)->fruitless_ms[0] = played->state->time_ms;
+    group_service(played)->fruitless_ms[1] = played->state->time_ms;
+    expect_status("BLOCKED", "has no member within max_lag, and gate flapping fails for north");
+    assert_int_equal(group_override(played, OVERRIDE_MAINTENANCE, "us-east-1", 0), CORE_OK);
+    expect_course("and alice put us-east-1 into maintenance");
+}
+
+TEST(test_each_wait_is_named, TOLD) {
+    static const struct {
+        uint32_t reason;
+        const char *word, *text;
+    } waits[] = {
+        {REASON_COPIES, "copies", "us-west-2 has too few copies ready."},
+        {REASON_STARTING, "starting", "is a cold standby, and doesn't pass its checks yet."},
+        {REASON_UNREAD, "unread", "may be ready, but the leader lacks a current reading"},
+        {REASON_RUNBOOK, "runbook", "us-west-2 is being prepared by before_switch."},
+        {REASON_RESTARTING, "restarting",
+         "doesn't pass its checks yet, since before_switch began."},
+        {UNKNOWN_REASON, "other", "is held back for a reason that only the leader's version"},
+    };
+    _Static_assert(ARRAY_LENGTH(waits) == REASON_COUNT - REASON_COPIES + 1, "each, and unknown");
+    open_failover(0);
+    for (size_t i = 0; i < ARRAY_LENGTH(waits); i++) {
+        rule(WEST, ALLOW_CUT_OVER, waits[i].reason, 0);
+        expect_course(waits[i].text);
+        expect_text("reason", waits[i].word);
+        assert_true(json_is_false(at("held")));
+    }
+}
+
+TEST(test_a_ruling_about_an_earlier_move_is_not_shown, TOLD) {
+    open_failover(0);
+    rule(NORTH, ALLOW_PREPARING, REASON_DOWN, played->wall_ms);
+    assert_int_equal(play_turn(played, NORTH), CORE_OK);
+    expect_course("The move waits: a step has not ended.");
+    expect_null("turn_to");
+    expect_null("reason");
+}
+
+/* --- afterwards --- */
+
+TEST(test_each_objection_is_the_cause_of_each_ending, TOLD) {
+    static const struct {
+        uint32_t features, to;
+        const char *word, *rest;
+    } endings[] = {
+        {0, EAST, "MOVE ENDED", "ended the failover; nothing was promoted"},
+        {WITH_RUNBOOK, EAST, "MOVE UNDONE",
+         "began epoch 3 to undo the failover, back to us-east-1"},
+        {0, NORTH, "MOVE REDIRECTED", "redirected the failover to north, as epoch 3"},
+    };
+    for (size_t e = 0; e < ARRAY_LENGTH(endings); e++) {
+        for (size_t i = 0; i < ARRAY_LENGTH(objections); i++) {
+            char said[SAID_SIZE];
+            open_failover(endings[e].features);
+            play_vote(played, EAST, OPINION_UP);
+            rule(endings[e].to, ALLOW_PREPARING, objections[i].reason, played->wall_ms);
+            assert_int_equal(play_turn(played, endings[e].to), CORE_OK);
+            (void)snprintf(said, sizeof said, "us-west-2 %s, so Noctua %s", objections[i].past,
+                           endings[e].rest);
+            expect_status(endings[e].word, said);
+        }
+    }
+}
+
+/* --- a failover without a destination --- */
+
+TEST(test_a_follower_knows_why_the_leader_has_no_destination, TOLD) {
+    static const struct {
+        uint32_t lack;
+        const char *text;
+    } lacks[] = {
+        {REASON_NOT_STARTED, "us-west-2 didn't pass its checks within ready_within"},
+        {REASON_NO_DNS, "us-west-2 can't get the users while DNS can't be changed"},
+        {REASON_FEW_COPIES, "us-west-2 didn't get all its copies within ready_within"},
+        {REASON_FAILED, "us-west-2 couldn't be prepared"},
+        {UNKNOWN_REASON, "us-west-2 is held back for a reason that only the leader's version"},
+    };
+    played = play_open(0);
+    play_vote(played, EAST, OPINION_DOWN);
+    assert_false(play_lead(played, 5));
+    for (size_t i = 0; i < ARRAY_LENGTH(lacks); i++) {
+        group_service(played)->ruling.chosen = 0;
+        group_service(played)->ruling.regions[WEST].lack = lacks[i].lack;
+        expect_said(document_status, "summary", lacks[i].text);
+    }
+}
+
+TEST(test_fruitless_cut_overs_are_named, TOLD) {
+    played = play_open(0);
+    play_errors(played, EAST, ERRORS_TOO_MANY, false);
+    play_errors(played, WEST, ERRORS_FEW, true);
+    assert_false(play_lead(played, 5));
+    group_service(played)->fruitless_ms[0] = played->state->time_ms;
+    group_service(played)->fruitless_ms[1] = played->state->time_ms;
+    assert_false(play_lead(played, 2 * CONFIRM_S));
+    expect_said(document_status, "summary", "because two cut-overs were given up");
+}
+
+/* --- a store that the runbook couldn't reach --- */
+
+static bool warns_of_store(void) {
+    struct facts facts;
+    scene_facts(played, FOLLOWER_PLACE, &facts);
+    keep(document_status(&facts));
+    return strstr(json_string_value(at("summary")), "may have left the store writable") != NULL;
+}
+
+TEST(test_an_unfenced_store_is_named_when_its_region_answers_again, TOLD) {
+    open_failover(WITH_RUNBOOK);
+    play_assert_arrives(played, WEST);
+    assert_false(warns_of_store());
+    play_vote(played, EAST, OPINION_UP);
+    assert_true(warns_of_store());
+    expect_status("STORE WRITABLE", "noctuactl run nocturnal prepare");
+    play_finish_run(played, group_start_run(played, "prepare"));
+    assert_false(warns_of_store());
+}
