@@ -113,8 +113,8 @@ RULE_MUTANTS = {
     ),
     "waits-without-parts": clause(
         "a region that answers lacks its parts while the destination starts",
-        "!j->is_lost && is->is_deprived && !(is_steady(j, r) && has_copies(j, r))}",
-        "has_copies(j, r) && false}",
+        "!j->is_lost && is->is_deprived && !is_ready}",
+        "is_ready && false}",
         night=312,
     ),
     "cuts-over-before-copies": clause(

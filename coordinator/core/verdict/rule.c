@@ -220,6 +220,8 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &is->regions[r];
     bool is_new_try = !is_destination(j, r);
     bool is_undo = is_destination(j, is->users);
+    bool is_accepted = !is_new_try && (j->ruling->waived & REASON_BIT(why_unsteady(j, r))) != 0;
+    bool is_ready = (is_steady(j, r) || is_accepted) && has_copies(j, r);
     bool is_up = is_steady(j, r) || is_starting(j, r) || is_last_resort(j, r);
     const struct {
         enum reason reason;
@@ -234,8 +236,7 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
         {REASON_FEW_COPIES, !j->is_lost && lacks_copies(j, r)},
         {REASON_ERRORS, !j->is_lost && has_too_many_errors(j, r)},
         {REASON_FAILED, (!j->is_lost || is_undo) && has_failed(j, r)},
-        {REASON_NOT_READY,
-         !j->is_lost && is->is_deprived && !(is_steady(j, r) && has_copies(j, r))},
+        {REASON_NOT_READY, !j->is_lost && is->is_deprived && !is_ready},
     };
     uint32_t lacks = 0;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
