@@ -230,6 +230,8 @@ DEFINE_TABLE(ruling_table, struct ruling, ruling,
     ROW_PLACES(struct ruling, regions, region_notes_table),
     ROW_INDEX(struct ruling, suspect_index),
     ROW_NUMBER(struct ruling, chosen, UINT64_C(1) << (REGION_MAX - 1)),
+    ROW_BOOL(struct ruling, has_come_back),
+    ROW_TIME(struct ruling, retry_ms),
 );
 
 DEFINE_TABLE(service_table, struct service, service,

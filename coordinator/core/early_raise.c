@@ -66,9 +66,12 @@ uint32_t early_raise_choose(const struct state *state, const struct policy_input
         return NONE_INDEX;
     }
     uint32_t region = policy_choose_destination(state, input, service, why_not);
-    /* If only the lag of the replica set rules a region out, a person may still move there. */
+    /* A person may still move to a region that is ruled out, and so may Noctua if errors turn into
+     * a death. */
     for (uint32_t r = 0; region == NONE_INDEX && r < state->spec.region_count; r++) {
-        region = why_not[r] == GATE_REPLICATION_LAG ? r : NONE_INDEX;
+        bool may_come =
+            why_not[r] != GATE_MONGO_MEMBER && early_raise_refusal(state, service, r) == CORE_OK;
+        region = may_come ? r : NONE_INDEX;
     }
     bool is_due = region != NONE_INDEX && (suspect->raised >> region & 1) == 0 &&
                   early_raise_refusal(state, service, region) == CORE_OK;

@@ -230,7 +230,8 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
  *
  * Noctua's failover replaces a switchover, the undo of a switchover, or a move that has nothing
  * more to take away from the users' region. All other moves are replaced by TURN. A
- * person's failover replaces a move that only prepares, or whose new active region is down. */
+ * person's failover replaces a move that only prepares, or whose new active region is down, or a
+ * switchover whose old region is down. */
 static bool gives_way_to_failover(const struct service *service, bool automatic) {
     const struct execution *execution = &service->execution;
     const struct step *force = execution_find_step(execution, STEP_FORCE);
@@ -242,9 +243,11 @@ static bool gives_way_to_failover(const struct service *service, bool automatic)
         return false;
     }
     if (!automatic) {
+        bool is_down = service->back_ms[service->active] == STEADY_DOWN;
         return execution->to == service->active
-                   ? service->back_ms[service->active] == STEADY_DOWN
-                   : !move_has_cut_over(execution) && !move_is_persons_failover(execution);
+                   ? is_down
+                   : (!move_has_cut_over(execution) && !move_is_persons_failover(execution)) ||
+                         (is_down && execution->kind == EXECUTION_SWITCHOVER);
     }
     if (!move_is_leaving(service)) {
         return execution->phase == EXECUTION_RUNNING && move_follows_standings(execution) &&

@@ -46,7 +46,8 @@ bool rulings_are_alike(const struct ruling *a, const struct ruling *b) {
                      a->differs_ms == b->differs_ms && a->turn_ms == b->turn_ms &&
                      a->is_turn_due == b->is_turn_due && a->waived == b->waived &&
                      a->trial_ms == b->trial_ms && a->suspect_index == b->suspect_index &&
-                     a->chosen == b->chosen;
+                     a->chosen == b->chosen && a->has_come_back == b->has_come_back &&
+                     a->retry_ms == b->retry_ms;
     for (uint32_t r = 0; r < REGION_MAX; r++) {
         are_alike = are_alike && notes_are_equal(&a->regions[r], &b->regions[r]);
     }

@@ -137,10 +137,13 @@ static void gather_answers(struct watched *watched, const struct dns_answers *an
     const struct dns_answers *worst = &watched->gathered;
     uint8_t wrong_servers = worst->wrong_servers | answers->wrong_servers;
     uint8_t silent_servers = worst->silent_servers | answers->silent_servers;
+    uint32_t left =
+        worst->left_regions | (answers->result == ANSWERS_RIGHT ? ~answers->regions : 0);
     if (answers->result > worst->result ||
         (answers->result == worst->result && answers->has_weakness && !worst->has_weakness)) {
         watched->gathered = *answers;
     }
+    watched->gathered.left_regions = left;
     watched->gathered.wrong_servers = wrong_servers;
     watched->gathered.silent_servers = silent_servers;
 }

@@ -168,10 +168,14 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
         if (zone_is_unchangeable(&target)) {
             char effect[REASON_SIZE] = "The latch moves the users, and the records follow later.";
             if (!latch_moves_users(facts, preview->service, preview->to)) {
-                (void)snprintf(effect, sizeof effect,
-                               "The service moves, but users who come by DNS stay behind until %s "
-                               "takes the change.",
-                               target_kinds[spec_zone_kind(&spec->zones[z])].provider);
+                (void)snprintf(
+                    effect, sizeof effect,
+                    "The service moves, but users who come by DNS stay behind%s until %s "
+                    "takes the change.",
+                    spec->policy.lease_ms > 0 || spec->before_switch[0] != '\0'
+                        ? ", without service,"
+                        : "",
+                    target_kinds[spec_zone_kind(&spec->zones[z])].provider);
             }
             document_append(warnings,
                             document_format("The records in zone %s can't be changed now (%s). %s",

@@ -236,7 +236,7 @@ void node_add_readings(const struct noctuad *node, struct policy_input *input) {
             continue;
         }
         reach_watch_read_dns(node->reach_watch, s, readings);
-        readings->answers_are_right = dns_find_facts(&facts, s).answers.result == ANSWERS_RIGHT;
+        readings->left_regions = dns_find_facts(&facts, s).answers.left_regions;
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             if (spec_may_serve(&state->spec, s, r)) {
                 readings->refused_regions |= (uint32_t)!dns_can_follow(&facts, s, r) << r;

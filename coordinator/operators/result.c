@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "yaml/control.h"
+#include "core/lease.h"
 #include "explain/course.h"
 #include "explain/document_parts.h"
 #include "explain/outage.h"
@@ -165,6 +166,12 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
         spec_find_region(&facts->state->spec, held->region) ==
             facts->state->services[service].active) {
         effect = " The open move goes on, but Noctua begins no undo or redirection.";
+    }
+    if (sent && held->kind == OVERRIDE_PAUSE &&
+        facts->state->spec.services[service].policy.lease_ms > 0 &&
+        lease_region(facts->state, service) == NONE_INDEX) {
+        effect = " The open move starts no further step. No region gets the lease until the move "
+                 "goes on or ends.";
     }
     if (held->until_ms != 0) {
         (void)document_clock_or_date(facts, held->until_ms, until);

@@ -72,8 +72,12 @@ static void count_outages(struct probe_share *share, struct runs runs) {
 
 /* Counts the failures without the outages. Otherwise one outage of 25 s would be 20 % of two
  * minutes, and would look like errors long after its end. Two outages count as one. From the third
- * outage on, the region is taken to keep failing, and only the longest outage is left out. */
+ * outage on, the region is taken to keep failing, and every failure counts, until an outage
+ * lasts for half of the window. */
 static uint32_t count_scattered(const struct probe_share *share, struct runs runs) {
+    if (share->outages > 2 && runs.longest * 2 < share->window) {
+        return share->failures;
+    }
     return share->failures - (larger(runs.longest, OUTAGE_FAILURES) - OUTAGE_FAILURES) -
            (share->outages == 2 ? runs.second : 0);
 }
@@ -86,15 +90,16 @@ static void forget_failures(struct probe_share *share) {
 }
 
 void probe_share_forget(struct probe_share *share) {
-    share->count = share->next = share->fail_run = share->ok_run = 0;
+    share->count = share->next = share->fail_run = share->ok_run = share->last_gap = 0;
     forget_failures(share);
 }
 
 /* Sets `errors`. Errors end only at half of the limit, so that they don't come and go by chance
  * while the share is near the limit. They also end when no probe has failed for half of the window,
- * however many failed before. */
+ * however many failed before, unless the region has paused for nearly as long between failures. */
 static void judge_error_share(struct probe_share *share) {
-    if (share->errors != ERRORS_FEW && share->ok_run * 2 >= share->window) {
+    if (share->errors != ERRORS_FEW && share->ok_run * 2 >= share->window &&
+        share->ok_run > 2 * share->last_gap) {
         forget_failures(share);
     }
     struct runs runs = find_longest_runs(share);
@@ -128,6 +133,7 @@ void probe_share_feed(struct probe_share *share, bool failed, uint64_t now_ms) {
     }
     share->next = (place + 1) % share->window;
     share->count += share->count < share->window;
+    share->last_gap = failed && share->ok_run > 0 ? share->ok_run : share->last_gap;
     share->fail_run = failed ? share->fail_run + 1 : 0;
     share->ok_run = failed ? 0 : share->ok_run + 1;
     judge_error_share(share);

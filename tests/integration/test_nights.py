@@ -276,7 +276,61 @@ def test_a_store_that_comes_back_writable_pages(night):
     noctua.wait_until(lambda: "STORE WRITABLE" not in night.group.ctl("status", check=False).stdout, 20, "it is over")
 
 
+def test_a_pause_gives_the_lease_back_to_a_region_whose_check_is_wrong(night):
+    night.add_store()
+    night.service["checks"]["wrong"] = night.check_of({**night.application.urls, EAST: night.application.urls[EU]})
+    night.begin({"lease": "5s", "confirm": "5s"})
+    night.failing[EU] = 100
+    noctua.wait_until(lambda: steps(night.group.execution()).get("lease") == "intended", 40, "the lease runs out")
+    night.group.ctl("pause", "nocturnal", "--reason", "false alarm")
+    night.group.wait_for_end(epoch=2, seconds=10)
+    night.users.wait_to_get(100, EAST, steady_s=6)
+
+
+def test_a_runbook_after_the_move_may_restart_the_application(night):
+    night.service["runbooks"] = {"restart": {"after": ["failover"], "steps": [{"run": "store.sh copy"}]}}
+    night.begin({"confirm": WINDOW}, {**ERRORS, "fall": 15})
+    night.store.hold("copy")
+    night.failing[EAST] = FAILING
+    night.store.wait_for("copy")
+    night.failing[WEST] = 100
+    noctua.wait_until(lambda: night.group.votes(WEST).get("verdict") == "down", 20, "the west is voted down")
+    stays(lambda: night.group.execution()["to"] == WEST, WINDOW_S + 3)
+    night.failing[WEST] = 0
+    night.store.release()
+    night.users.wait_to_get(100, WEST)
+
+
 # --- a person moves the service
+
+
+def test_a_drill_leaves_the_lease_with_the_users_while_route_53_is_down(night):
+    """Nobody sees the warnings about a runbook's switchover."""
+    night.service["runbooks"] = {"drill": {"steps": [{"switchover": WEST}]}}
+    night.begin(LEASE)
+    night.world.fault(kind="dead")
+    noctua.wait_until(lambda: "can't be changed" in night.group.ctl("plan", "nocturnal", "--to", WEST, check=False).stdout,
+                      30, "the leader knows")
+    night.group.ctl("run", "nocturnal", "drill", "--reason", "drill", "--yes", check=False)
+    noctua.wait_until(lambda: night.group.execution()["epoch"] > 1, 20, "the switchover has begun")
+    night.group.wait_for_end(seconds=20)
+    night.users.wait_to_get(100, EAST)
+    assert night.users.regions() == [EAST]
+
+
+def test_a_person_can_fail_over_when_the_old_region_dies_and_its_copy_hangs(night):
+    """Noctua can't tell this from a runbook that has stopped the old application."""
+    night.add_store()
+    night.begin()
+    night.store.hold("copy")
+    night.group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
+    night.store.wait_for("copy")
+    night.failing[EAST] = 100
+    command = f"noctuactl failover nocturnal --to {WEST}"
+    noctua.wait_until(lambda: command in night.group.ctl("explain", "nocturnal", check=False).stdout, 20, "it is advised")
+    night.group.ctl(*command.split()[1:], "--reason", "dead", "--yes")
+    night.store.release()
+    night.users.wait_to_get(100, WEST)
 
 
 def test_users_leave_a_region_that_dies_while_it_is_evacuated(night):

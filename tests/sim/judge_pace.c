@@ -237,11 +237,25 @@ static void note_fruitless(struct judged_pace *pace, const struct state *state) 
     pace->may_be_fruitless = false;
 }
 
-/* A cut-over that a person has cancelled isn't fruitless. */
+static bool only_awaits_lease(const struct execution *execution) {
+    struct execution rest = *execution;
+    for (uint32_t i = 0; i < rest.step_count; i++) {
+        if (rest.steps[i].kind == STEP_LEASE && rest.steps[i].phase != STEP_DONE) {
+            rest.steps[i] = (struct step){.kind = STEP_LEASE};
+        }
+    }
+    return !judged_has_cut_over(&rest);
+}
+
+/* A cut-over that a person has cancelled isn't fruitless, but it starts `cooldown`. */
 static void note_cut_over(struct judged_pace *pace, const struct state *state,
                           const struct execution *execution, uint32_t users) {
     bool has_succeeded = execution->result == RESULT_DONE || execution->result == RESULT_RELEASED;
-    pace->may_be_fruitless = judged_has_cut_over(execution) && execution->to != users &&
+    if (pace->may_cool && execution->cancelled && !execution->withdrawn &&
+        !execution_is_open(execution)) {
+        pace->cooled_ms = now_ms(state);
+    }
+    pace->may_be_fruitless = !only_awaits_lease(execution) && execution->to != users &&
                              !has_succeeded && (!execution->cancelled || execution->withdrawn);
     if (pace->may_be_fruitless && !execution_is_open(execution)) {
         note_fruitless(pace, state);

@@ -57,6 +57,11 @@ RULE_MUTANTS = {
         "",
         night=283,
     ),
+    "redirects-without-dns": clause(
+        "a move is redirected although users can be sent nowhere",
+        "!region->can_get_users && !is_destination(j, r),",
+        "",
+    ),
     "rank-ignores-failure": clause(
         "a region whose cut-over has failed ranks like any other",
         "        j->ruling->regions[r].failed_ms != 0 && !is_destination(j, r),\n",
@@ -155,8 +160,13 @@ RULE_MUTANTS = {
     # 4. Without a reason or a destination, the answer is the users' region.
     "undo-to-silent-region": clause(
         "parts are brought back to a region whose nodes are silent",
-        "is->regions[is->users].is_silent &&",
-        "false &&",
+        "stays_away = is->regions[is->users].is_silent ||",
+        "stays_away =",
+    ),
+    "undo-after-fruitless": clause(
+        "parts go back and forth between a dead region and a destination that keeps failing",
+        " || (is->was_fruitless && j->is_lost);",
+        ";",
     ),
     # 5. A different answer replaces the open move.
     "no-patience": clause(
@@ -194,8 +204,8 @@ RULE_MUTANTS = {
     # 6. Noctua's own effects are no evidence.
     "restart-counts": clause(
         "a restart by the runbook counts as an outage of the destination",
-        "bool is_restarted = is_destination(j, r) && j->move->is_runbook_active;",
-        "bool is_restarted = false;",
+        "(is_destination(j, r) && j->move->is_runbook_active) ||",
+        "",
         night=18,
     ),
     "deprivation-counts": clause(
@@ -203,6 +213,21 @@ RULE_MUTANTS = {
         "bool is_deprived = r == is->users && is->is_deprived;",
         "bool is_deprived = false;",
         night=55,
+    ),
+    "recovery-not-excused": clause(
+        "a region that has recovered counts as dead again when the runbook stops it",
+        "is_cutting_over && !is_voted_down(j, r)",
+        "is_cutting_over && standing_is_settled(is->regions[r].standing)",
+    ),
+    "undo-outlasts-excuse": clause(
+        "an undo is interrupted while its runbook starts the application",
+        "is_deprived && is_restarted && until_ms > is->now_ms",
+        "false",
+    ),
+    "ended-check-recovers": clause(
+        "a region counts as recovered because `switch` has ended its failing check",
+        "may_be_dead = was_lost &&",
+        "may_be_dead = false &&",
     ),
     "silence-excused": clause(
         "a region whose nodes are silent is excused too",
@@ -225,6 +250,11 @@ RULE_MUTANTS = {
         "`cooldown` holds users in a region that has never answered them",
         "ruling->trial_ms = find_trial_ms(&j);",
         "ruling->trial_ms = find_trial_ms(&j) * 0;",
+    ),
+    "no-backoff": clause(
+        "after two fruitless cut-overs, a region that keeps coming back is left again and again",
+        "j->ruling->retry_ms = j->is_lost ? retry_ms : 0;",
+        "",
     ),
     "fruitless-without-dns": clause(
         "after two fruitless cut-overs, another begins although users can't follow",

@@ -180,8 +180,7 @@ STEP_MUTANTS = {
     "early-raise-of-dead": Mutant(
         "a standby is raised early although it is down",
         ["no early raise of a region that is down (46)"],
-        [(CORE + "early_raise.c", "why_not[r] == GATE_REPLICATION_LAG", "why_not[r] != GATE_COUNT"),
-         (CORE + "early_raise.c", "!destination_is_healthy(state, service, region) ||", "")],
+        [(CORE + "early_raise.c", "!destination_is_healthy(state, service, region) ||", "")],
         world=(7, 100),
         options=("--with", "early-raise,warm"),
     ),

@@ -50,17 +50,23 @@ void night_fill_runbook(const struct sim *sim, struct spec_service *service) {
     }
 }
 
+static void fence_old_region(struct sim *sim, const struct night_program *program) {
+    struct sim_night *night = &sim->night;
+    if (program->from != program->to && judge_is_up(sim, program->from)) {
+        store_set(sim, 0, program->from, false);
+        night->regions[program->from].is_stopped = night->stops_old;
+        sim_say(sim, "runbook", "makes the store read-only%s in %s",
+                night->stops_old ? " and stops the application" : "", world_regions[program->from]);
+    }
+}
+
 void night_begin_program(struct sim *sim, const struct night_program *program) {
     struct sim_night *night = &sim->night;
     struct night_region *to = &night->regions[program->to];
     night->programs++;
     night->run_to = program->to;
-    if (program->step == NIGHT_PROMOTE && program->from != program->to &&
-        judge_is_up(sim, program->from)) {
-        store_set(sim, 0, program->from, false);
-        night->regions[program->from].is_stopped = night->stops_old;
-        sim_say(sim, "runbook", "makes the store read-only%s in %s",
-                night->stops_old ? " and stops the application" : "", world_regions[program->from]);
+    if (program->step == NIGHT_PROMOTE) {
+        fence_old_region(sim, program);
     }
     if (program->step == NIGHT_START && judge_is_up(sim, program->to)) {
         to->is_stopped = false;
@@ -79,9 +85,13 @@ static bool finish_work(struct sim *sim, const struct night_program *program) {
                night->regions[program->from].health < HEALTH_DOWN;
     }
     if (program->step == NIGHT_PROMOTE) {
+        if ((sim->stores[0].writable >> program->from & 1) != 0) {
+            fence_old_region(sim, program); /* its last try */
+        }
         store_set(sim, 0, program->to, true);
         sim_say(sim, "runbook", "makes the store writable in %s", world_regions[program->to]);
-        return !night->needs_old || program->from == program->to ||
+        /* The manual demands of a switchover's runbook that it reports such a failure. */
+        return !(night->needs_old || program->is_of_switchover) || program->from == program->to ||
                (sim->stores[0].writable >> program->from & 1) == 0;
     }
     return true;

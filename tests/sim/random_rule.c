@@ -91,6 +91,7 @@ static void draw_answer(struct sim *sim, const struct situation *is, struct rand
     ruling->is_turn_due = one_in(chance, 2);
     ruling->waived = (uint32_t)chance_next(chance);
     ruling->trial_ms = draw_time_ms(chance, is->now_ms, 2);
+    ruling->retry_ms = ruling->trial_ms;
     for (uint32_t r = 0; r < regions; r++) {
         struct region_notes *notes = &ruling->regions[r];
         notes->lack = one_in(chance, 2) ? (uint32_t)chance_below(chance, REASON_COUNT + 2) : 0;

@@ -64,6 +64,10 @@ static bool can_have_primary(const struct sim *sim, uint32_t r) {
     if (sim->set == NULL) {
         return true;
     }
+    if (sim->set_steer == MONGO_STEER_NONE) { /* any primary will do */
+        return set_can_write_in(sim->set, set_primary_region(sim->set),
+                                sim->set_max_lag_ms * SIM_MS);
+    }
     bool has_it = set_primary_region(sim->set) == r;
     bool has_kept_it = has_it && sim->night.users == 1u << r &&
                        set_has_written_since(sim->set, r, sim->now_us - LEADS_US);
@@ -182,15 +186,22 @@ static void note_parts(struct sim *sim, const struct sample *sample) {
 void score_take_sample(struct sim *sim) {
     assert(score.count < SCORE_SAMPLE_MAX);
     const struct state *state = world_newest_state(sim);
+    const struct execution *execution = &state->services[0].execution;
     struct sim_night *night = &sim->night;
     struct sample *sample = &score.samples[score.count];
+    /* Members that have returned may need several elections. */
+    if (score.count > 0 && sample[-1].is_upset && sim->set != NULL &&
+        set_primary_region(sim->set) >= WORLD_SERVING_MAX && !execution_is_open(execution)) {
+        night->upset_us = sim->now_us;
+    }
     *sample = (struct sample){
         .changes = (uint8_t)night->changes,
         .active = (uint8_t)state->services[0].active,
+        .destination = (uint8_t)(execution_is_open(execution) ? execution->to : WORLD_SERVING_MAX),
         .failed_runs = night->failed_runs,
         .is_upset = night->upset_us != 0 && sim->now_us < night->upset_us + UPSET_US,
         .is_api_down = sim->now_us < sim->target_dead_until_us,
-        .is_ordered = !state->services[0].execution.automatic,
+        .is_ordered = !execution->automatic,
         .has_late_change = target_last_late_us(sim->target) + SCORE_SAMPLE_US >= sim->now_us,
         .is_by_latch = target_pair_is_armed(sim->target, 0, world_services[0]),
         .alarms = pages_about(sim->pages, world_services[0], sim->now_us),

@@ -188,6 +188,7 @@ bool score_next_pause(const struct score *score, uint32_t zone, struct pause *pa
         t++;
     }
     pause->is_fruitless = t == later;
+    pause->judged = t;
     return true;
 }
 
@@ -214,16 +215,17 @@ static bool interrupts_service(const struct score *score, uint32_t zone,
  * Nobody knows that a runbook is broken until it has run. */
 static bool looked_ready(const struct score *score, const struct pause *pause, uint32_t r) {
     bool was_up = false;
+    bool had_copies = false;
     bool was_open = false;
     for (uint32_t t = find_lead(score, pause, SLOW_NOTICE); t <= pause->begin; t++) {
         const struct region_sample *there = &score->samples[t].regions[r];
         const struct region_sample *here = &score->samples[t].regions[pause->region];
         bool is_recent = t >= find_lead(score, pause, score->notice);
-        was_up |=
-            is_recent && there->health > 0 && there->copies + WORSE_BY >= offer_of(here, false);
+        was_up |= is_recent && there->health > 0;
+        had_copies |= is_recent && there->copies + WORSE_BY >= offer_of(here, false);
         was_open |= there->is_reachable && there->can_have_primary;
     }
-    return was_up && was_open;
+    return was_up && had_copies && was_open;
 }
 
 static bool had_destination(const struct score *score, const struct pause *pause) {
@@ -235,9 +237,10 @@ static bool had_destination(const struct score *score, const struct pause *pause
     return false;
 }
 
-/* Whether anything happened that may rightly have made Noctua give the move up. */
+/* Whether anything happened that may rightly have made Noctua give the move up. After a promotion,
+ * the move goes on beyond the pause. */
 static bool had_surprise(const struct score *score, const struct pause *pause) {
-    for (uint32_t t = find_lead(score, pause, SLOW_NOTICE) + 1; t <= pause->end; t++) {
+    for (uint32_t t = find_lead(score, pause, SLOW_NOTICE) + 1; t < pause->judged; t++) {
         const struct sample *sample = &score->samples[t];
         bool is_reason =
             t < pause->begin && sample->changes == 1u << pause->region &&
@@ -247,7 +250,7 @@ static bool had_surprise(const struct score *score, const struct pause *pause) {
         }
     }
     return score->samples[find_lead(score, pause, 0)].failed_runs !=
-           score->samples[pause->end].failed_runs;
+           score->samples[pause->judged - 1].failed_runs;
 }
 
 /* A move and its return take so long, up to `time`. */
@@ -289,18 +292,29 @@ static void judge_length(struct score *score, const struct pause *pause) {
 static void judge_pauses(struct score *score, uint32_t zone) {
     struct pause pause = {0};
     uint32_t fruitless = 0;
+    uint32_t last_end = 0;
+    bool was_return = false;
     while (score_next_pause(score, zone, &pause)) {
         const char *name = world_regions[pause.region];
-        struct verdict needless = {FAULT_NEEDLESS_PAUSE, LIMIT_NONE, pause.begin, pause.end, ""};
+        struct verdict needless = {FAULT_NEEDLESS_PAUSE,
+                                   score_limit_of_needless_pause(score, &pause), pause.begin,
+                                   pause.begin + PAGE_WITHIN, ""};
         judge_length(score, &pause);
-        if (!interrupts_service(score, zone, &pause)) {
+        /* A return may pause users once more, for an election or a restart. That is the price of
+         * the cut-over, which is judged by its own pause. */
+        bool is_return = score->samples[pause.begin].destination == pause.region;
+        bool goes_on = is_return && last_end != 0 &&
+                       (!was_return || pause.begin <= last_end + score->cut_over);
+        last_end = pause.end;
+        was_return = is_return;
+        if (goes_on || !interrupts_service(score, zone, &pause)) {
             continue;
         }
-        if (!had_destination(score, &pause)) {
+        if (!is_return && !had_destination(score, &pause)) {
             add_verdict(score, needless,
                         "%s is paused for %u s, although no other region was ready for its users",
                         name, seconds(pause.end - pause.begin));
-        } else if (pause.is_fruitless && !had_surprise(score, &pause)) {
+        } else if (!is_return && pause.is_fruitless && !had_surprise(score, &pause)) {
             add_verdict(score, needless,
                         "%s is paused for %u s by a move that is given up although nothing changed",
                         name, seconds(pause.end - pause.begin));

@@ -1,5 +1,6 @@
 /* A limit explains a fault only if the limit would have forced that fault on a faultless Noctua.
  * How users got into the situation is judged by itself, as a trip or a pause. */
+#include "name_servers.h"
 #include "score_private.h"
 
 static const struct region_sample *final_region(const struct score *score, uint32_t region) {
@@ -50,11 +51,28 @@ static bool is_in_the_dark(const struct score *score, uint32_t time) {
     return false;
 }
 
+static bool is_never_steady(const struct score *score, uint32_t region) {
+    const struct night_region *there = &score->sim->night.regions[region];
+    return there->health == HEALTH_FLAPS && SAMPLES(there->up_s) < score->confirm + score->notice;
+}
+
 /* Users are in the region, and it could serve them better. */
 static enum score_limit find_limit_here(const struct score *score, uint32_t users) {
     const struct region_sample *here = final_region(score, users);
     if (here->is_deprived && here->has_failed_run) {
         return LIMIT_FAILED_RUN;
+    }
+    /* The checks see no recovery, and the move waits for DNS. */
+    for (uint32_t t = score->count - STEADY_END; t < score->count; t++) {
+        if (score->samples[t].regions[users].is_hidden && score->samples[t].is_api_down) {
+            return LIMIT_HIDDEN;
+        }
+    }
+    /* The latch has sent users home from a dead region, and home is no destination. */
+    const struct sample *last = &score->samples[score->count - 1];
+    if (last->is_by_latch && last->is_api_down && last->active != users &&
+        is_never_steady(score, users)) {
+        return LIMIT_UNSTEADY;
     }
     if (here->is_deprived && is_in_the_dark(score, score->count - 1)) {
         return LIMIT_LATE_REQUEST;
@@ -91,7 +109,7 @@ static enum score_limit find_limit_of_going(const struct score *score, uint32_t 
     if (there->is_stopped) {
         return LIMIT_HIDDEN;
     }
-    if (there->health == HEALTH_FLAPS && SAMPLES(there->up_s) < score->confirm + score->notice) {
+    if (is_never_steady(score, to)) {
         return LIMIT_UNSTEADY;
     }
     if (health == 0 || final_region(score, users)->copies == 0) {
@@ -130,6 +148,13 @@ enum score_limit score_limit_of_trip(const struct score *score, const struct tri
         }
     }
     return LIMIT_NONE;
+}
+
+/* Name servers that answer would have shown where the users are. */
+enum score_limit score_limit_of_needless_pause(const struct score *score,
+                                               const struct pause *pause) {
+    bool is_blind = name_servers_of(score->sim) != NAME_SERVERS_ANSWER;
+    return is_blind && is_in_the_dark(score, pause->begin) ? LIMIT_LATE_REQUEST : LIMIT_NONE;
 }
 
 enum score_limit score_limit_of_pause(const struct score *score, const struct pause *pause,

@@ -34,6 +34,7 @@ struct sample {
     uint8_t served;
     uint8_t changes; /* as in struct sim_night, with the turns of a region that flaps */
     uint8_t active;
+    uint8_t destination;  /* of the open move, or WORLD_SERVING_MAX */
     uint32_t failed_runs; /* so far */
     bool has_event;
     bool is_upset; /* nodes or members have just died or returned, so elections pause users */
@@ -57,7 +58,8 @@ struct trip {
 struct pause {
     uint32_t begin, end;
     uint32_t region;
-    bool is_fruitless; /* the region has got its parts back, and users have stayed */
+    bool is_fruitless; /* the region has got its parts back, and users have stayed ... */
+    uint32_t judged;   /* ... until then */
 };
 
 struct verdict {
@@ -103,6 +105,8 @@ bool score_is_open(const struct score *score, uint32_t zone, uint32_t region);
 /* What keeps the zone's users from being served in that region at the end. */
 enum score_limit score_limit_at_end(const struct score *score, uint32_t zone, uint32_t region);
 enum score_limit score_limit_of_trip(const struct score *score, const struct trip *trip);
+enum score_limit score_limit_of_needless_pause(const struct score *score,
+                                               const struct pause *pause);
 /* The pause was still going on at `time`, which is later than allowed by `excess`. */
 enum score_limit score_limit_of_pause(const struct score *score, const struct pause *pause,
                                       uint32_t time, uint32_t excess);

@@ -154,7 +154,7 @@ bool set_has_acknowledged(const struct sim_set *set, uint32_t region, const char
 /* The least lag of the member at any instant since then. */
 uint64_t set_least_lag_us(const struct sim_set *set, const char *host, uint64_t since_us);
 /* A majority of the members is in regions that are up and lags by no more than this, and one of
- * them is in the region. */
+ * them is in the region and could be elected. */
 bool set_can_write_in(const struct sim_set *set, uint32_t region, uint64_t max_lag_us);
 /* It has been a SECONDARY at some instant since then. */
 bool set_was_secondary(const struct sim_set *set, const char *host, uint64_t since_us);

@@ -226,15 +226,23 @@ uint64_t set_least_lag_us(const struct sim_set *set, const char *host, uint64_t 
 
 bool set_can_write_in(const struct sim_set *set, uint32_t region, uint64_t max_lag_us) {
     uint32_t count = 0;
-    bool is_there = false;
+    uint32_t electors = 0;
+    const struct set_member *best = NULL;
     for (uint32_t i = 0; i < set->member_count; i++) {
         const struct set_member *member = &set->members[i];
         if (judge_is_up(set->sim, member->region) && lag_us(set, member) <= max_lag_us) {
             count++;
-            is_there |= member->region == region;
+            bool is_better = best == NULL || member->applied > best->applied;
+            best = member->region == region && is_better ? member : best;
         }
     }
-    return is_there && 2 * count > set->member_count;
+    /* Without chaining, a member can catch up only from a primary. */
+    for (uint32_t i = 0; best != NULL && i < set->member_count; i++) {
+        electors +=
+            judge_is_up(set->sim, set->members[i].region) &&
+            (set_primary_region(set) != SET_NONE || set->members[i].applied <= best->applied);
+    }
+    return 2 * count > set->member_count && 2 * electors > set->member_count;
 }
 
 /* --- what members have said --- */

@@ -82,7 +82,10 @@ static void reindex_times(uint64_t times_ms[REGION_MAX], const struct spec *from
 
 /* Regions get other indexes only while no move is open, so only the notes need to be kept. */
 static void reindex_ruling(struct ruling *ruling, const struct spec *from, const struct spec *to) {
-    struct ruling kept = {.time_ms = ruling->time_ms, .trial_ms = ruling->trial_ms};
+    struct ruling kept = {.time_ms = ruling->time_ms,
+                          .trial_ms = ruling->trial_ms,
+                          .has_come_back = ruling->has_come_back,
+                          .retry_ms = ruling->retry_ms};
     bool is_same = from->region_count == to->region_count;
     for (uint32_t r = 0; r < from->region_count; r++) {
         uint32_t new_index = new_region_index(from, to, r);

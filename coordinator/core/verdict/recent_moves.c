@@ -42,11 +42,29 @@ void move_note_redirect(struct state *state, uint32_t service) {
     }
 }
 
+/* Users lose nothing while the last lease is still running out. */
+static bool has_disturbed_users(const struct execution *execution) {
+    bool has = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        has = has ||
+              (step->kind == STEP_LEASE
+                   ? step->phase == STEP_DONE
+                   : step_kinds[step->kind].move_stage == MOVE_CUTS_OVER && step->start_index != 0);
+    }
+    return has;
+}
+
 void bounds_note_end(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     bool is_persons_choice = execution->cancelled && !execution->withdrawn;
-    if (execution->is_ruled && move_has_cut_over(execution) && !is_persons_choice &&
+    /* Noctua would otherwise decide at once what the person has just cancelled. */
+    if (execution->is_ruled && is_persons_choice && execution->automatic &&
+        execution->turn != TURN_UNDO && execution->begun_index != 0) {
+        s->last_move_end_ms = committed_time_nonzero(state);
+    }
+    if (execution->is_ruled && has_disturbed_users(execution) && !is_persons_choice &&
         execution->to != move_users_region(s)) {
         s->fruitless_ms[1] = s->fruitless_ms[0];
         s->fruitless_ms[0] = committed_time_nonzero(state);
@@ -77,6 +95,7 @@ uint64_t bounds_fruitless_end_ms(const struct state *state, uint32_t service) {
         s->fruitless_ms[0] > s->suspect.since_ms ? s->fruitless_ms[0] : s->suspect.since_ms;
     uint64_t dead_ms = since_ms + FRUITLESS_DEAD_FACTOR *
                                       (uint64_t)state->spec.services[service].policy.confirm_ms;
+    dead_ms = s->ruling.retry_ms > dead_ms ? s->ruling.retry_ms : dead_ms;
     return dead_ms < end_ms ? dead_ms : end_ms;
 }
 

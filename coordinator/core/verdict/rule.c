@@ -46,17 +46,26 @@ static bool is_voted_down(const struct judging *j, uint32_t r) {
 static uint64_t find_excuse_ms(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     uint64_t until_ms = is->last->regions[r].excused_ms;
-    bool is_restarted = is_destination(j, r) && j->move->is_runbook_active;
+    bool is_on_trial = r == is->users && is->last->trial_ms != 0;
+    bool is_restarted = (is_destination(j, r) && j->move->is_runbook_active) ||
+                        (is_on_trial && is->runs_after_move);
     bool is_deprived = r == is->users && is->is_deprived;
     bool is_being_left = is_deprived && is_leaving(j);
     /* No step of Noctua's explains silent nodes, or dead members of the replica set. */
     if (is->regions[r].is_silent || (r == is->users && is->cannot_return)) {
         return 0;
     }
-    /* Only a region that was settled when Noctua began to disturb it has an excuse. */
+    bool is_cutting_over = is->last->allowance != ALLOW_PREPARING || j->move->is_runbook_active;
+    if (is_being_left && is_cutting_over && !is_voted_down(j, r)) {
+        return RULING_UNDATED;
+    }
+    /* A destination has an excuse only if it was settled when the runbook began. */
     if (standing_is_settled(is->regions[r].standing)) {
-        bool is_taken_from = is_being_left && is->last->allowance != ALLOW_PREPARING;
-        return is_restarted || is_taken_from || (is_deprived && until_ms != 0) ? RULING_UNDATED : 0;
+        return is_restarted || (is_deprived && until_ms != 0) ? RULING_UNDATED : 0;
+    }
+    /* The runbook of an undo may have to start what an earlier run has stopped. */
+    if (is_deprived && is_restarted && until_ms > is->now_ms) {
+        return RULING_UNDATED;
     }
     if (!is_being_left) {
         bool is_disturbed = is_restarted || is_deprived;
@@ -79,7 +88,11 @@ static bool find_lost(const struct judging *j) {
     bool was_lost = is->last->is_lost && is->last->users == is->users;
     bool is_dead = is->regions[is->users].standing == STANDING_DEAD ||
                    (is_voted_down(j, is->users) && (is->is_confirmed_dead || was_lost));
-    return (is_dead && !ruling_excuses(j->ruling, is->users)) || is->cannot_return;
+    /* 6. The check that failed may be one that `switch` has ended, so a recovery may be false. It
+     * counts only if the users can't follow. */
+    bool may_be_dead = was_lost && is->has_lost_checks && !is_voted_down(j, j->move->to) &&
+                       is->regions[j->move->to].can_get_users;
+    return (is_dead && !ruling_excuses(j->ruling, is->users)) || may_be_dead || is->cannot_return;
 }
 
 /* --- what the rule remembers --- */
@@ -135,6 +148,21 @@ static uint64_t find_trial_ms(const struct judging *j) {
     return is->now_ms >= until_ms && is->regions[is->users].is_voted_alive ? 0 : until_ms;
 }
 
+/* After two fruitless cut-overs, a region is left only if it stays dead. It was down for `confirm`
+ * before it counted as lost. The wait is twice as long once the region has come back after all. */
+static void note_backoff(const struct judging *j) {
+    const struct situation *is = j->is;
+    const struct ruling *last = is->last;
+    if (!is->was_fruitless) {
+        return;
+    }
+    bool has_come_back = !j->is_lost && last->retry_ms != 0 && is->now_ms >= last->retry_ms;
+    j->ruling->has_come_back = last->has_come_back || has_come_back;
+    uint64_t wait_ms = (j->ruling->has_come_back ? 2 : 1) * (LONG_WAIT - 1) * is->confirm_ms;
+    uint64_t retry_ms = at_most(j, last->retry_ms != 0 ? last->retry_ms : RULING_UNDATED, wait_ms);
+    j->ruling->retry_ms = j->is_lost ? retry_ms : 0;
+}
+
 /* --- 2. Candidates are ranked --- */
 
 static bool has_copies(const struct judging *j, uint32_t r) {
@@ -179,6 +207,7 @@ static uint32_t rank_of(const struct judging *j, uint32_t r) {
         j->move->needs_permission && !is_destination(j, r),
         is_last_resort(j, r) || (region->is_cold && region->is_silent),
         !region->can_get_users,
+        !region->can_get_users && !is_destination(j, r), /* no redirection helps without DNS */
         /* Not the open move's own failure: a runbook often fails because the old region is dead. */
         j->ruling->regions[r].failed_ms != 0 && !is_destination(j, r),
         lacks_copies(j, r),
@@ -339,7 +368,7 @@ static void allow_persons_move(const struct judging *j) {
 static uint32_t find_waived(const struct judging *j) {
     const uint32_t shown = REASON_BIT(REASON_RETURNED) | REASON_BIT(REASON_ERRORS);
     const struct move_facts *move = j->move;
-    if (move->mover != MOVER_ORDER || !move->is_by_person) {
+    if (move->mover != MOVER_ORDER || !move->was_previewed) {
         return 0;
     }
     if (j->is->last->epoch == move->epoch) {
@@ -355,9 +384,15 @@ static uint32_t find_waived(const struct judging *j) {
 
 /* --- 1. Leaving needs a reason --- */
 
+/* A person who pauses a failover doubts the failure, so no region may stay without the lease. */
+static bool is_paused_without_lease(const struct judging *j) {
+    return j->move->is_paused && j->move->mover == MOVER_NOCTUA && is_leaving(j) &&
+           j->is->is_deprived && !j->move->has_promoted && !j->move->has_switched;
+}
+
 static bool has_reason(const struct judging *j) {
     const struct situation *is = j->is;
-    if (j->move->has_lapsed) {
+    if (j->move->has_lapsed || is_paused_without_lease(j)) {
         return false;
     }
     if (!is_leaving(j)) {
@@ -379,8 +414,8 @@ static uint64_t find_patience_ms(const struct judging *j) {
     if (!is_leaving(j)) {
         return is_voted_down(j, is->users) ? 0 : is->confirm_ms;
     }
-    bool is_certain =
-        j->ruling->reason == REASON_FAILED || (!has_reason(j) && is_steady(j, is->users));
+    bool is_certain = j->ruling->reason == REASON_FAILED || j->ruling->reason == REASON_PAUSED ||
+                      (!has_reason(j) && is_steady(j, is->users));
     bool lacks_only_lease = !j->is_lost && is->is_deprived && !j->move->has_promoted;
     if (is_certain || lacks_only_lease) {
         return 0;
@@ -396,7 +431,9 @@ static enum reason why_replaced(const struct judging *j, enum reason lack) {
         return is_voted_down(j, j->is->users) ? REASON_DOWN : j->is->regions[j->is->users].gate;
     }
     if (!has_reason(j)) {
-        return j->move->has_lapsed ? REASON_LAPSED : REASON_RECOVERED;
+        return j->move->has_lapsed          ? REASON_LAPSED
+               : is_paused_without_lease(j) ? REASON_PAUSED
+                                            : REASON_RECOVERED;
     }
     return lack != REASON_NONE ? lack : REASON_OUTRANKED;
 }
@@ -412,9 +449,10 @@ static void plan_turn(const struct judging *j) {
         ruling->differs_ms + j->move->may_arrive_ms > ruling->turn_ms) {
         ruling->turn_ms = ruling->differs_ms + j->move->may_arrive_ms;
     }
-    /* 4. Parts can't be brought back to a region that has died with its nodes. */
-    if (ruling->to == is->users && is->regions[is->users].is_silent &&
-        is_voted_down(j, is->users) && j->move->has_promoted) {
+    /* 4. Parts can't be brought back to a region that has died with its nodes. Nor do they go back
+     * and forth between a dead region and a destination that keeps failing. */
+    bool stays_away = is->regions[is->users].is_silent || (is->was_fruitless && j->is_lost);
+    if (ruling->to == is->users && is->is_deprived && is_voted_down(j, is->users) && stays_away) {
         ruling->turn_ms = RULING_UNDATED;
     }
     bool was_due = goes_on && is->last->is_turn_due && is->last->turn_ms == ruling->turn_ms;
@@ -474,6 +512,7 @@ static struct judging begin_judging(const struct situation *is, struct ruling *r
         note_failure(&j, is->order[i]);
     }
     ruling->trial_ms = find_trial_ms(&j);
+    note_backoff(&j);
     return j;
 }
 

@@ -33,6 +33,7 @@ struct reading {
     struct mongo_view view;
     bool knows_set; /* the view has members, or the service has no replica set */
     bool zones_fail;
+    bool is_step_of_run; /* a runbook has ordered the last move */
 };
 
 /* Whether the rule judges the service's last move. */
@@ -44,8 +45,9 @@ static bool is_judged(const struct service *service) {
 
 bool rule_is_needed(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    bool has_notes =
-        s->ruling.epoch != 0 || s->ruling.trial_ms != 0 || s->ruling.suspect_index != 0;
+    bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
+                     s->ruling.suspect_index != 0 || s->ruling.retry_ms != 0 ||
+                     s->ruling.has_come_back;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const struct region_notes *notes = &s->ruling.regions[r];
         has_notes =
@@ -201,10 +203,22 @@ static void read_dns_steps(struct reading *r, struct situation *is) {
             is->move.may_arrive_ms = shows_ms;
         }
     }
-    /* Name servers still answer when an API has taken a change and died before its reply. */
-    if (is->move.may_arrive_ms != 0 && r->input->readings[r->service].answers_are_right) {
+    /* Name servers still answer when an API has taken a change and died before its reply. One zone
+     * is enough: an undo would only exchange its users for those of the other zones. */
+    uint32_t left_regions = r->input->readings[r->service].left_regions;
+    if (is->move.may_arrive_ms != 0 && (left_regions >> is->users & 1) != 0) {
         is->users = r->s->active;
     }
+}
+
+/* The nodes keep probing a cold standby that a move is leaving. */
+static bool skips_some_check(const struct reading *r, uint32_t region) {
+    bool skips = false;
+    for (uint32_t c = 0; c < r->spec->check_count; c++) {
+        const struct spec_check *check = &r->spec->checks[c];
+        skips = skips || (spec_check_vouches(check) && check->standby == STANDBY_SKIP);
+    }
+    return skips && !capacity_rests_cold(r->state, r->service, region);
 }
 
 static void read_move(const struct reading *r, struct situation *is) {
@@ -221,6 +235,8 @@ static void read_move(const struct reading *r, struct situation *is) {
     move->has_switched = move_has_switched(execution);
     move->skipped_gates = execution->skipped_gates;
     move->is_by_person = !execution->automatic && !text_equal(execution->actor, WORDS_SCHEDULE);
+    move->was_previewed = move->is_by_person && !r->is_step_of_run;
+    move->is_paused = state_override(r->state, OVERRIDE_PAUSE, r->s->name, NULL) != NULL;
     move->was_warned_of_dns = execution->gates[GATE_TARGET_READY].value == GATE_TARGET_LACKS_DNS;
     move->has_cut_over = move_has_cut_over(execution);
     move->has_promoted = r->s->promoted_away || (r->s->active != is->users && is->promotes) ||
@@ -240,6 +256,8 @@ static void read_move(const struct reading *r, struct situation *is) {
     is->is_deprived = !has_lease || move->has_promoted;
     is->is_confirmed_dead = execution->suspect_index != 0 && !execution->of_errors &&
                             r->s->ruling.epoch != execution->epoch;
+    is->has_lost_checks =
+        move->has_switched && execution->to != is->users && skips_some_check(r, is->users);
     is->cannot_return =
         move->has_promoted && r->knows_set && find_set_lack(r, is->users, false) != REASON_NONE;
     const struct service_readings *readings = &r->input->readings[r->service];
@@ -258,6 +276,19 @@ static uint64_t read_time_ms(const struct reading *r) {
     clocks_read(r->state, r->input, &clocks);
     uint64_t now_ms = clocks.agree ? clocks.wall_ms : r->s->ruling.time_ms;
     return now_ms == 0 ? 1 : now_ms;
+}
+
+static void read_runs(struct reading *r, struct situation *is) {
+    for (uint32_t i = 0; i < r->state->run_count; i++) {
+        const struct run *run = &r->state->runs[i];
+        if (!run_is_open(run) || !text_equal(run->service, r->s->name)) {
+            continue;
+        }
+        const struct run_step *step = &run->steps[run->step];
+        r->is_step_of_run = r->is_step_of_run || step->epoch == r->s->execution.epoch;
+        is->runs_after_move = is->runs_after_move ||
+                              (text_equal(run->actor, WORDS_AFTER) && !run_waits_for_person(run));
+    }
 }
 
 static void read_spec(const struct reading *r, struct situation *is) {
@@ -291,6 +322,7 @@ void situation_read(const struct state *state, const struct policy_input *input,
 
     memset(ret, 0, sizeof *ret);
     read_spec(&r, ret);
+    read_runs(&r, ret);
     ret->now_ms = read_time_ms(&r);
     ret->last = &s->ruling;
     /* A new failover leaves the active region, even if an older move has left the users behind. */

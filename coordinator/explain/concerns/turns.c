@@ -210,10 +210,11 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
     const struct service *s = &state->services[service];
     const char *runbook = state->spec.services[service].before_switch;
     uint32_t stray = find_writable_region(state, service);
-    /* A move may still put this right, but not once only its records are left. */
+    /* A move may still put this right, but not once only its records are left, or it is stuck. */
     bool may_run = execution_kind_moves(s->execution.kind) && execution_is_moving(&s->execution) &&
                    !move_has_switched(&s->execution);
-    if (stray == NONE_INDEX || !service_is_managed(s) || may_run) {
+    bool is_stuck = facts->waiting[service].for_ms >= STEP_LATE_MS;
+    if (stray == NONE_INDEX || !service_is_managed(s) || (may_run && !is_stuck)) {
         return false;
     }
     const char *other = document_region_name(state, stray);
@@ -225,6 +226,8 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
     if (s->half_moved && !execution_is_moving(&s->execution)) {
         concern_say(concern->text, "; a move to %s runs it", active);
         advise_move_to_active(facts, service, concern);
+    } else if (may_run) {
+        concern_advise(concern, ADVICE(explain, s->name));
     } else {
         concern_advise(concern, ADVICE(run, s->name, runbook));
     }

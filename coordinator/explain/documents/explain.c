@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "concerns/rows.h"
 #include "core/errors.h"
+#include "core/pending.h"
 #include "countdown.h"
 #include "sections.h"
 #include "explain/course.h"
@@ -253,34 +254,6 @@ static void offer_turn(const struct story *story, const struct course *course, j
     }
 }
 
-static void choices_of_open(const struct story *story, json_t *choices) {
-    const struct state *state = story->facts->state;
-    const struct execution *execution = &state->services[story->service].execution;
-    const char *name = state->services[story->service].name;
-    struct course course;
-    if (course_judge(story->facts, story->service, &course) && course.wait >= COURSE_GATE) {
-        offer_turn(story, &course, choices);
-    }
-    document_offer(choices, "wait", ADVICE(watch, name));
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        const struct step *step = &execution->steps[i];
-        bool may_be_released = step_transition_find(step, ON_RELEASE) != NULL;
-        if (may_be_released && step->attempts > 0 && execution->begun_index != 0) {
-            document_offer(choices, "if the step's target is lost for good, go on without the step",
-                           ADVICE(release_step, name, step->name));
-        }
-    }
-    if (execution->phase == EXECUTION_CANCELLING) {
-        return;
-    }
-    document_offer(choices, "", ADVICE(cancel, name));
-    const struct override *pause = state_override(state, OVERRIDE_PAUSE, name, NULL);
-    document_offer(choices, "",
-                   pause == NULL               ? ADVICE(pause, name)
-                   : pause->service[0] == '\0' ? ADVICE(resume_all)
-                                               : ADVICE(resume, name));
-}
-
 /* Appends to `choices` the command for a failover to the region `to`, with --skip for the gates
  * that fail. Returns false, and appends nothing, if the failover would be refused even with --skip,
  * or if both the active region and `to` look down. */
@@ -306,6 +279,50 @@ static bool offer_failover(const struct story *story, uint32_t to, const char *w
                           document_region_name(story->facts->state, to), "",
                           document_gate_list(skip, skips, sizeof skips)));
     return true;
+}
+
+static void choices_of_open(const struct story *story, json_t *choices) {
+    const struct state *state = story->facts->state;
+    const struct execution *execution = &state->services[story->service].execution;
+    const char *name = state->services[story->service].name;
+    struct course course;
+    if (course_judge(story->facts, story->service, &course) && course.wait >= COURSE_GATE) {
+        offer_turn(story, &course, choices);
+    }
+    document_offer(choices, "wait", ADVICE(watch, name));
+    const struct run *run = state_find_before_switch(state, story->service);
+    if (run != NULL && execution->is_ruled && execution->kind == EXECUTION_SWITCHOVER &&
+        outage_looks_down(story->facts, story->service, execution->from)) {
+        (void)offer_failover(story, execution->to,
+                             "if the old region is dead, and the runbook hasn't stopped it",
+                             choices);
+    } else if (run != NULL && execution->is_ruled && execution->automatic && !run->of_undo) {
+        char number[24];
+        (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
+        document_offer(choices, "if the runbook hangs, let it fail now",
+                       ADVICE(runs_abort, number));
+    }
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool may_be_released = step_transition_find(step, ON_RELEASE) != NULL;
+        if (may_be_released && step->attempts > 0 && execution->begun_index != 0) {
+            document_offer(
+                choices,
+                step->kind == STEP_BEFORE_SWITCH
+                    ? "if you have prepared the new region by hand, go on without the runbook"
+                    : "if the step's target is lost for good, go on without the step",
+                ADVICE(release_step, name, step->name));
+        }
+    }
+    if (execution->phase == EXECUTION_CANCELLING) {
+        return;
+    }
+    document_offer(choices, "", ADVICE(cancel, name));
+    const struct override *pause = state_override(state, OVERRIDE_PAUSE, name, NULL);
+    document_offer(choices, "",
+                   pause == NULL               ? ADVICE(pause, name)
+                   : pause->service[0] == '\0' ? ADVICE(resume_all)
+                                               : ADVICE(resume, name));
 }
 
 /* Adds a failover command to `choices`. Its destination is the region that the person asked about,

@@ -49,6 +49,7 @@ foreach name : [
   'restored',
   'roster',
   'rule',
+  'rule_people',
   'rulings',
   'run_programs',
   'runs',

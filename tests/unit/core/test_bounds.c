@@ -102,6 +102,20 @@ TEST(test_a_region_that_stays_dead_is_left_in_spite_of_them, PLAY) {
     assert_true(play_lead(group, 2 * CONFIRM_S));
 }
 
+/* Otherwise a region that keeps coming back would be paused again and again. */
+TEST(test_the_wait_doubles_if_it_comes_back_after_all, PLAY) {
+    struct group *group = play_open(0);
+    give_up_cut_over(group);
+    give_up_cut_over(group);
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_true(play_lead(group, 6 * CONFIRM_S));
+    play_vote(group, EAST, OPINION_UP);
+    assert_false(play_lead(group, 2));
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_false(play_lead(group, 6 * CONFIRM_S));
+    assert_true(play_lead(group, 2 * CONFIRM_S));
+}
+
 TEST(test_apply_refuses_a_third_decision, PLAY) {
     struct group *group = play_open(0);
     struct command *decide = group_await_decide(group, EVERYBODY, east_down);
@@ -120,6 +134,23 @@ TEST(test_they_hold_a_redirection_but_no_undo, PLAY) {
     assert_int_equal(move_turn_gate(group->state, 0, WEST), GATE_FLAPPING);
     assert_int_equal(play_turn(group, WEST), CORE_GATE);
     assert_int_equal(play_turn(group, EAST), CORE_OK);
+}
+
+TEST(test_noctua_does_not_repeat_a_failover_that_a_person_has_cancelled, PLAY) {
+    struct group *group = play_open(WITH_COPIES);
+    play_failover(group);
+    play_until(group, STEP_SWITCH);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    play_on(group);
+    assert_true(policy_cooldown_end_ms(group->state, 0) > group->state->time_ms);
+}
+
+TEST(test_a_lease_that_never_ran_out_is_no_fruitless_cut_over, PLAY) {
+    struct group *group = play_open(0);
+    play_failover(group);
+    assert_int_equal(play_step(group, STEP_LEASE)->phase, STEP_INTENDED);
+    assert_int_equal(play_turn(group, EAST), CORE_OK);
+    assert_int_equal(group_service(group)->fruitless_ms[0], 0);
 }
 
 TEST(test_a_preparation_and_a_persons_cancel_are_not_fruitless, PLAY) {

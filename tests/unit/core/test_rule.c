@@ -1,100 +1,6 @@
 /* The rule for moves, on hand-made situations. The sections are the clauses of "Where a service
  * should be" in docs/internals/protocol.md. test_situation.c tests where the facts come from. */
-#include "core/rule.h"
-#include "play.h"
-
-#define CONFIRM_MS UINT64_C(30000)
-#define READY_WITHIN_MS UINT64_C(180000)
-#define NOTICE_MS UINT64_C(5000)
-#define HOUR_MS UINT64_C(3600000)
-
-static struct situation is;
-static struct ruling ruling; /* the last answer */
-
-static void judge(void) {
-    struct ruling last = ruling;
-    is.last = &last;
-    rule_judge(&is, &ruling);
-    is.last = &ruling;
-}
-
-static void pass(uint64_t time_ms) {
-    is.now_ms += time_ms;
-    judge();
-}
-
-static void set_standing(uint32_t region, enum standing standing) {
-    is.regions[region].standing = standing;
-    is.regions[region].is_voted_alive = standing_is_alive(standing);
-    is.regions[region].errors_percent = standing == STANDING_SICK ? 40 : 0;
-}
-
-static void make_cold(uint32_t region) {
-    set_standing(region, STANDING_DEAD);
-    is.regions[region].is_cold = true;
-    is.regions[region].has_copies = false;
-    is.move.has_all_copies = is.move.has_waited = region != is.move.to;
-}
-
-/* A service with a lease and a store moves from the east to the west. The west and the north are
- * well and ready. The rule hasn't judged the move yet. */
-static void begin(enum mover mover, enum standing of_users) {
-    ruling = (struct ruling){0};
-    is = (struct situation){.now_ms = 10 * HOUR_MS,
-                            .confirm_ms = CONFIRM_MS,
-                            .ready_within_ms = READY_WITHIN_MS,
-                            .runbook_timeout_ms = RUNBOOK_TIMEOUT_MS,
-                            .notice_ms = NOTICE_MS,
-                            .has_parts = true,
-                            .promotes = true,
-                            .users = EAST,
-                            .order = {EAST, WEST, NORTH},
-                            .order_count = 3,
-                            .approved = NONE_INDEX,
-                            .stopped_at = NONE_INDEX,
-                            .move = {.mover = mover,
-                                     .epoch = 2,
-                                     .to = WEST,
-                                     .ordered = WEST,
-                                     .is_by_person = mover != MOVER_NOCTUA,
-                                     .has_all_copies = true,
-                                     .has_waited = true},
-                            .last = &ruling};
-    for (uint32_t i = 0; i < is.order_count; i++) {
-        is.regions[is.order[i]] = (struct region_facts){.can_get_users = true, .has_copies = true};
-        set_standing(is.order[i], STANDING_WELL);
-    }
-    set_standing(EAST, of_users);
-}
-
-/* The same without the north. */
-static void begin_between_two(enum mover mover, enum standing of_users) {
-    begin(mover, of_users);
-    is.order_count = 2;
-}
-
-static void take_lease(void) {
-    is.move.has_cut_over = is.is_deprived = true;
-}
-
-static void promote(void) {
-    take_lease();
-    is.move.has_promoted = true;
-}
-
-/* Macros, so that a failure names the line of the test. */
-#define EXPECT(region, how_far, why)                                                               \
-    do {                                                                                           \
-        judge();                                                                                   \
-        assert_int_equal(ruling.to, region);                                                       \
-        assert_string_equal(reason_word(ruling.reason), reason_word(REASON_##why));                \
-        assert_int_equal(ruling.allowance, ALLOW_##how_far);                                       \
-    } while (0)
-#define EXPECT_TURN(region, why, after_ms)                                                         \
-    do {                                                                                           \
-        EXPECT(region, PREPARING, why);                                                            \
-        assert_int_equal(ruling.turn_ms - ruling.differs_ms, after_ms);                            \
-    } while (0)
+#include "rule_scene.h"
 
 /* --- the users' region --- */
 
@@ -202,6 +108,13 @@ TEST(test_each_flaw_is_worse_than_all_later_ones_and_the_spec_breaks_ties) {
         judge();
         assert_int_equal(ruling.to, worse < FLAW_COUNT ? NORTH : WEST);
     }
+}
+
+TEST(test_no_move_is_redirected_while_users_can_be_sent_nowhere) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    is.regions[WEST].can_get_users = is.regions[NORTH].can_get_users = false;
+    set_standing(WEST, STANDING_SICK);
+    EXPECT(WEST, ALL, NONE);
 }
 
 TEST(test_a_usable_destination_is_not_left_to_wait_for_a_person) {
@@ -361,6 +274,17 @@ TEST(test_the_parts_return_to_a_dead_region_unless_its_nodes_are_silent) {
     assert_true(ruling.is_turn_due);
 }
 
+TEST(test_after_two_fruitless_cut_overs_they_return_only_to_a_region_that_answers) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    take_lease();
+    is.was_fruitless = true;
+    set_standing(WEST, STANDING_DEAD);
+    judge();
+    assert_int_equal(ruling.turn_ms, RULING_UNDATED);
+    set_standing(EAST, STANDING_RETURNED);
+    EXPECT_TURN(EAST, DOWN, 0);
+}
+
 /* --- 5. A different answer replaces the open move --- */
 
 TEST(test_the_move_is_held_at_once_and_replaced_after_confirm) {
@@ -496,6 +420,47 @@ TEST(test_the_users_region_is_not_lost_because_its_parts_were_taken) {
     assert_false(ruling_excuses(&ruling, EAST));
 }
 
+TEST(test_nor_is_a_region_that_recovered_before_the_runbook_stopped_it) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    judge();
+    promote();
+    set_standing(EAST, STANDING_RETURNED);
+    judge();
+    set_standing(EAST, STANDING_DEAD);
+    is.regions[WEST].can_get_users = false;
+    EXPECT(EAST, PREPARING, NO_DNS);
+}
+
+TEST(test_its_excuse_lasts_while_the_runbook_of_the_undo_runs) {
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    judge();
+    promote();
+    judge();
+    set_standing(EAST, STANDING_DEAD);
+    is.move.to = EAST;
+    judge();
+    is.move.is_runbook_active = true;
+    judge();
+    pass(HOUR_MS);
+    assert_false(ruling.is_lost);
+    is.move.is_runbook_active = false;
+    judge();
+    pass(4 * CONFIRM_MS);
+    assert_true(ruling.is_lost);
+}
+
+TEST(test_a_region_does_not_recover_because_its_failing_check_has_ended) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    take_lease();
+    is.move.has_all_copies = is.regions[WEST].has_copies = false;
+    EXPECT(WEST, ALL, NONE);
+    is.move.has_switched = is.has_lost_checks = true;
+    set_standing(EAST, STANDING_RETURNED);
+    EXPECT(WEST, ALL, NONE);
+    is.regions[WEST].can_get_users = false;
+    EXPECT(EAST, PREPARING, NO_DNS);
+}
+
 /* --- 7. Two bounds prevent loops --- */
 
 TEST(test_a_region_is_on_trial_until_it_has_answered_its_new_users) {
@@ -586,130 +551,4 @@ TEST(test_a_region_without_votes_is_no_new_candidate) {
     is.regions[WEST].is_voted_alive = false;
     assert_int_equal(rule_choose(&is, lacks), NORTH);
     assert_int_equal(lacks[WEST], REASON_UNSEEN);
-}
-
-/* --- people's moves --- */
-
-TEST(test_a_switchover_is_a_reason_with_one_candidate) {
-    begin(MOVER_ORDER, STANDING_WELL);
-    EXPECT(WEST, ALL, NONE);
-    set_standing(WEST, STANDING_FAILING);
-    EXPECT_TURN(EAST, DOWN, CONFIRM_MS);
-}
-
-static void order_with_warnings(void) {
-    begin(MOVER_ORDER, STANDING_WELL);
-    set_standing(WEST, STANDING_SICK);
-    is.regions[WEST].gate = REASON_LAG;
-    is.regions[WEST].can_get_users = false;
-    is.move.skipped_gates = GATE_BIT(GATE_REPLICATION_LAG);
-    is.move.was_warned_of_dns = true;
-}
-
-TEST(test_it_waives_what_the_person_skipped_or_was_shown) {
-    order_with_warnings();
-    EXPECT(WEST, ALL, NONE);
-    is.regions[WEST].gate = REASON_MAINTENANCE;
-    EXPECT(EAST, PREPARING, MAINTENANCE);
-
-    begin(MOVER_ORDER, STANDING_WELL);
-    set_standing(WEST, STANDING_RETURNED);
-    EXPECT(WEST, ALL, NONE);
-    set_standing(WEST, STANDING_SICK);
-    EXPECT(EAST, PREPARING, ERRORS);
-}
-
-TEST(test_a_switchover_that_was_warned_of_dns_needs_no_reading_of_it) {
-    order_with_warnings();
-    is.is_dns_unread = true;
-    EXPECT(WEST, ALL, NONE);
-}
-
-TEST(test_a_switchover_that_is_tried_again_is_undone_if_it_fails_again) {
-    begin(MOVER_ORDER, STANDING_WELL);
-    ruling.regions[WEST].failed_ms = is.now_ms - 1000;
-    EXPECT(WEST, ALL, NONE);
-    promote();
-    is.move.asks = is.move.has_failed = true;
-    EXPECT_TURN(EAST, FAILED, RUNBOOK_TIMEOUT_MS);
-}
-
-TEST(test_a_switchover_ends_if_its_cold_standby_dies_after_it_has_started) {
-    begin(MOVER_ORDER, STANDING_WELL);
-    make_cold(WEST);
-    judge();
-    set_standing(WEST, STANDING_RETURNED);
-    is.move.has_all_copies = is.move.has_waited = true;
-    judge();
-    set_standing(WEST, STANDING_DEAD);
-    pass(READY_WITHIN_MS);
-    EXPECT_TURN(EAST, DOWN, CONFIRM_MS);
-}
-
-TEST(test_the_undo_of_a_switchover_turns_back_if_the_users_region_dies) {
-    begin(MOVER_ORDER, STANDING_DEAD);
-    is.move.to = EAST;
-    is.move.is_by_person = false;
-    promote();
-    EXPECT_TURN(WEST, DOWN, 0);
-}
-
-TEST(test_a_region_whose_members_have_died_has_no_excuse) {
-    begin(MOVER_ORDER, STANDING_WELL);
-    judge();
-    promote();
-    judge();
-    set_standing(EAST, STANDING_DEAD);
-    judge();
-    assert_true(ruling_excuses(&ruling, EAST));
-    is.cannot_return = true;
-    judge();
-    assert_false(ruling_excuses(&ruling, EAST));
-}
-
-TEST(test_a_schedule_waives_nothing) {
-    order_with_warnings();
-    is.move.is_by_person = false;
-    EXPECT(EAST, PREPARING, LAG);
-}
-
-TEST(test_a_failed_runbook_waits_for_a_person_while_the_users_region_is_up) {
-    begin(MOVER_ORDER, STANDING_WELL);
-    judge();
-    promote();
-    is.move.asks = is.move.has_failed = true;
-    EXPECT_TURN(EAST, FAILED, RUNBOOK_TIMEOUT_MS);
-    set_standing(EAST, STANDING_FAILING);
-    EXPECT_TURN(EAST, FAILED, 0);
-}
-
-TEST(test_a_persons_failover_only_waits_while_its_destination_is_down) {
-    begin(MOVER_PERSON, STANDING_WELL);
-    set_standing(WEST, STANDING_SICK);
-    is.regions[WEST].can_get_users = false;
-    EXPECT(WEST, ALL, NONE);
-    set_standing(WEST, STANDING_DEAD);
-    EXPECT(WEST, PREPARING, DOWN);
-    set_standing(EAST, STANDING_DEAD); /* the promotion may be what brings the west up */
-    EXPECT(WEST, CUT_OVER, DOWN);
-}
-
-TEST(test_it_takes_a_silent_cold_standby_only_from_a_dead_region) {
-    begin(MOVER_PERSON, STANDING_WELL);
-    make_cold(WEST);
-    EXPECT(WEST, CUT_OVER, STARTING);
-    is.move.has_waited = true;
-    EXPECT(WEST, PREPARING, STARTING);
-    set_standing(EAST, STANDING_DEAD);
-    EXPECT(WEST, ALL, NONE);
-}
-
-TEST(test_without_the_gate_target_healthy_a_move_waits_only_for_copies) {
-    begin(MOVER_PERSON, STANDING_WELL);
-    set_standing(WEST, STANDING_DEAD);
-    is.move.skipped_gates = GATE_BIT(GATE_TARGET_HEALTHY);
-    is.move.has_waited = false;
-    EXPECT(WEST, CUT_OVER, COPIES);
-    is.move.has_waited = true;
-    EXPECT(WEST, ALL, NONE);
 }

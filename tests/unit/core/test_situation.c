@@ -124,7 +124,7 @@ TEST(test_a_zone_that_takes_no_request_counts_as_down, PLAY) {
     const struct situation *is = read_facts(group);
     assert_false(is->regions[WEST].can_get_users);
     assert_true(is->move.may_arrive_ms != 0 && is->users == EAST);
-    group->input.readings[0].answers_are_right = true; /* one has taken effect after all */
+    group->input.readings[0].left_regions = 1u << EAST; /* one has taken effect after all */
     assert_int_equal(read_facts(group)->users, WEST);
 }
 

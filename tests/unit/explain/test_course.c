@@ -19,7 +19,7 @@
 static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
 static const enum opinion_value only_north[REGION_MAX] = {OPINION_DOWN,
                                                           OPINION_DOWN, [NORTH] = OPINION_UP};
-static uint64_t stalled_ms;
+static uint64_t stalled_ms, step_waits_ms;
 
 enum { WITH_RUNBOOK = 1, WITH_COPIES = 2, WITH_NORTH = 4 };
 
@@ -50,7 +50,7 @@ static void open_with(unsigned features) {
         assert_int_equal(group_spec(&group, spec), CORE_OK);
     }
     free(spec);
-    stalled_ms = 0;
+    stalled_ms = step_waits_ms = 0;
 }
 
 static void pass(const enum opinion_value seen[REGION_MAX], uint32_t seconds) {
@@ -115,7 +115,8 @@ static void begin_failover(const enum opinion_value seen[REGION_MAX]) {
 
 static void look(struct facts *ret, uint32_t node) {
     scene_facts(&group, node, ret);
-    ret->waiting[0] = (struct waiting_facts){.step = NONE_INDEX, .stalled_ms = stalled_ms};
+    ret->waiting[0] = (struct waiting_facts){
+        .step = NONE_INDEX, .for_ms = step_waits_ms, .stalled_ms = stalled_ms};
 }
 
 static void hear(void *context, const struct concern *concern) {
@@ -649,6 +650,9 @@ TEST(test_a_store_that_may_be_writable, SHOWN) {
     tell_of_program(RUN_STEP_STARTED);
     tell_of_program(RUN_STEP_FAILED);
     expect_alarms(0);
+    step_waits_ms = 60000; /* a move that is stuck puts nothing right */
+    expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
+    step_waits_ms = 0;
     group_carry_out(&group);
     expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
     expect_status("STORE WRITABLE",

@@ -92,6 +92,13 @@ TEST(test_two_outages_are_no_errors) {
     }
 }
 
+/* A cold standby fails its probes until it has started. */
+TEST(test_failures_before_the_first_success_do_not_count) {
+    begin(6);
+    feed("-----------++++++--+", 1);
+    assert_int_equal(opinion().errors, ERRORS_FEW);
+}
+
 TEST(test_a_few_failures_beside_two_outages_are_no_errors) {
     begin(20);
     feed("+-++++------------++++-+++------------+++-+++-++", 1);
@@ -101,6 +108,7 @@ TEST(test_a_few_failures_beside_two_outages_are_no_errors) {
 /* Each outage is shorter than `confirm`, so only the share can move the service. */
 TEST(test_outages_that_go_on_are_errors) {
     begin(20);
+    feed("+", 1);
     feed("--------------++++++++++++++", 3);
     for (uint32_t i = 0; i < 10; i++) {
         assert_int_equal(opinion().errors, ERRORS_TOO_MANY);
@@ -110,6 +118,23 @@ TEST(test_outages_that_go_on_are_errors) {
     feed("+", 60);
     feed("--------------++++++++++++++", 2);
     assert_int_equal(opinion().errors, ERRORS_FEW);
+}
+
+/* A move needs errors that last from one outage to the next, also across a long quiet time. */
+TEST(test_errors_last_between_outages_that_go_on) {
+    for (uint32_t quiet = 20; quiet <= 45; quiet++) {
+        begin(20);
+        feed("+", 1);
+        for (uint32_t outage = 1; outage <= 8; outage++) {
+            feed("-", 14);
+            for (uint32_t i = 0; i < quiet; i++) {
+                feed("+", 1);
+                assert_true(outage < 3 || opinion().errors == ERRORS_TOO_MANY);
+            }
+        }
+        feed("+", 60 - quiet);
+        assert_int_equal(opinion().errors, ERRORS_FEW);
+    }
 }
 
 TEST(test_errors_end_when_no_probe_fails_any_more) {
@@ -145,6 +170,13 @@ TEST(test_a_death_ends_the_call_for_a_better_region) {
 }
 
 /* As the check `mongo` with `steer: none`, when the set loses its primary again and again. */
+TEST(test_so_does_a_death_after_many_outages) {
+    begin(20);
+    feed("++++++++--------", 6);
+    feed("-", 60);
+    assert_int_equal(opinion().errors, ERRORS_MANY);
+}
+
 TEST(test_a_common_check_never_votes_against_a_region) {
     const struct probe_opinion_check common = {"mongo", true, true, &check};
     struct probe_opinion formed;

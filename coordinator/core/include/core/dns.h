@@ -52,6 +52,8 @@ struct dns_answers {
     uint8_t wrong_servers, silent_servers;
     /* The regions whose values match the answer best, as bits; 0 if none matches. */
     uint32_t regions;
+    /* In a service's result: the regions that one of its right records doesn't match, as bits. */
+    uint32_t left_regions;
     /* The first values of the answer, with one on each line, or "" if there was no answer. */
     char values[DNS_NAME_SIZE];
     char words[REASON_SIZE];

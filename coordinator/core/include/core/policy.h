@@ -194,10 +194,10 @@ void report_clear(struct report *report);
 /* The leader's readings for the rule for moves. All zero means that nothing speaks against a
  * move. */
 struct service_readings {
-    bool zones_fail;        /* the leader can't reach a zone's API */
-    bool zones_are_unread;  /* a zone's API hasn't answered within the last seconds */
-    bool answers_are_right; /* the name servers lead to the active region */
-    bool latch_fails;       /* the leader can't write the latch */
+    bool zones_fail;       /* the leader can't reach a zone's API */
+    bool zones_are_unread; /* a zone's API hasn't answered within the last seconds */
+    uint32_t left_regions; /* as in struct dns_answers */
+    bool latch_fails;      /* the leader can't write the latch */
     /* Bitmasks of the regions to which DNS wouldn't send users for another reason, such as a
      * missing fence, and of those in which all copies are ready. */
     uint32_t refused_regions, ready_regions;

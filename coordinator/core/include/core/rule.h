@@ -48,7 +48,8 @@ struct move_facts {
     bool is_arriving; /* a zone has accepted a change that isn't in force everywhere yet */
     /* If a change of DNS has got no reply: how long the name servers may need to show it. */
     uint64_t may_arrive_ms;
-    bool is_by_person; /* and not by a schedule, or by Noctua */
+    bool is_by_person;  /* and not by a schedule, or by Noctua */
+    bool was_previewed; /* that person has typed the move, and hasn't only started a runbook */
     bool was_warned_of_dns;
     bool has_cut_over;      /* a step of the cut-over has started */
     bool has_promoted;      /* a primary or a store may be writable outside the users' region */
@@ -59,7 +60,8 @@ struct move_facts {
     bool is_runbook_active; /* its run has begun, and waits for nobody */
     bool asks;              /* its run has failed, and waits for a person */
     bool has_failed;        /* a step of the cut-over */
-    bool needs_permission;  /* the mode or an override keeps Noctua from redirecting the move */
+    bool is_paused;
+    bool needs_permission; /* the mode or an override keeps Noctua from redirecting the move */
 };
 
 struct situation {
@@ -73,8 +75,11 @@ struct situation {
     bool is_deprived;       /* one of those parts has left the users' region */
     uint64_t suspect_index; /* of the open confirm window, or 0 */
     bool is_suspected_of_errors;
-    bool is_confirmed_dead;            /* the move has just been decided because of its death */
-    bool cannot_return;                /* its primary has left, and can't be promoted there again */
+    bool is_confirmed_dead; /* the move has just been decided because of its death */
+    bool cannot_return;     /* its primary has left, and can't be promoted there again */
+    bool has_lost_checks; /* the move has switched, so checks with `standby: skip` have ended there
+                           */
+    bool runs_after_move; /* a runbook with the key `after` is at work */
     bool is_set_unread, is_dns_unread; /* a current reading is missing */
     /* Two cut-overs were given up within the hour; and apply would refuse to begin another. */
     bool was_fruitless, is_bounded;

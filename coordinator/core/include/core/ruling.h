@@ -68,6 +68,10 @@ struct ruling {
     /* Not 0 if the users have arrived in a region that hasn't answered since. The region has
      * answered if it is voted alive after this time. */
     uint64_t trial_ms;
+    /* After two fruitless cut-overs: when another may begin if the users' region stays lost, or 0;
+     * and whether that region has once come back after such a time. */
+    uint64_t retry_ms;
+    bool has_come_back;
     /* The confirm window that is open, or 0; and the bit of the region that its failover would lead
      * to, or 0. */
     uint64_t suspect_index;

@@ -25,6 +25,7 @@ struct probe_share {
     bool is_at_limit;
     uint32_t count, failures;  /* in the window */
     uint32_t fail_run, ok_run; /* the last results, in a row */
+    uint32_t last_gap;         /* successes in a row before the last run of failures */
     uint32_t outages;          /* counted since the window last had no outage */
     /* Index in `failed` of the next result, which replaces the oldest. */
     uint32_t next;
