@@ -3,6 +3,8 @@
 from typing import NamedTuple
 
 CORE = "coordinator/core/"
+# A mutant's known night has no fault, but serves clearly fewer requests than without the bug.
+SERVES_LESS = "served"
 
 
 class Mutant(NamedTuple):

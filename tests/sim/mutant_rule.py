@@ -1,15 +1,15 @@
 """The clauses of the rule for moves, each taken out in turn. The score must notice that users miss it."""
 
-from mutant import CORE, Mutant
+from mutant import CORE, SERVES_LESS, Mutant
 
 FAULTS = ["worse-than-nothing", "stranded", "sent-to-worse", "needless-pause", "repeated-pauses", "long-pause",
-          "restless", "two-stores"]
+          "restless", "two-stores", SERVES_LESS]
 
 
-def clause(what, old, new, night=None):
+def clause(what, old, new, night, features=None):
     """`what` says how the rule behaves without the clause. `night` is a seed that is known to show it."""
-    return Mutant(what, FAULTS, [(CORE + "verdict/rule.c", old, new)], world=night and (night, 150),
-                  options=("--nights",))
+    return Mutant(what, FAULTS, [(CORE + "verdict/rule.c", old, new)], world=(night, 150),
+                  options=("--nights", *(("--with", features) if features else ())))
 
 
 RULE_MUTANTS = {
@@ -18,21 +18,25 @@ RULE_MUTANTS = {
         "a move goes on although the users' region is well again",
         "is->regions[is->users].standing != STANDING_WELL ||",
         "true ||",
+        night=90849, features="steer-config,lease,errors",
     ),
     "reason-ends-early": clause(
         "a recovery of the users' region interrupts a cut-over",
         "bool is_whole = !is->is_deprived && !j->move->has_cut_over;",
         "bool is_whole = true;",
+        night=2432,
     ),
     "undo-interrupted": clause(
         "an undo to a region that answers is turned round again",
         "return j->is_lost && !j->move->has_switched;",
         "return !j->move->has_switched;",
+        night=2621,
     ),
     "undo-never-turned": clause(
         "an undo to a lost region is never turned round",
         "return j->is_lost && !j->move->has_switched;",
         "return false;",
+        night=91329, features="steer-config,lease,errors",
     ),
     # 2. Candidates are ranked.
     "gates-ignored": clause(
@@ -45,59 +49,68 @@ RULE_MUTANTS = {
         "a region that has only just returned is a candidate",
         "(standing_is_settled(region->standing) &&",
         "(standing_is_alive(region->standing) &&",
+        night=1341,
     ),
     "starting-for-ever": clause(
         "a cold standby that doesn't start stays a candidate",
         "return j->is->regions[r].is_cold && !is_overdue(j, r);",
         "return j->is->regions[r].is_cold;",
+        night=80837, features="third-region,runbooks",
     ),
     "rank-ignores-dns": clause(
         "a region to which users can't be sent ranks like any other",
         "        !region->can_get_users,\n",
         "",
-        night=283,
+        night=1452,
     ),
     "redirects-without-dns": clause(
         "a move is redirected although users can be sent nowhere",
         "!region->can_get_users && !is_destination(j, r),",
         "",
+        night=62233, features="runbooks",
     ),
     "rank-ignores-failure": clause(
         "a region whose cut-over has failed ranks like any other",
         "        j->ruling->regions[r].failed_ms != 0 && !is_destination(j, r),\n",
         "",
+        night=80623, features="third-region,runbooks",
     ),
     "rank-ignores-copies": clause(
         "a region whose copies didn't come ranks like any other",
         "        lacks_copies(j, r),\n",
         "",
+        night=80623, features="third-region,runbooks",
     ),
     "rank-ignores-errors": clause(
         "a region with errors ranks like any other",
         "        region->standing == STANDING_SICK,\n",
         "",
+        night=81432, features="third-region,runbooks",
     ),
     "rank-ignores-last-resort": clause(
         "a cold standby that has never answered ranks like any other",
         "        is_last_resort(j, r) || (region->is_cold && region->is_silent),\n",
         "",
+        night=2206,
     ),
     "rank-ignores-destination": clause(
         "a move is redirected to an equal region that comes earlier in the spec",
         "        !is_destination(j, r),\n",
         "",
+        night=80724, features="third-region,runbooks",
     ),
     # 3. The users' region sets the bar.
     "leaves-without-dns": clause(
         "a region that answers is left although users can't follow",
         "!j->is_lost && !region->can_get_users && is->has_parts}",
         "false}",
-        night=2,
+        night=2293,
     ),
     "leaves-for-errors": clause(
         "a region that answers is left for one with as many errors",
         "!j->is_lost && has_too_many_errors(j, r)}",
         "has_too_many_errors(j, r) && false}",
+        night=2511,
     ),
     "leaves-after-failure": clause(
         "a region that answers is left although the cut-over has failed",
@@ -109,12 +122,13 @@ RULE_MUTANTS = {
         "a cut-over that has failed is tried again at once",
         "return j->ruling->regions[r].failed_ms != 0 || (",
         "return (",
-        night=47,
+        night=80501, features="third-region,runbooks",
     ),
     "waits-for-overdue-copies": clause(
         "a move waits for copies that don't come, instead of trying another region",
         "!j->is_lost && lacks_copies(j, r)}",
         "false}",
+        night=2699,
     ),
     "waits-without-parts": clause(
         "a region that answers lacks its parts while the destination starts",
@@ -126,80 +140,87 @@ RULE_MUTANTS = {
         "a region that answers is left before all copies are ready",
         "} else if (!j->move->has_all_copies) {",
         "} else if (false) {",
+        night=2235,
     ),
     "cuts-over-before-checks": clause(
         "a region that answers is left for a cold standby that hasn't stayed up",
         "if (!is_steady(j, to) && (j->ruling->waived",
         "if (false && (j->ruling->waived",
+        night=1341,
     ),
     "cuts-over-unread": clause(
         "a cut-over begins without a current reading",
         "} else if (is_unread && !j->move->has_cut_over) {",
         "} else if (is_unread && false) {",
+        night=80996, features="third-region,runbooks",
     ),
     "switches-unseen-runbook": clause(
         "the switch doesn't wait until the rule has seen how the runbook ended",
         "    if (j->move->awaits_runbook) {\n",
         "    if (false) {\n",
+        night=80092, features="third-region,runbooks",
     ),
     "lease-goes-first": clause(
         "a failover takes the lease before the destination is ready",
         "j->is->promotes ? ALLOW_CUT_OVER : ALLOW_PREPARING;",
         "ALLOW_CUT_OVER;",
+        night=1075,
     ),
     "last-resort-again": clause(
         "users are sent from one region that has never answered to the next",
         "j->ruling->trial_ms == 0;",
         "true;",
+        night=80837, features="third-region,runbooks",
     ),
     "primary-can-always-return": clause(
         "a region to which the primary can't return still counts as answering",
         " || is->cannot_return;",
         ";",
+        night=91329, features="steer-config,lease,errors",
     ),
     # 4. Without a reason or a destination, the answer is the users' region.
     "undo-to-silent-region": clause(
         "parts are brought back to a region whose nodes are silent",
         "stays_away = is->regions[is->users].is_silent ||",
         "stays_away =",
+        night=90176, features="steer-config,lease,errors",
     ),
     "undo-after-fruitless": clause(
         "parts go back and forth between a dead region and a destination that keeps failing",
         " || (is->was_fruitless && j->is_lost);",
         ";",
+        night=90646, features="steer-config,lease,errors",
     ),
     # 5. A different answer replaces the open move.
     "no-patience": clause(
         "a move is replaced as soon as the answer differs",
-        "return may_recover || gains_nothing ? LONG_WAIT * is->confirm_ms : is->confirm_ms;",
-        "return (may_recover || gains_nothing) * 0;",
+        "return may_recover ? LONG_WAIT * is->confirm_ms : is->confirm_ms;",
+        "return may_recover * 0;",
+        night=81172, features="third-region,runbooks",
     ),
     "no-patience-with-recovery": clause(
         "a destination that has just returned gets no extra time",
-        "return may_recover || gains_nothing ?",
-        "return (may_recover && false) || gains_nothing ?",
-    ),
-    "hurries-to-dead-region": clause(
-        "parts return to a region that is down as quickly as to one that is well",
-        "return may_recover || gains_nothing ?",
-        "return may_recover || (gains_nothing && false) ?",
+        "return may_recover ?",
+        "return may_recover && false ?",
+        night=80082, features="third-region,runbooks",
     ),
     "lease-returns-late": clause(
         "a region that answers waits for its lease although nothing was promoted",
         "is_certain || lacks_only_lease)",
         "is_certain || (lacks_only_lease && false))",
-        night=55,
+        night=80724, features="third-region,runbooks",
     ),
     "undo-despite-sent-change": clause(
         "a move is undone although its change of DNS may have taken effect",
         "ruling->reason == REASON_NO_DNS &&",
         "false &&",
-        night=104,
+        night=2747,
     ),
     "asks-for-ever": clause(
         "a switchover's failed runbook waits for a person although the users' region is down",
         "if (j->move->asks && !is_voted_down(j, is->users)) {",
         "if (j->move->asks) {",
+        night=1598,
     ),
     # 6. Noctua's own effects are no evidence.
     "restart-counts": clause(
@@ -212,22 +233,25 @@ RULE_MUTANTS = {
         "an outage that the cut-over causes counts against the users' region",
         "bool is_deprived = r == is->users && is->is_deprived;",
         "bool is_deprived = false;",
-        night=55,
+        night=80891, features="third-region,runbooks",
     ),
     "recovery-not-excused": clause(
         "a region that has recovered counts as dead again when the runbook stops it",
         "is_cutting_over && !is_voted_down(j, r)",
         "is_cutting_over && standing_is_settled(is->regions[r].standing)",
+        night=80520, features="third-region,runbooks",
     ),
     "undo-outlasts-excuse": clause(
         "an undo is interrupted while its runbook starts the application",
         "is_deprived && is_restarted && until_ms > is->now_ms",
         "false",
+        night=50541,
     ),
     "ended-check-recovers": clause(
         "a region counts as recovered because `switch` has ended its failing check",
         "may_be_dead = was_lost &&",
         "may_be_dead = false &&",
+        night=40052,
     ),
     "silence-excused": clause(
         "a region whose nodes are silent is excused too",
@@ -239,26 +263,31 @@ RULE_MUTANTS = {
         "users are sent to a destination that hasn't come back after the runbook",
         "} else if (is_voted_down(j, to) && !j->move->awaits_runbook) {",
         "} else if (false) {",
+        night=80687, features="third-region,runbooks",
     ),
     "switches-to-down-region": clause(
         "users of a lost region are sent to a destination that is down",
         "if (is_voted_down(j, to) && !is_last_resort(j, to)) {",
         "if (false) {",
+        night=81016, features="third-region,runbooks",
     ),
     # 7. Two bounds prevent loops.
     "no-trial": clause(
         "`cooldown` holds users in a region that has never answered them",
         "ruling->trial_ms = find_trial_ms(&j);",
         "ruling->trial_ms = find_trial_ms(&j) * 0;",
+        night=80837, features="third-region,runbooks",
     ),
     "no-backoff": clause(
         "after two fruitless cut-overs, a region that keeps coming back is left again and again",
         "j->ruling->retry_ms = j->is_lost ? retry_ms : 0;",
         "",
+        night=63341, features="runbooks",
     ),
     "fruitless-without-dns": clause(
         "after two fruitless cut-overs, another begins although users can't follow",
         "!region->can_get_users && is_new_try && is->was_fruitless}",
         "false}",
+        night=1389,
     ),
 }

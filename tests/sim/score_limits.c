@@ -23,7 +23,8 @@ static bool is_cooling(const struct score *score, uint32_t zone) {
     return moves > 1;
 }
 
-/* A cut-over shows as a pause, or else as endpoints that name another region for a while. */
+/* A cut-over shows as a pause, or else as endpoints that name another region for a while. A
+ * redirection gives one up, too. */
 static uint32_t count_fruitless(const struct score *score, uint32_t zone) {
     uint32_t count = 0;
     bool has_left = false;
@@ -34,7 +35,10 @@ static uint32_t count_fruitless(const struct score *score, uint32_t zone) {
         bool elects = sample->is_upset && here->lack == LACKS_DATABASE;
         bool is_away = (here->is_deprived && !elects) || sample->active != users;
         bool stays = users == sample[-1].users[zone];
-        count += has_left && !is_away && stays;
+        bool is_redirected =
+            sample->destination != sample[-1].destination && sample->destination != users &&
+            sample->destination < WORLD_SERVING_MAX && sample[-1].destination != users;
+        count += has_left && stays && (!is_away || is_redirected);
         has_left = is_away && stays;
     }
     return count;
@@ -51,9 +55,25 @@ static bool is_in_the_dark(const struct score *score, uint32_t time) {
     return false;
 }
 
-static bool is_never_steady(const struct score *score, uint32_t region) {
+/* Noctua was in the dark when it began what happens at `time`. Name servers that answer would have
+ * shown where the users are. */
+static bool was_blind(const struct score *score, uint32_t time) {
+    bool was_dark = false;
+    for (uint32_t t = score_before(time, score->cut_over + SLOW_NOTICE); t <= time; t++) {
+        was_dark |= is_in_the_dark(score, t);
+    }
+    return was_dark && name_servers_of(score->sim) != NAME_SERVERS_ANSWER;
+}
+
+/* What keeps the region from passing its checks for `confirm`. */
+static enum score_limit find_limit_of_checks(const struct score *score, uint32_t region) {
     const struct night_region *there = &score->sim->night.regions[region];
-    return there->health == HEALTH_FLAPS && SAMPLES(there->up_s) < score->confirm + score->notice;
+    if (there->is_stopped) {
+        return LIMIT_HIDDEN;
+    }
+    bool is_unsteady =
+        there->health == HEALTH_FLAPS && SAMPLES(there->up_s) < score->confirm + score->notice;
+    return is_unsteady ? LIMIT_UNSTEADY : LIMIT_NONE;
 }
 
 /* Users are in the region, and it could serve them better. */
@@ -70,9 +90,9 @@ static enum score_limit find_limit_here(const struct score *score, uint32_t user
     }
     /* The latch has sent users home from a dead region, and home is no destination. */
     const struct sample *last = &score->samples[score->count - 1];
-    if (last->is_by_latch && last->is_api_down && last->active != users &&
-        is_never_steady(score, users)) {
-        return LIMIT_UNSTEADY;
+    bool is_sent_home = last->is_by_latch && last->is_api_down && last->active != users;
+    if (is_sent_home && find_limit_of_checks(score, users) != LIMIT_NONE) {
+        return find_limit_of_checks(score, users);
     }
     if (here->is_deprived && is_in_the_dark(score, score->count - 1)) {
         return LIMIT_LATE_REQUEST;
@@ -106,11 +126,8 @@ static enum score_limit find_limit_of_going(const struct score *score, uint32_t 
     const struct night_region *there = &score->sim->night.regions[to];
     uint32_t users = score->samples[score->count - 1].users[zone];
     uint32_t health = score_final_health(score, users);
-    if (there->is_stopped) {
-        return LIMIT_HIDDEN;
-    }
-    if (is_never_steady(score, to)) {
-        return LIMIT_UNSTEADY;
+    if (find_limit_of_checks(score, to) != LIMIT_NONE) {
+        return find_limit_of_checks(score, to);
     }
     if (health == 0 || final_region(score, users)->copies == 0) {
         return LIMIT_NONE;
@@ -137,7 +154,7 @@ enum score_limit score_limit_at_end(const struct score *score, uint32_t zone, ui
 }
 
 enum score_limit score_limit_of_trip(const struct score *score, const struct trip *trip) {
-    if (trip->is_late) {
+    if (trip->is_late || was_blind(score, trip->sent)) {
         return LIMIT_LATE_REQUEST;
     }
     /* The checks needed to see the recovery for `confirm`. */
@@ -150,11 +167,9 @@ enum score_limit score_limit_of_trip(const struct score *score, const struct tri
     return LIMIT_NONE;
 }
 
-/* Name servers that answer would have shown where the users are. */
 enum score_limit score_limit_of_needless_pause(const struct score *score,
                                                const struct pause *pause) {
-    bool is_blind = name_servers_of(score->sim) != NAME_SERVERS_ANSWER;
-    return is_blind && is_in_the_dark(score, pause->begin) ? LIMIT_LATE_REQUEST : LIMIT_NONE;
+    return was_blind(score, pause->begin) ? LIMIT_LATE_REQUEST : LIMIT_NONE;
 }
 
 enum score_limit score_limit_of_pause(const struct score *score, const struct pause *pause,

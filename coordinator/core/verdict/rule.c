@@ -421,8 +421,7 @@ static uint64_t find_patience_ms(const struct judging *j) {
         return 0;
     }
     bool may_recover = is->regions[j->move->to].standing == STANDING_RETURNED;
-    bool gains_nothing = j->ruling->to == is->users && !is_steady(j, is->users);
-    return may_recover || gains_nothing ? LONG_WAIT * is->confirm_ms : is->confirm_ms;
+    return may_recover ? LONG_WAIT * is->confirm_ms : is->confirm_ms;
 }
 
 /* Returns why the answer isn't the open move's destination. */

@@ -306,15 +306,6 @@ TEST(test_a_destination_that_has_just_returned_gets_four_times_as_long) {
     EXPECT_TURN(NORTH, RETURNED, 4 * CONFIRM_MS);
 }
 
-TEST(test_so_does_a_move_whose_undo_would_gain_nothing) {
-    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
-    promote();
-    set_standing(WEST, STANDING_DEAD);
-    EXPECT_TURN(EAST, DOWN, 4 * CONFIRM_MS);
-    set_standing(EAST, STANDING_WELL);
-    EXPECT_TURN(EAST, DOWN, CONFIRM_MS);
-}
-
 TEST(test_a_failed_step_is_acted_on_at_once) {
     begin(MOVER_NOCTUA, STANDING_SICK);
     promote();

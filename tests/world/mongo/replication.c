@@ -499,7 +499,10 @@ void mongo_replication_receive_batch(struct mongo_process *process,
         replication_send_progress(process); /* a sign of life, twice in an election's time-out */
     }
     mongo_replication_learn_commit(process, message->committed);
-    if (replication_wants(process)) {
+    if (!process->config->chaining_allowed && process->state != STATE_PRIMARY &&
+        process->primary != MONGO_NONE && process->primary != process->source) {
+        replication_drop_source(process); /* it has stepped down */
+    } else if (replication_wants(process)) {
         replication_fetch(process);
     } else {
         mongo_replication_stop(process);
