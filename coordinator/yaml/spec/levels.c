@@ -16,13 +16,14 @@
 #include "core/limits.h"
 #include "yaml/tree.h"
 
-#define LEVELS_RELEASED 3
+#define LEVELS_RELEASED 4
 #define PATH_SIZE ERROR_MESSAGE_MAX
 
 /* Both kinds of text are lists with blanks between their items. */
 struct released_mapping {
     const char *paths; /* `*` is a name, `[]` an item of a list */
-    /* The keys that each level added. KEY=A|B means that the key takes only these words. */
+    /* The keys that each level added, or NULL. KEY=A|B means that the key takes only these words.
+     */
     const char *keys[LEVELS_RELEASED];
 };
 
@@ -37,11 +38,11 @@ static const struct released_mapping released[] = {
     {"spec.services.*",
      {"owner mode=observe|advise|auto home targets checks mongo dns policy objectives plan "
       "capacity",
-      "runbooks notify", "before_switch backups"}},
+      "runbooks notify", "before_switch backups", "public_url"}},
     {"spec.services.*.checks.*",
      {"url expect match interval timeout fall rise critical standby=up|skip keep_alive insecure ca "
       "cert key server_name",
-      "headers", "prometheus cloudwatch errors"}},
+      "headers", "prometheus cloudwatch errors", "json"}},
     {"spec.services.*.checks.*.prometheus", {"", "", "query above below"}},
     {"spec.services.*.checks.*.cloudwatch", {"", "", "alarm role external_id"}},
     {"spec.services.*.mongo",
@@ -49,20 +50,22 @@ static const struct released_mapping released[] = {
       "on_own_election=page|follow interval timeout fall rise",
       "", "steer=config|primary|none"}},
     {"spec.services.*.dns spec.services.*.dns[]",
-     {"zone role external_id fence mode records", "latch", ""}},
+     {"zone role external_id fence mode records", "latch", "", "server server_region key"}},
     {"spec.services.*.dns.records.* spec.services.*.dns[].records.*",
      {"alias cname values type types ttl routing=simple|weighted|failover sets", "", ""}},
+    {"spec.services.*.public_url", {"", "", "", "url expect match ca record standby=up|tls|skip"}},
     {"spec.services.*.policy",
      {"confirm cooldown max_moves failback=manual foreign_change=page lease", "",
-      "foreign_change=page|repair switchover_needs_dns"}},
+      "foreign_change=page|repair switchover_needs_dns", "prepare=decided|suspected"}},
     {"spec.services.*.objectives", {"api database", "", ""}},
     {"spec.services.*.objectives.api", {"rto", "", ""}},
     {"spec.services.*.objectives.database", {"rto rpo", "", ""}},
     {"spec.services.*.notify", {"", "every initial progress resolution stopped " SEVERITY, ""}},
     {"spec.services.*.backups.*",
-     {"", "", "s3 region every grace min_size suffix role external_id"}},
+     {"", "", "s3 region every grace min_size suffix role external_id", "at time_zone"}},
     {"spec.services.*.capacity.*",
-     {"", "kubernetes ecs autoscaling replicas minimum enough ready_within standby", ""}},
+     {"", "kubernetes ecs autoscaling replicas minimum enough ready_within standby", "",
+      "ready_by=platform|load_balancer"}},
     {"spec.services.*.capacity.*.kubernetes",
      {"", "cluster kubeconfig context namespace deployment statefulset", "role external_id"}},
     {"spec.services.*.capacity.*.ecs", {"", "cluster service role external_id", ""}},
@@ -76,7 +79,7 @@ static const struct released_mapping released[] = {
      {"",
       "approve wait http scale restart run notify failover switchover to for expect match "
       "timeout on_failure=ask|stop|continue",
-      "on by=anybody|another"}},
+      "on by=anybody|another", "outage=refuse|accept"}},
 };
 
 struct place {
@@ -115,7 +118,8 @@ static enum error_code check_entry(const struct released_mapping *mapping, uint3
     const char *words = NULL;
     /* The newest level counts, because a later level may have added words to an older key. */
     for (uint32_t i = level; i > 0 && words == NULL; i--) {
-        words = find_item(mapping->keys[i - 1], ' ', entry->key->text);
+        const char *keys = mapping->keys[i - 1];
+        words = keys == NULL ? NULL : find_item(keys, ' ', entry->key->text);
     }
     if (words == NULL) {
         return error_set(error, ERROR_UNSUPPORTED, "`%s`", path);

@@ -1,4 +1,4 @@
-core_group = static_library('test_core_group', 'group.c', dependencies: core_dep)
+core_group = static_library('test_core_group', ['examples.c', 'group.c'], dependencies: core_dep)
 core_play = static_library(
   'test_core_play',
   ['core_test.c', 'play.c'],

@@ -39,12 +39,18 @@ TEST(new_keys_and_words_are_named) {
          "`services.shop.runbooks.a.outage`"},
         {SERVICE("checks: {api: {json: {status: UP}}}"), 4, "`services.shop.checks.api.json`"},
         {SERVICE("policy: {prepare: decided}"), 4, "`services.shop.policy.prepare`"},
+        {SERVICE("dns: [{server: a, server_region: b, key: c}]"), 4, "`services.shop.dns.server`"},
+        {SERVICE("public_url: {url: a, expect: 1, match: b, ca: c, record: d, standby: tls}"), 4,
+         "`services.shop.public_url`"},
+        {SERVICE("capacity: {app: {ready_by: load_balancer}}"), 4,
+         "`services.shop.capacity.app.ready_by`"},
+        {SERVICE("backups: {db: {at: a, time_zone: b}}"), 4, "`services.shop.backups.db.at`"},
         /* Keys and words that no version has yet; and parts and neighbours of old ones. */
-        {"tomorrow: 1", 4, "`tomorrow`"},
-        {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 4, "`services.shop.dns.records.a.com.tt`"},
-        {SERVICE("homes: a"), 4, "`services.shop.homes`"},
-        {SERVICE("auto: a"), 4, "`services.shop.auto`"},
-        {SERVICE("mode: home"), 4, "`services.shop.mode: home`"},
+        {"tomorrow: 1", 5, "`tomorrow`"},
+        {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 5, "`services.shop.dns.records.a.com.tt`"},
+        {SERVICE("homes: a"), 5, "`services.shop.homes`"},
+        {SERVICE("auto: a"), 5, "`services.shop.auto`"},
+        {SERVICE("mode: home"), 5, "`services.shop.mode: home`"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {
         struct error error = {ERROR_OK, ""};
