@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/early_raise.h"
+#include "core/move.h"
 #include "probe/observer.h"
 #include "yaml/control.h"
 #include "yaml/sources.h"
@@ -120,27 +121,33 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
     ret->excused = region == active ? PROBE_OK : PROBE_NO_PRIMARY;
 }
 
-static uint32_t probed_cold_regions(const struct state *state, uint32_t service) {
-    return capacity_probed_regions(state, service) | early_raise_probed_regions(state, service);
+/* Returns the regions in which checks with `standby: skip` are probed: the active region, and a
+ * cold standby while it is raised early, or a move leads to it or away from it. An active region
+ * without users is a standby again while its move is undone, because it then lacks its parts. */
+static uint32_t fully_probed_regions(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    uint32_t active = active_region(state, service);
+    bool is_undone = s->execution.is_ruled && execution_is_open(&s->execution) &&
+                     s->users_behind != 0 && s->execution.turn != TURN_NONE &&
+                     !move_has_switched(&s->execution) &&
+                     !capacity_rests_cold(state, service, active);
+    return (uint32_t)!is_undone << active | capacity_probed_regions(state, service) |
+           early_raise_probed_regions(state, service);
 }
 
 /* Lists the checks that must be probed, and returns their number. `targets` must be zeroed; if it
- * is NULL, the checks are only counted.
- *
- * A check that says nothing about a standby is probed where the service is active, and in a cold
- * standby while it is raised early, or a move leads to that standby or away from it. */
+ * is NULL, the checks are only counted. */
 static uint32_t fill_targets(const struct observer *observer, const struct state *state,
                              struct probe_target *targets) {
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct spec_service *service = &state->spec.services[s];
         uint32_t active = active_region(state, s);
-        uint32_t cold = probed_cold_regions(state, s);
+        uint32_t full = fully_probed_regions(state, s);
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             for (uint32_t c = 0; is_probed(service, r) && c < service->check_count; c++) {
                 const struct spec_check *check = &service->checks[c];
-                bool skipped =
-                    check->standby == STANDBY_SKIP && r != active && (cold >> r & 1) == 0;
+                bool skipped = check->standby == STANDBY_SKIP && (full >> r & 1) == 0;
                 if (check->url[r][0] == '\0' || skipped) {
                     continue;
                 }
@@ -167,7 +174,7 @@ static bool is_configured(const struct observer *observer, const struct state *s
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if (observer->active[s] != state->services[s].active ||
-            observer->cold[s] != probed_cold_regions(state, s)) {
+            observer->full[s] != fully_probed_regions(state, s)) {
             return false;
         }
     }
@@ -219,7 +226,7 @@ static void configure_checks(struct observer *observer) {
     observer->feature_level = state->feature_level;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         observer->active[s] = state->services[s].active;
-        observer->cold[s] = probed_cold_regions(state, s);
+        observer->full[s] = fully_probed_regions(state, s);
     }
 }
 

@@ -157,6 +157,10 @@ enum score_limit score_limit_of_trip(const struct score *score, const struct tri
     if (trip->is_late || was_blind(score, trip->sent)) {
         return LIMIT_LATE_REQUEST;
     }
+    const struct region_sample *left = &score->samples[trip->sent].regions[trip->from];
+    if (left->is_deprived && !left->can_have_primary) {
+        return LIMIT_MONGO;
+    }
     /* The checks needed to see the recovery for `confirm`. */
     for (uint32_t t = score_before(trip->sent, score->notice + score->confirm); t < trip->arrived;
          t++) {

@@ -290,7 +290,10 @@ static enum core_error apply_accepted(struct apply *a, struct step *step) {
     memcpy(step->detail, c->detail, sizeof step->detail);
     step_event(a, EVENT_ACCEPTED, step);
     if (step->kind == STEP_DNS) {
+        struct service *service = &a->state->services[c->service];
         move_note_redirect(a->state, c->service);
+        /* The records no longer follow the latch, even if the API dies before they are in sync. */
+        service->armed = service->armed && (step_is_latch(step) || !service->execution.is_ruled);
     }
     return CORE_OK;
 }

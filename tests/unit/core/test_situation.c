@@ -110,6 +110,18 @@ TEST(test_an_armed_latch_stands_in_for_the_zones_only_towards_its_regions, PLAY)
     assert_true(!is->regions[WEST].can_get_users && is->regions[NORTH].can_get_users);
 }
 
+TEST(test_the_latch_moves_nobody_once_a_zone_has_accepted_a_change, PLAY) {
+    struct group *group = play_open(WITH_LATCH);
+    group_service(group)->armed = true;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until_sent(group, STEP_DNS);
+    assert_false(step_is_latch(play_step(group, STEP_DNS)));
+    const struct command_step fields = {
+        .step = play_place_of(group, STEP_DNS), .attempt = 1, .change_id = "C1"};
+    assert_int_equal(group_step(group, COMMAND_ACCEPTED, &fields), CORE_OK);
+    assert_false(group_service(group)->armed);
+}
+
 TEST(test_a_zone_that_takes_no_request_counts_as_down, PLAY) {
     struct group *group = play_open(0);
     play_order(group, EXECUTION_SWITCHOVER, WEST);

@@ -38,7 +38,7 @@ struct observer {
     uint64_t spec_index;
     uint32_t feature_level;
     uint32_t active[SERVICE_MAX];
-    uint32_t cold[SERVICE_MAX]; /* the cold standbys that are probed */
+    uint32_t full[SERVICE_MAX]; /* the regions in which all checks are probed */
     /* The last spec whose probes couldn't be configured; avoids repeated logging. */
     uint64_t failed_spec_index;
     bool is_from_disk;           /* observer_probe_by_disk has configured the probes */
