@@ -212,6 +212,7 @@ static DEFINE_TABLE(region_notes_table, struct region_notes, region_notes,
     ROW_BOOL(struct region_notes, has_answered),
     ROW_TIME(struct region_notes, failed_ms),
     ROW_TIME(struct region_notes, excused_ms),
+    ROW_BOOL(struct region_notes, was_dead),
 );
 
 DEFINE_TABLE(ruling_table, struct ruling, ruling,

@@ -57,6 +57,12 @@ RULE_MUTANTS = {
         "return j->is->regions[r].is_cold;",
         night=80837, features="third-region,runbooks",
     ),
+    "dead-standby-blamed": clause(
+        "a standby that was dead while its copies were due isn't raised again",
+        "bool is_back = notes->was_dead && !is_dead;",
+        "bool is_back = false;",
+        night=103225,
+    ),
     "rank-ignores-dns": clause(
         "a region to which users can't be sent ranks like any other",
         "        !region->can_get_users,\n",

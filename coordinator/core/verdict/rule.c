@@ -101,6 +101,9 @@ static void note_copies(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     const struct region_facts *region = &is->regions[r];
     struct region_notes *notes = &j->ruling->regions[r];
+    /* A region that was dead may never have got the request, so it gets another when it is back. */
+    bool is_dead = region->is_silent || (!region->is_cold && is_voted_down(j, r));
+    bool is_back = notes->was_dead && !is_dead;
     if (is_leaving(j) && is_destination(j, r) && is->ready_within_ms != 0) {
         bool is_new_move = is->last->epoch != j->move->epoch;
         if (notes->due_ms == 0 ||
@@ -113,11 +116,13 @@ static void note_copies(const struct judging *j, uint32_t r) {
         if (j->is_lost && j->move->gets_too_few && notes->due_ms > is->now_ms) {
             notes->due_ms = is->now_ms;
         }
-    } else if (r == is->users || region->was_lowered || is->now_ms > notes->due_ms + REMEMBER_MS ||
+    } else if (r == is->users || is_back || region->was_lowered ||
+               is->now_ms > notes->due_ms + REMEMBER_MS ||
                (region->has_copies && region->is_voted_alive && !region->is_cold)) {
         notes->due_ms = 0;
     }
     notes->has_answered = notes->due_ms != 0 && (notes->has_answered || region->is_voted_alive);
+    notes->was_dead = notes->due_ms != 0 && (notes->was_dead || is_dead);
 }
 
 static void note_failure(const struct judging *j, uint32_t r) {

@@ -509,6 +509,20 @@ TEST(test_a_region_that_dies_during_a_window_about_errors_is_lost) {
     assert_int_equal(rule_choose(&is, lacks), WEST);
 }
 
+/* The request for copies may never have reached it. */
+TEST(test_a_standby_that_was_dead_while_its_copies_were_due_is_raised_anew) {
+    enum reason lacks[REGION_MAX];
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    make_cold(WEST);
+    is.regions[WEST].is_silent = is.is_suspected_of_errors = true;
+    judge();
+    is.move = (struct move_facts){.mover = MOVER_NONE};
+    pass(READY_WITHIN_MS);
+    assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
+    is.regions[WEST].is_silent = false;
+    assert_int_equal(rule_choose(&is, lacks), WEST);
+}
+
 TEST(test_a_cold_standby_that_has_answered_an_earlier_move_is_raised_anew) {
     enum reason lacks[REGION_MAX];
     begin_between_two(MOVER_NONE, STANDING_DEAD);
