@@ -171,7 +171,7 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
         facts->state->spec.services[service].policy.lease_ms > 0 &&
         lease_region(facts->state, service) == NONE_INDEX) {
         effect = " The open move starts no further step. No region gets the lease until the move "
-                 "goes on or ends.";
+                 "goes on or ends; Noctua ends its own failover if that has promoted nothing.";
     }
     if (held->until_ms != 0) {
         (void)document_clock_or_date(facts, held->until_ms, until);

@@ -123,15 +123,15 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
 
 /* Returns the regions in which checks with `standby: skip` are probed: the active region, and a
  * cold standby while it is raised early, or a move leads to it or away from it. An active region
- * without users is a standby again while its move is undone, because it then lacks its parts. */
+ * without users is a standby again while its move is replaced, because it then lacks its parts. */
 static uint32_t fully_probed_regions(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     uint32_t active = active_region(state, service);
-    bool is_undone = s->execution.is_ruled && execution_is_open(&s->execution) &&
-                     s->users_behind != 0 && s->execution.turn != TURN_NONE &&
-                     !move_has_switched(&s->execution) &&
-                     !capacity_rests_cold(state, service, active);
-    return (uint32_t)!is_undone << active | capacity_probed_regions(state, service) |
+    bool is_replaced = s->execution.is_ruled && execution_is_open(&s->execution) &&
+                       s->users_behind != 0 && s->execution.turn != TURN_NONE &&
+                       !move_has_switched(&s->execution) &&
+                       !capacity_rests_cold(state, service, active);
+    return (uint32_t)!is_replaced << active | capacity_probed_regions(state, service) |
            early_raise_probed_regions(state, service);
 }
 

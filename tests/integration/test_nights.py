@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import re
 import shlex
 
 import latch
@@ -274,6 +275,17 @@ def test_a_store_that_comes_back_writable_pages(night):
     night.follow_advice("STORE WRITABLE")
     noctua.wait_until(lambda: night.store.writable() == [WEST], 20, "only the west's store is writable")
     noctua.wait_until(lambda: "STORE WRITABLE" not in night.group.ctl("status", check=False).stdout, 20, "it is over")
+
+
+def test_a_person_can_end_a_runbook_that_hangs_beside_a_region_that_answers(night):
+    night.add_store()
+    night.begin(LEASE, ERRORS)
+    night.store.hold("copy")
+    night.failing[EAST] = FAILING
+    night.store.wait_for("copy")
+    advice = re.search(r"if the runbook hangs.*: noctuactl (.*)", night.group.ctl("explain", "nocturnal", check=False).stdout)
+    night.group.ctl(*shlex.split(advice[1]))
+    night.assert_users_stay_with_errors()
 
 
 def test_a_pause_gives_the_lease_back_to_a_region_whose_check_is_wrong(night):

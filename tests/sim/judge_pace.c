@@ -251,8 +251,8 @@ static bool only_awaits_lease(const struct execution *execution) {
 static void note_cut_over(struct judged_pace *pace, const struct state *state,
                           const struct execution *execution, uint32_t users) {
     bool has_succeeded = execution->result == RESULT_DONE || execution->result == RESULT_RELEASED;
-    if (pace->may_cool && execution->cancelled && !execution->withdrawn &&
-        !execution_is_open(execution)) {
+    if (pace->is_automatic && execution->to != users && execution->cancelled &&
+        !execution->withdrawn && !execution_is_open(execution)) {
         pace->cooled_ms = now_ms(state);
     }
     pace->may_be_fruitless = !only_awaits_lease(execution) && execution->to != users &&

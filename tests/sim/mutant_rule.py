@@ -187,14 +187,14 @@ RULE_MUTANTS = {
     # 4. Without a reason or a destination, the answer is the users' region.
     "undo-to-silent-region": clause(
         "parts are brought back to a region whose nodes are silent",
-        "stays_away = is->regions[is->users].is_silent ||",
-        "stays_away =",
+        "is->is_deprived && is->regions[is->users].is_silent &&",
+        "false &&",
         night=90176, features="steer-config,lease,errors",
     ),
     "undo-after-fruitless": clause(
         "parts go back and forth between a dead region and a destination that keeps failing",
-        " || (is->was_fruitless && j->is_lost);",
-        ";",
+        "is->was_fruitless && j->is_lost && is->is_deprived",
+        "false",
         night=90646, features="steer-config,lease,errors",
     ),
     # 5. A different answer replaces the open move.

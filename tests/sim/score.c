@@ -190,8 +190,9 @@ void score_take_sample(struct sim *sim) {
     struct sim_night *night = &sim->night;
     struct sample *sample = &score.samples[score.count];
     /* Members that have returned may need several elections. */
-    if (score.count > 0 && sample[-1].is_upset && sim->set != NULL &&
-        set_primary_region(sim->set) >= WORLD_SERVING_MAX && !execution_is_open(execution)) {
+    if (score.count > 0 && sample[-1].is_upset && sim->now_us < night->changed_us + 2 * UPSET_US &&
+        sim->set != NULL && set_primary_region(sim->set) >= WORLD_SERVING_MAX &&
+        !execution_is_open(execution)) {
         night->upset_us = sim->now_us;
     }
     *sample = (struct sample){
@@ -217,6 +218,10 @@ void score_take_sample(struct sim *sim) {
     }
     sample->is_split = night->users != 1u << sample->users[0];
     truth_look(sim, state);
+    uint32_t primary = sim->set != NULL ? set_primary_region(sim->set) : sample->active;
+    sample->holders =
+        (uint8_t)(1u << sample->active | (primary < WORLD_SERVING_MAX ? 1u << primary : 0) |
+                  (night->programs > 0 ? 1u << night->run_to : 0));
     uint32_t stores = 0;
     for (uint32_t r = 0; r < world_serving_count(sim); r++) {
         look_at_region(sim, state, r, &sample->regions[r]);

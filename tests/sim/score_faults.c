@@ -289,6 +289,17 @@ static void judge_length(struct score *score, const struct pause *pause) {
     }
 }
 
+/* If the pause belongs to a move that brings parts back to the users' region, returns when the
+ * moves began that took them away. Otherwise returns the pause's own beginning. */
+static uint32_t find_departure(const struct score *score, const struct pause *pause) {
+    uint32_t t = pause->begin;
+    bool has_left = false;
+    for (; t > 0 && score->samples[t].destination < WORLD_SERVING_MAX; t--) {
+        has_left |= (score->samples[t].holders & ~(1u << pause->region)) != 0;
+    }
+    return has_left && score->samples[pause->begin].destination == pause->region ? t : pause->begin;
+}
+
 static void judge_pauses(struct score *score, uint32_t zone) {
     struct pause pause = {0};
     uint32_t fruitless = 0;
@@ -302,8 +313,9 @@ static void judge_pauses(struct score *score, uint32_t zone) {
         judge_length(score, &pause);
         /* A return may pause users once more, for an election or a restart. That is the price of
          * the cut-over, which is judged by its own pause. */
-        bool is_return = score->samples[pause.begin].destination == pause.region;
-        bool goes_on = is_return && last_end != 0 &&
+        uint32_t left = find_departure(score, &pause);
+        bool is_return = left < pause.begin;
+        bool goes_on = is_return && last_end > left &&
                        (!was_return || pause.begin <= last_end + score->cut_over);
         last_end = pause.end;
         was_return = is_return;

@@ -23,7 +23,7 @@ static bool is_cooling(const struct score *score, uint32_t zone) {
     return moves > 1;
 }
 
-/* A cut-over shows as a pause, or else as endpoints that name another region for a while. A
+/* A cut-over shows as a pause, or else as a part that is in another region for a while. A
  * redirection gives one up, too. */
 static uint32_t count_fruitless(const struct score *score, uint32_t zone) {
     uint32_t count = 0;
@@ -33,7 +33,9 @@ static uint32_t count_fruitless(const struct score *score, uint32_t zone) {
         uint32_t users = sample->users[zone];
         const struct region_sample *here = &sample->regions[users];
         bool elects = sample->is_upset && here->lack == LACKS_DATABASE;
-        bool is_away = (here->is_deprived && !elects) || sample->active != users;
+        bool is_taken =
+            sample->destination < WORLD_SERVING_MAX && (sample->holders & ~(1u << users)) != 0;
+        bool is_away = (here->is_deprived && !elects) || sample->active != users || is_taken;
         bool stays = users == sample[-1].users[zone];
         bool is_redirected =
             sample->destination != sample[-1].destination && sample->destination != users &&

@@ -34,6 +34,8 @@ struct sample {
     uint8_t served;
     uint8_t changes; /* as in struct sim_night, with the turns of a region that flaps */
     uint8_t active;
+    uint8_t
+        holders; /* bits of the regions that are active, have the primary, or got the last run */
     uint8_t destination;  /* of the open move, or WORLD_SERVING_MAX */
     uint32_t failed_runs; /* so far */
     bool has_event;

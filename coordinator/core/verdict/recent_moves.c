@@ -61,7 +61,7 @@ void bounds_note_end(struct state *state, uint32_t service) {
     bool is_persons_choice = execution->cancelled && !execution->withdrawn;
     /* Noctua would otherwise decide at once what the person has just cancelled. */
     if (execution->is_ruled && is_persons_choice && execution->automatic &&
-        execution->turn != TURN_UNDO && execution->begun_index != 0) {
+        execution->to != move_users_region(s) && execution->begun_index != 0) {
         s->last_move_end_ms = committed_time_nonzero(state);
     }
     if (execution->is_ruled && has_disturbed_users(execution) && !is_persons_choice &&

@@ -161,7 +161,9 @@ static void note_backoff(const struct judging *j) {
     if (!is->was_fruitless) {
         return;
     }
-    bool has_come_back = !j->is_lost && last->retry_ms != 0 && is->now_ms >= last->retry_ms;
+    bool have_moved = last->epoch != 0 && last->users != is->users;
+    bool has_come_back =
+        !have_moved && !j->is_lost && last->retry_ms != 0 && is->now_ms >= last->retry_ms;
     j->ruling->has_come_back = last->has_come_back || has_come_back;
     uint64_t wait_ms = (j->ruling->has_come_back ? 2 : 1) * (LONG_WAIT - 1) * is->confirm_ms;
     uint64_t retry_ms = at_most(j, last->retry_ms != 0 ? last->retry_ms : RULING_UNDATED, wait_ms);
@@ -425,6 +427,10 @@ static uint64_t find_patience_ms(const struct judging *j) {
     if (is_certain || lacks_only_lease) {
         return 0;
     }
+    /* 7. Parts must not go back and forth between a dead region and one that keeps failing. */
+    if (is->was_fruitless && j->is_lost && is->is_deprived && j->ruling->to == is->users) {
+        return 2 * LONG_WAIT * is->confirm_ms;
+    }
     bool may_recover = is->regions[j->move->to].standing == STANDING_RETURNED;
     return may_recover ? LONG_WAIT * is->confirm_ms : is->confirm_ms;
 }
@@ -453,10 +459,9 @@ static void plan_turn(const struct judging *j) {
         ruling->differs_ms + j->move->may_arrive_ms > ruling->turn_ms) {
         ruling->turn_ms = ruling->differs_ms + j->move->may_arrive_ms;
     }
-    /* 4. Parts can't be brought back to a region that has died with its nodes. Nor do they go back
-     * and forth between a dead region and a destination that keeps failing. */
-    bool stays_away = is->regions[is->users].is_silent || (is->was_fruitless && j->is_lost);
-    if (ruling->to == is->users && is->is_deprived && is_voted_down(j, is->users) && stays_away) {
+    /* 4. Parts can't be brought back to a region that has died with its nodes. */
+    if (ruling->to == is->users && is->is_deprived && is->regions[is->users].is_silent &&
+        is_voted_down(j, is->users) && ruling->reason != REASON_PAUSED) {
         ruling->turn_ms = RULING_UNDATED;
     }
     bool was_due = goes_on && is->last->is_turn_due && is->last->turn_ms == ruling->turn_ms;

@@ -145,6 +145,21 @@ TEST(test_noctua_does_not_repeat_a_failover_that_a_person_has_cancelled, PLAY) {
     assert_true(policy_cooldown_end_ms(group->state, 0) > group->state->time_ms);
 }
 
+TEST(test_a_cancel_after_the_users_have_moved_does_not_prolong_cooldown, PLAY) {
+    struct group *group = play_open(0);
+    play_failover(group);
+    play_until_sent(group, STEP_DNS);
+    const struct command_step fields = {
+        .step = play_place_of(group, STEP_DNS), .attempt = 1, .change_id = "C1"};
+    assert_int_equal(group_step(group, COMMAND_ACCEPTED, &fields), CORE_OK);
+    uint64_t end_ms = policy_cooldown_end_ms(group->state, 0);
+    (void)play_lead(group, CONFIRM_S);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    play_on(group);
+    assert_false(execution_is_open(group_execution(group)));
+    assert_int_equal(policy_cooldown_end_ms(group->state, 0), end_ms);
+}
+
 TEST(test_a_lease_that_never_ran_out_is_no_fruitless_cut_over, PLAY) {
     struct group *group = play_open(0);
     play_failover(group);

@@ -274,13 +274,12 @@ TEST(test_the_parts_return_to_a_dead_region_unless_its_nodes_are_silent) {
     assert_true(ruling.is_turn_due);
 }
 
-TEST(test_after_two_fruitless_cut_overs_they_return_only_to_a_region_that_answers) {
+TEST(test_after_two_fruitless_cut_overs_they_return_late_to_a_lost_region) {
     begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
     take_lease();
     is.was_fruitless = true;
     set_standing(WEST, STANDING_DEAD);
-    judge();
-    assert_int_equal(ruling.turn_ms, RULING_UNDATED);
+    EXPECT_TURN(EAST, DOWN, 8 * CONFIRM_MS);
     set_standing(EAST, STANDING_RETURNED);
     EXPECT_TURN(EAST, DOWN, 0);
 }
@@ -485,6 +484,15 @@ TEST(test_after_two_fruitless_cut_overs_a_new_try_needs_time_and_dns) {
 }
 
 /* --- missing readings --- */
+
+TEST(test_a_third_cut_over_that_moves_the_users_is_no_comeback) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    is.was_fruitless = true;
+    judge();
+    is.users = WEST;
+    pass(HOUR_MS / 2);
+    assert_false(ruling.has_come_back);
+}
 
 TEST(test_a_missing_reading_only_delays_a_cut_over_from_a_region_that_answers) {
     begin(MOVER_NOCTUA, STANDING_SICK);

@@ -140,6 +140,7 @@ TEST(test_a_pause_ends_a_failover_that_has_taken_only_the_lease) {
     is.move.is_paused = true;
     EXPECT(WEST, ALL, NONE);
     take_lease();
+    is.regions[EAST].is_silent = true;
     EXPECT_TURN(EAST, PAUSED, 0);
     promote();
     EXPECT(WEST, ALL, NONE);

@@ -192,6 +192,7 @@ TEST(test_each_name_server_of_an_own_zone_counts) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct dns_answers found = ask_own_zone(rows[i].count, rows[i].answers, false);
         assert_int_equal(found.result, rows[i].result);
+        assert_int_equal(found.left_regions & 3, rows[i].result == ANSWERS_RIGHT ? 1u << WEST : 0);
         assert_int_equal(found.has_weakness,
                          rows[i].result == ANSWERS_RIGHT && rows[i].weakness != NULL);
         assert_true(rows[i].weakness == NULL || strstr(found.words, rows[i].weakness) != NULL);

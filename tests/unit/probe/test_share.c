@@ -169,7 +169,6 @@ TEST(test_a_death_ends_the_call_for_a_better_region) {
     assert_int_equal(opinion().errors, ERRORS_MANY);
 }
 
-/* As the check `mongo` with `steer: none`, when the set loses its primary again and again. */
 TEST(test_so_does_a_death_after_many_outages) {
     begin(20);
     feed("++++++++--------", 6);
@@ -177,6 +176,7 @@ TEST(test_so_does_a_death_after_many_outages) {
     assert_int_equal(opinion().errors, ERRORS_MANY);
 }
 
+/* As the check `mongo` with `steer: none`, when the set loses its primary again and again. */
 TEST(test_a_common_check_never_votes_against_a_region) {
     const struct probe_opinion_check common = {"mongo", true, true, &check};
     struct probe_opinion formed;

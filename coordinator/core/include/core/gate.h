@@ -34,7 +34,7 @@
     X(IN_PROGRESS, "in_progress", true, NONE, \
       "no operation is open for the service; for an automatic move, it isn't half-moved either") \
     X(COOLDOWN, "cooldown", false, MS, \
-      "Noctua last moved the users at least `cooldown` ago, or to a region that has never answered them; operators' moves don't count") \
+      "Noctua last moved the users at least `cooldown` ago, or to a region that has never answered them; operators' moves don't count, but a cancelled failover does") \
     X(FLAPPING, "flapping", false, COUNT, \
       "fewer automatic moves than `max_moves` allows, and fewer than two cut-overs given up within an hour") \
     X(TARGET_HEALTHY, "target_healthy", true, VOTES, \
