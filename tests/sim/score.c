@@ -58,9 +58,10 @@ static bool has_majority(const struct sim *sim) {
     return sim->set == NULL || judge_is_up(sim, 0) + judge_is_up(sim, 1) + judge_is_up(sim, 2) >= 2;
 }
 
-/* A move needs a majority write, unless it only gives up and the primary has stayed with the users.
+/* A move needs a majority write, unless it only gives up, and has not tried to take the primary
+ * from the users.
  */
-static bool can_have_primary(const struct sim *sim, uint32_t r) {
+static bool can_have_primary(struct sim *sim, uint32_t r) {
     if (sim->set == NULL) {
         return true;
     }
@@ -69,7 +70,8 @@ static bool can_have_primary(const struct sim *sim, uint32_t r) {
                                 sim->set_max_lag_ms * SIM_MS);
     }
     bool has_it = set_primary_region(sim->set) == r;
-    bool has_kept_it = has_it && sim->night.users == 1u << r &&
+    bool has_kept_it = has_it && !world_newest_state(sim)->services[0].promoted_away &&
+                       sim->night.users == 1u << r &&
                        set_has_written_since(sim->set, r, sim->now_us - LEADS_US);
     return has_kept_it || ((has_it || !sim->night.regions[r].lags) &&
                            set_can_write_in(sim->set, r, sim->set_max_lag_ms * SIM_MS));

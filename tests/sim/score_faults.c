@@ -131,7 +131,12 @@ static bool was_worse(const struct score *score, const struct trip *trip, bool i
     uint32_t worst_old = 100;
     for (uint32_t t = score_before(trip->sent, detection + score->confirm); t <= trip->arrived;
          t++) {
-        uint32_t new = offer_of(&score->samples[t].regions[trip->to], is_quick_look);
+        /* Noctua learns of copies at once, and of health only later. */
+        struct region_sample there = score->samples[t].regions[trip->to];
+        there.copies = score->samples[trip->arrived].regions[trip->to].copies > there.copies
+                           ? score->samples[trip->arrived].regions[trip->to].copies
+                           : there.copies;
+        uint32_t new = offer_of(&there, is_quick_look);
         uint32_t old = offer_of(&score->samples[t].regions[trip->from], false);
         best_new = new > best_new ? new : best_new;
         worst_old = old < worst_old ? old : worst_old;

@@ -110,7 +110,8 @@ static enum score_limit find_limit_of_leaving(const struct score *score, uint32_
     const struct sim_night *night = &score->sim->night;
     bool looks_down = health == 0 || here->copies == 0 || night->regions[users].is_stopped ||
                       (here->is_deprived && night->has_deep_check);
-    if ((looks_down || health < 100) && is_cooling(score, zone)) {
+    if ((looks_down || health < 100) &&
+        (is_cooling(score, 0) || is_cooling(score, score->sim->zone_count - 1))) {
         return LIMIT_COOLDOWN;
     }
     if (looks_down || (health < 100 && score->sim->errors_percent != 0)) {

@@ -122,7 +122,7 @@ static void note_copies(const struct judging *j, uint32_t r) {
         notes->due_ms = 0;
     }
     notes->has_answered = notes->due_ms != 0 && (notes->has_answered || region->is_voted_alive);
-    notes->was_dead = notes->due_ms != 0 && (notes->was_dead || is_dead);
+    notes->was_dead = notes->due_ms != 0 && (notes->was_dead || (is_dead && is_destination(j, r)));
 }
 
 static void note_failure(const struct judging *j, uint32_t r) {
@@ -212,8 +212,8 @@ static uint32_t rank_of(const struct judging *j, uint32_t r) {
         r != j->is->approved,
         /* Don't leave a usable destination to wait for a person. */
         j->move->needs_permission && !is_destination(j, r),
-        is_last_resort(j, r) || (region->is_cold && region->is_silent),
         !region->can_get_users,
+        is_last_resort(j, r) || (region->is_cold && region->is_silent),
         !region->can_get_users && !is_destination(j, r), /* no redirection helps without DNS */
         /* Not the open move's own failure: a runbook often fails because the old region is dead. */
         j->ruling->regions[r].failed_ms != 0 && !is_destination(j, r),
