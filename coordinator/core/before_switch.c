@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/capacity.h"
 #include "core/pending.h"
 #include "apply/apply.h"
 #include "core/steady.h"
@@ -66,6 +67,15 @@ static bool is_from_out_of_reach(const struct state *state, uint32_t service,
            (steady_is_voted_down(state, service, from) || region_is_silent(state, from));
 }
 
+/* Whether a run that is done may have missed the old store. A region that is still down after a
+ * switchover's run may have died during it. But nothing starts a cold standby again. */
+static bool doubts_old_store(const struct state *state, uint32_t service, const struct run *run) {
+    uint32_t from = spec_find_region(&state->spec, run->from);
+    return run->doubts_from ||
+           (is_from_out_of_reach(state, service, run) &&
+            !(run_is_before_switch(run) && capacity_rests_cold(state, service, from)));
+}
+
 /* Updates the set of regions in which a database may be writable. Called when a run of
  * `before_switch` begins, and when it is done.
  *
@@ -79,12 +89,23 @@ static void update_writable_regions(struct state *state, uint32_t service, const
     uint32_t from = region_bit(spec_find_region(&state->spec, run->from));
     uint32_t to = region_bit(spec_find_region(&state->spec, run->to));
     if (run->phase == RUN_DONE && (run_is_before_switch(run) || to == region_bit(s->active))) {
-        bool doubts = run->doubts_from ||
-                      (!run_is_before_switch(run) && is_from_out_of_reach(state, service, run));
+        bool doubts = doubts_old_store(state, service, run);
         set_writable(s, (writable_regions(s) & ~from) | to, s->active);
         s->unfenced = ((s->unfenced & ~from) | (doubts ? from : 0)) & ~to;
     } else {
         set_writable(s, writable_regions(s) | from | to, s->active);
+    }
+}
+
+/* In the seconds after a run, the doubt about its old region follows that region's health. */
+static void note_old_store(struct state *state, uint32_t service, const struct run *run,
+                           uint32_t from) {
+    struct service *s = &state->services[service];
+    if (!doubts_old_store(state, service, run)) {
+        bool is_of_last_move = run_is_before_switch(run) && run->epoch == s->execution.epoch;
+        s->unfenced &= ~(is_of_last_move ? region_bit(from) : 0);
+    } else if (from != s->active && is_from_out_of_reach(state, service, run)) {
+        s->unfenced |= region_bit(from);
     }
 }
 
@@ -101,13 +122,12 @@ void before_switch_note_health(struct apply *a) {
         if (from == NONE_INDEX) {
             continue;
         }
-        bool is_silent = region_is_silent(state, from);
-        if (run_is_open(run)) {
-            /* A switchover's runbook may stop the old application on purpose. */
-            run->doubts_from = run->doubts_from || is_silent ||
-                               (run->of_failover && steady_is_voted_down(state, service, from));
-        } else if (is_silent && from != state->services[service].active) {
-            state->services[service].unfenced |= region_bit(from);
+        /* During a switchover's run, the old application may be stopped on purpose. */
+        bool is_failing_over = run_is_open(run) && run->of_failover;
+        run->doubts_from = run->doubts_from || region_is_silent(state, from) ||
+                           (is_failing_over && steady_is_voted_down(state, service, from));
+        if (!run_is_open(run)) {
+            note_old_store(state, service, run, from);
         }
     }
 }

@@ -281,9 +281,14 @@ static void add_shares(struct score_counts *counts) {
     }
 }
 
+/* If Noctua itself brings users back from a bad trip at once, the page about that is enough. */
 static bool is_paged(const struct verdict *verdict) {
     for (uint32_t t = verdict->begin; t <= verdict->end && t < score.count; t++) {
-        if ((score.samples[t].alarms & ~NO_CALLS) != 0) {
+        const struct sample *sample = &score.samples[t];
+        bool is_mended = verdict->fault == FAULT_BAD_TRIP &&
+                         sample->served > score.samples[verdict->begin].served &&
+                         (sample->alarms & ALARM_BIT(ALARM_MOVE_TURNED)) != 0;
+        if ((sample->alarms & ~NO_CALLS) != 0 || is_mended) {
             return true;
         }
     }

@@ -53,6 +53,20 @@ TEST(test_silence_counts_for_15_s_after_the_run, PLAY) {
     }
 }
 
+/* A check that needs the lease, or a restart by the runbook, fails only until the switch. */
+TEST(test_a_switchover_doubts_a_region_that_is_still_down_15_s_after_the_run, PLAY) {
+    for (uint32_t seconds = 14; seconds <= 15; seconds++) {
+        struct group *group = open_switchover();
+        const struct run *run = play_begin_run(group);
+        play_vote(group, EAST, OPINION_DOWN);
+        play_finish_run(group, run);
+        play_on(group);
+        play_wait(group, seconds);
+        play_vote(group, EAST, OPINION_UP);
+        assert_int_equal(group_service(group)->unfenced, seconds < 15 ? 0 : BIT(EAST));
+    }
+}
+
 TEST(test_a_persons_run_fences_it_only_once_it_answers, PLAY) {
     struct group *group = open_failed_over();
     const struct run *run = group_start_run(group, "prepare");
