@@ -69,12 +69,6 @@ RULE_MUTANTS = {
         "",
         night=1452,
     ),
-    "redirects-without-dns": clause(
-        "a move is redirected although users can be sent nowhere",
-        "!region->can_get_users && !is_destination(j, r),",
-        "",
-        night=62233, features="runbooks",
-    ),
     "rank-ignores-failure": clause(
         "a region whose cut-over has failed ranks like any other",
         "        j->ruling->regions[r].failed_ms != 0 && !is_destination(j, r),\n",

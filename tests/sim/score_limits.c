@@ -114,6 +114,9 @@ static enum score_limit find_limit_of_leaving(const struct score *score, uint32_
         (is_cooling(score, 0) || is_cooling(score, score->sim->zone_count - 1))) {
         return LIMIT_COOLDOWN;
     }
+    if (!looks_down && here->is_deprived && !here->can_have_primary) {
+        return LIMIT_MONGO; /* the open move can be neither finished nor undone */
+    }
     if (looks_down || (health < 100 && score->sim->errors_percent != 0)) {
         return LIMIT_NONE;
     }

@@ -214,7 +214,6 @@ static uint32_t rank_of(const struct judging *j, uint32_t r) {
         j->move->needs_permission && !is_destination(j, r),
         !region->can_get_users,
         is_last_resort(j, r) || (region->is_cold && region->is_silent),
-        !region->can_get_users && !is_destination(j, r), /* no redirection helps without DNS */
         /* Not the open move's own failure: a runbook often fails because the old region is dead. */
         j->ruling->regions[r].failed_ms != 0 && !is_destination(j, r),
         lacks_copies(j, r),

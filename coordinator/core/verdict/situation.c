@@ -118,6 +118,12 @@ static bool latch_leads_to(const struct reading *r, uint32_t region) {
            (region == r->spec->home || region == r->spec->latch.region);
 }
 
+/* Route 53 sends users home when it can't read the latch, as when the latch's region has died. */
+static bool users_fall_back_to(const struct reading *r, uint32_t region) {
+    return r->s->armed && region == r->spec->home &&
+           !standing_is_alive(standing_of(r->state, r->service, r->spec->latch.region));
+}
+
 static bool shares_risk(const struct spec *spec, uint32_t a, uint32_t b) {
     return b < spec->region_count && spec->regions[a].risk_group[0] != '\0' &&
            text_equal(spec->regions[a].risk_group, spec->regions[b].risk_group);
@@ -143,8 +149,9 @@ static struct region_facts read_region(const struct reading *r, const struct sit
         .is_silent = region_is_silent(r->state, region),
         .is_cold = is_cold,
         .shares_risk = shares_risk(&r->state->spec, region, is->users),
-        .can_get_users = (readings->refused_regions >> region & 1) == 0 &&
-                         (!r->zones_fail || latch_leads_to(r, region)),
+        .can_get_users =
+            users_fall_back_to(r, region) || ((readings->refused_regions >> region & 1) == 0 &&
+                                              (!r->zones_fail || latch_leads_to(r, region))),
         .has_copies = r->spec->capacity_count == 0 || (readings->ready_regions >> region & 1) != 0,
         .was_lowered = execution->kind == EXECUTION_STANDBY && execution->to == region,
         /* The probes of a cold standby fail until it has started. */

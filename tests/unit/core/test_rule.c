@@ -110,13 +110,6 @@ TEST(test_each_flaw_is_worse_than_all_later_ones_and_the_spec_breaks_ties) {
     }
 }
 
-TEST(test_no_move_is_redirected_while_users_can_be_sent_nowhere) {
-    begin(MOVER_NOCTUA, STANDING_DEAD);
-    is.regions[WEST].can_get_users = is.regions[NORTH].can_get_users = false;
-    set_standing(WEST, STANDING_SICK);
-    EXPECT(WEST, ALL, NONE);
-}
-
 TEST(test_a_usable_destination_is_not_left_to_wait_for_a_person) {
     begin(MOVER_NOCTUA, STANDING_DEAD);
     set_standing(WEST, STANDING_SICK);

@@ -110,6 +110,17 @@ TEST(test_an_armed_latch_stands_in_for_the_zones_only_towards_its_regions, PLAY)
     assert_true(!is->regions[WEST].can_get_users && is->regions[NORTH].can_get_users);
 }
 
+TEST(test_users_fall_back_home_when_the_latch_dies_with_its_region, PLAY) {
+    struct group *group = play_open(WITH_LATCH | WITH_MORE_REGIONS);
+    group_service(group)->armed = true;
+    group->input.readings[0] = (struct service_readings){
+        .zones_fail = true, .latch_fails = true, .refused_regions = UINT32_MAX};
+    assert_false(read_facts(group)->regions[EAST].can_get_users);
+    play_kill(group, WEST);
+    const struct situation *is = read_facts(group);
+    assert_true(is->regions[EAST].can_get_users && !is->regions[NORTH].can_get_users);
+}
+
 TEST(test_the_latch_moves_nobody_once_a_zone_has_accepted_a_change, PLAY) {
     struct group *group = play_open(WITH_LATCH);
     group_service(group)->armed = true;
