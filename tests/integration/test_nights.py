@@ -283,7 +283,8 @@ def test_a_person_can_end_a_runbook_that_hangs_beside_a_region_that_answers(nigh
     night.store.hold("copy")
     night.failing[EAST] = FAILING
     night.store.wait_for("copy")
-    advice = re.search(r"if the runbook hangs.*: noctuactl (.*)", night.group.ctl("explain", "nocturnal", check=False).stdout)
+    explained = night.group.ctl("explain", "nocturnal", check=False).stdout
+    advice = re.search(r"if the runbook hangs.*: noctuactl (.*)", explained)
     night.group.ctl(*shlex.split(advice[1]))
     night.assert_users_stay_with_errors()
 
@@ -321,8 +322,8 @@ def test_a_drill_leaves_the_lease_with_the_users_while_route_53_is_down(night):
     night.service["runbooks"] = {"drill": {"steps": [{"switchover": WEST}]}}
     night.begin(LEASE)
     night.world.fault(kind="dead")
-    noctua.wait_until(lambda: "can't be changed" in night.group.ctl("plan", "nocturnal", "--to", WEST, check=False).stdout,
-                      30, "the leader knows")
+    plan = ("plan", "nocturnal", "--to", WEST)
+    noctua.wait_until(lambda: "can't be changed" in night.group.ctl(*plan, check=False).stdout, 30, "the leader knows")
     night.group.ctl("run", "nocturnal", "drill", "--reason", "drill", "--yes", check=False)
     noctua.wait_until(lambda: night.group.execution()["epoch"] > 1, 20, "the switchover has begun")
     night.group.wait_for_end(seconds=20)
@@ -339,7 +340,8 @@ def test_a_person_can_fail_over_when_the_old_region_dies_and_its_copy_hangs(nigh
     night.store.wait_for("copy")
     night.failing[EAST] = 100
     command = f"noctuactl failover nocturnal --to {WEST}"
-    noctua.wait_until(lambda: command in night.group.ctl("explain", "nocturnal", check=False).stdout, 20, "it is advised")
+    noctua.wait_until(lambda: command in night.group.ctl("explain", "nocturnal", check=False).stdout, 20,
+                      "it is advised")
     night.group.ctl(*command.split()[1:], "--reason", "dead", "--yes")
     night.store.release()
     night.users.wait_to_get(100, WEST)
