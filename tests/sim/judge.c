@@ -208,7 +208,8 @@ static bool has_only_dns_left(const struct execution *execution) {
 
 /* A move to the active region gives way to a failover; a person's failover only to another. From
  * feature level 5 on, Noctua's failover waits until the users have arrived, and also replaces a
- * switchover that hasn't switched. A person's failover also replaces a move that only prepares. */
+ * switchover that hasn't switched. A person's failover also replaces a move that only prepares, and
+ * a switchover whose old region is down. */
 static void note_giving_way(struct judged_service *kept, const struct execution *execution) {
     const struct judged_move *move = &kept->move;
     bool is_to_active = execution->has_stages && execution->to == move->active;
@@ -219,6 +220,8 @@ static void note_giving_way(struct judged_service *kept, const struct execution 
         kept->open.gives_way_to_noctua &= move->users == move->active;
         kept->open.gives_way_to_noctua |= !move->has_evidence && move->is_replaceable;
         kept->open.gives_way_to_person |= !is_ordered && !judged_has_cut_over(execution);
+        kept->open.gives_way_to_person |=
+            execution->kind == EXECUTION_SWITCHOVER && kept->voted_down_us[move->active] != 0;
     }
 }
 
