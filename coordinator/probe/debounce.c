@@ -16,7 +16,7 @@ void probe_debounce_init(struct probe_debounce *debounce, const struct probe_rul
 }
 
 static void count_ok(struct probe_debounce *debounce) {
-    if (debounce->ok_count == 0 && debounce->state == PROBE_DOWN) {
+    if (debounce->ok_count == 0) {
         probe_share_forget(&debounce->share); /* a cold standby has started, and has no errors */
     }
     probe_share_feed(&debounce->share, false, debounce->last.finish_ms);

@@ -61,33 +61,34 @@ static void end_outage(struct apply *a, struct outage_record *outage, uint64_t w
 enum traffic {
     TRAFFIC_NOT_SENT,
     TRAFFIC_BY_LATCH,
-    /* A person has adopted the service or given up a step `dns`, and is therefore responsible for
-     * the records. */
-    TRAFFIC_BY_PERSON,
+    /* Nothing has proved the records: a person has adopted the service or given up a step `dns`, or
+     * an undo has left the zones alone. */
+    TRAFFIC_UNPROVED,
     TRAFFIC_BY_RECORDS /* the records of every zone were proved changed */
 };
 
 static enum traffic find_traffic(const struct service *s) {
     const struct execution *execution = &s->execution;
     bool by_latch = false;
-    bool by_person = execution->kind == EXECUTION_ADOPT;
-    bool by_records = execution_kinds[execution->kind].records || by_person;
+    bool is_unproved = execution->kind == EXECUTION_ADOPT ||
+                       (execution->turn == TURN_UNDO && execution->has_untouched_zones);
+    bool by_records = execution_kinds[execution->kind].records || is_unproved;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         if (step_is_latch(step)) {
             by_latch = service_latch_moves_users(s) && step->phase == STEP_DONE;
         } else if (step->kind == STEP_DNS && step->phase != STEP_DONE) {
             by_records = by_records && step->phase == STEP_RELEASED;
-            by_person = true;
+            is_unproved = true;
         }
     }
     if (execution->to != s->active) {
         return TRAFFIC_NOT_SENT;
     }
-    if (by_records && !by_person) {
+    if (by_records && !is_unproved) {
         return TRAFFIC_BY_RECORDS;
     }
-    return by_latch ? TRAFFIC_BY_LATCH : by_records ? TRAFFIC_BY_PERSON : TRAFFIC_NOT_SENT;
+    return by_latch ? TRAFFIC_BY_LATCH : by_records ? TRAFFIC_UNPROVED : TRAFFIC_NOT_SENT;
 }
 
 /* Returns true if the entry has proved a step `dns` of the service done. */
@@ -112,7 +113,7 @@ static void note_traffic(struct apply *a, uint32_t service, struct outage_record
         return;
     }
     outage->by_latch = traffic == TRAFFIC_BY_LATCH;
-    outage->is_doubted = traffic == TRAFFIC_BY_PERSON;
+    outage->is_doubted = traffic == TRAFFIC_UNPROVED;
     outage->may_end_wall_ms = 0;
 }
 

@@ -263,6 +263,17 @@ TEST(test_a_new_region_that_fails_before_users_are_served_makes_no_second_outage
     assert_string_equal(last(group)->region, "us-east-1");
 }
 
+TEST(test_an_undo_that_leaves_the_zones_alone_proves_nothing_about_them, PLAY) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    play_kill(group, WEST);
+    assert_true(play_lead(group, 60));
+    assert_true(group_execution(group)->has_untouched_zones);
+    play_assert_arrives(group, EAST);
+    assert_true(open_one(group)->is_doubted);
+}
+
 TEST(test_doubt_lasts_until_a_repair_has_proved_the_records, ADOPTED) {
     struct group *group = *state;
     switch_to_west(group);

@@ -97,6 +97,9 @@ TEST(test_failures_before_the_first_success_do_not_count) {
     begin(6);
     feed("-----------++++++--+", 1);
     assert_int_equal(opinion().errors, ERRORS_FEW);
+    begin(6);
+    feed("--++++++--+", 1);
+    assert_int_equal(opinion().errors, ERRORS_FEW);
 }
 
 TEST(test_a_few_failures_beside_two_outages_are_no_errors) {
@@ -203,7 +206,7 @@ TEST(test_a_node_that_cannot_probe_forgets) {
 
 TEST(test_the_worst_share_lasts_a_day) {
     begin(0);
-    feed("-+++", 15);
+    feed("+-++", 15);
     feed("+", 60);
     now_ms += 24 * HOUR_MS;
     feed("+", 1);

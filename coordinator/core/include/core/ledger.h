@@ -66,8 +66,7 @@ struct outage_record {
     /* True if only the latch sends users to the active region, so that the records say nothing. */
     bool by_latch;
     /* True if users may not reach the active region, although no step is left to send them there.
-     * Either a person has taken responsibility for the records, or the leader has seen that users
-     * aren't served. */
+     * Either no step has proved the records, or the leader has seen that users aren't served. */
     bool is_doubted;
     enum outage_proof proof;
     /* The earliest time at which the outage can have ended. Since then the active region has passed
