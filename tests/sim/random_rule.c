@@ -10,15 +10,17 @@
 
 #define RULE_SALT UINT64_C(0x72756c65)
 
-/* The linker gives these names their meaning. */
+/* The linker gives these names their meaning. Link-time optimisation doesn't know that, and would
+ * drop the wrappers unless they are marked as used. */
 void real_rule_judge(const struct situation *situation,
                      struct ruling *ret) __asm__("__real_rule_judge");
 void random_rule_judge(const struct situation *situation,
-                       struct ruling *ret) __asm__("__wrap_rule_judge");
+                       struct ruling *ret) __asm__("__wrap_rule_judge") __attribute__((used));
 void real_policy_next(const struct state *state, const struct policy_input *input,
                       struct policy_output *out) __asm__("__real_policy_next");
 void random_policy_next(const struct state *state, const struct policy_input *input,
-                        struct policy_output *out) __asm__("__wrap_policy_next");
+                        struct policy_output *out) __asm__("__wrap_policy_next")
+    __attribute__((used));
 
 /* The state in which the leader is asking the random rule, or NULL. */
 static const struct state *asking;
