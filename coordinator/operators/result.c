@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "yaml/control.h"
 #include "core/lease.h"
+#include "core/policy.h"
 #include "explain/course.h"
 #include "explain/document_parts.h"
 #include "explain/outage.h"
@@ -209,6 +210,18 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
     }
 }
 
+/* A person who cancels an automatic failover starts `cooldown`. */
+static void say_cooldown(const struct facts *facts, uint32_t service, struct answer *answer) {
+    const struct service *s = &facts->state->services[service];
+    uint64_t end_ms = policy_cooldown_end_ms(facts->state, service);
+    if (s->execution.automatic && !execution_is_open(&s->execution) && !s->half_moved &&
+        end_ms > facts->state->time_ms) {
+        char until[CLOCK_TEXT_SIZE];
+        (void)TEXT_APPEND(answer->message, " cooldown holds the next automatic move until %s.",
+                          document_clock_or_date(facts, end_ms, until));
+    }
+}
+
 /* Words the approval of an undo or a redirection. Returns false if a failover was approved
  * instead. */
 static bool say_turn_approved(const struct facts *facts, uint32_t service, struct answer *answer) {
@@ -274,6 +287,7 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__CANCEL:
         say_cancelled(s, answer);
+        say_cooldown(facts, service, answer);
         break;
     default:
         answer_say(answer,

@@ -101,7 +101,8 @@ def test_each_kind_of_record_is_verified(group, world, in_zone, in_spec):
 
 @pytest.mark.slow
 def test_a_planned_move_without_route53(group, world):
-    serve(group, text=group.spec_text().replace("    policy:\n", "    policy:\n      switchover_needs_dns: true\n"))
+    serve(group, text=group.spec_text().replace("    policy:\n", "    policy:\n      switchover_needs_dns: true\n"
+                                                "      lease: 5s\n"))
     world.fault(kind="dead")
     wait_for_row(group, f"zone {noctua.ZONE}", "FAIL", "Route 53")
     wait_for_row(group, "dns answers", "pass", HOME)
@@ -109,7 +110,7 @@ def test_a_planned_move_without_route53(group, world):
     assert refused.returncode == 3 and "DNS can't follow" in refused.stdout, refused
     for words in (["switchover", "nocturnal", "--to", OTHER], ["evacuate", HOME]):
         shown = group.ctl(*words, "--dry-run", "--skip", "target_ready", "--reason", "a test")
-        assert "stay behind" in shown.stdout
+        assert "stay behind, without service," in shown.stdout
     assert group.service()["active"] == HOME
 
 

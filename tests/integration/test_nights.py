@@ -284,7 +284,7 @@ def test_a_person_can_end_a_runbook_that_hangs_beside_a_region_that_answers(nigh
     night.failing[EAST] = FAILING
     night.store.wait_for("copy")
     explained = night.group.ctl("explain", "nocturnal", check=False).stdout
-    advice = re.search(r"if the runbook hangs.*: noctuactl (.*)", explained)
+    advice = re.search(r"if the runbook hangs.*gives the move up: noctuactl (.*)", explained)
     night.group.ctl(*shlex.split(advice[1]))
     night.assert_users_stay_with_errors()
 
@@ -295,7 +295,8 @@ def test_a_pause_gives_the_lease_back_to_a_region_whose_check_is_wrong(night):
     night.begin({"lease": "5s", "confirm": "5s"})
     night.failing[EU] = 100
     noctua.wait_until(lambda: steps(night.group.execution()).get("lease") == "intended", 40, "the lease runs out")
-    night.group.ctl("pause", "nocturnal", "--reason", "false alarm")
+    paused = night.group.ctl("pause", "nocturnal", "--reason", "false alarm")
+    assert "No region gets the lease until" in paused.stdout
     night.group.wait_for_end(epoch=2, seconds=10)
     night.users.wait_to_get(100, EAST, steady_s=6)
 

@@ -191,9 +191,8 @@ void score_take_sample(struct sim *sim) {
     const struct execution *execution = &state->services[0].execution;
     struct sim_night *night = &sim->night;
     struct sample *sample = &score.samples[score.count];
-    /* Members that have returned may need several elections. */
-    if (score.count > 0 && sample[-1].is_upset && sim->now_us < night->changed_us + 2 * UPSET_US &&
-        sim->set != NULL && set_primary_region(sim->set) >= WORLD_SERVING_MAX &&
+    /* Outside a move, every election is the set's own. A takeover may need several. */
+    if (sim->set != NULL && set_primary_region(sim->set) >= WORLD_SERVING_MAX &&
         !execution_is_open(execution)) {
         night->upset_us = sim->now_us;
     }

@@ -299,7 +299,10 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     } else if (run != NULL && execution->is_ruled && execution->automatic && !run->of_undo) {
         char number[24];
         (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
-        document_offer(choices, "if the runbook hangs, let it fail now",
+        document_offer(choices,
+                       state->services[story->service].ruling.is_lost
+                           ? "if the runbook hangs, let it fail now, and the move go on without it"
+                           : "if the runbook hangs, let it fail now, which gives the move up",
                        ADVICE(runs_abort, number));
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {

@@ -199,6 +199,14 @@ TEST(test_a_standby_whose_members_lag_is_raised_for_a_person, PLAY) {
     assert_int_equal(rising(group), BIT(WEST));
 }
 
+TEST(test_errors_raise_a_standby_that_is_no_better_because_a_death_may_follow, PLAY) {
+    struct group *group = open_preparing(WITH_COPIES);
+    play_errors(group, WEST, ERRORS_TOO_MANY, false);
+    play_errors(group, EAST, ERRORS_TOO_MANY, false);
+    lead(group, 2 * CONFIRM_S);
+    assert_int_equal(rising(group), BIT(WEST));
+}
+
 TEST(test_a_cold_standby_is_raised_and_probed, PLAY) {
     struct group *group = open_preparing(WITH_COLD);
     suspect_east(group);

@@ -403,6 +403,23 @@ TEST(test_choices, set_up, tear_down) {
     leave(&tester);
 }
 
+static bool is_moving_by_itself(const struct group *group) {
+    return execution_is_open(&group->state->services[0].execution);
+}
+
+TEST(test_a_cancelled_automatic_failover_names_the_cooldown, set_up, tear_down) {
+    static struct tester tester;
+    open_as(&tester, ADMIN);
+    (void)spec_add_capacity(&node.group.state->spec, "app");
+    assert_true(group_run(&node.group, WITHOUT_EAST, east_down, 60, 1000, is_moving_by_itself));
+    group_rule(&node.group, 0);
+    assert_int_equal(group_do(&node.group, group_next_step(&node.group, 0)), CORE_OK);
+    const Noctua__Reply *reply = ask_choice(&tester, NOCTUA__CHOICE_REQUEST__KIND__CANCEL, "");
+    expect(reply, 0, "");
+    assert_non_null(strstr(reply->message, " cooldown holds the next automatic move until "));
+    leave(&tester);
+}
+
 /* --- specs --- */
 
 static const char good_spec[] = "version: 1\n"
