@@ -284,6 +284,12 @@ RULE_MUTANTS = {
         "",
         night=63341, features="runbooks",
     ),
+    "retry-at-once": clause(
+        "after two fruitless cut-overs, a region that is up for just `confirm` is tried again and again",
+        "is_new_try && j->ruling->regions[r].doubted_ms != 0}",
+        "false}",
+        night=142611,
+    ),
     "fruitless-without-dns": clause(
         "after two fruitless cut-overs, another begins although users can't follow",
         "!region->can_get_users && is_new_try && is->was_fruitless}",

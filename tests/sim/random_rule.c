@@ -94,6 +94,7 @@ static void draw_answer(struct sim *sim, const struct situation *is, struct rand
     ruling->waived = (uint32_t)chance_next(chance);
     ruling->trial_ms = draw_time_ms(chance, is->now_ms, 2);
     ruling->retry_ms = ruling->trial_ms;
+    ruling->has_come_back = ruling->is_lost;
     for (uint32_t r = 0; r < regions; r++) {
         struct region_notes *notes = &ruling->regions[r];
         notes->lack = one_in(chance, 2) ? (uint32_t)chance_below(chance, REASON_COUNT + 2) : 0;
@@ -101,6 +102,8 @@ static void draw_answer(struct sim *sim, const struct situation *is, struct rand
         notes->has_answered = one_in(chance, 2);
         notes->failed_ms = draw_time_ms(chance, is->now_ms, 4);
         notes->excused_ms = draw_time_ms(chance, is->now_ms, 16);
+        notes->doubted_ms = notes->failed_ms;
+        notes->was_dead = notes->has_answered;
     }
 }
 

@@ -476,7 +476,17 @@ TEST(test_after_two_fruitless_cut_overs_a_new_try_needs_time_and_dns) {
     EXPECT(NORTH, PREPARING, DOWN);
 }
 
-/* --- missing readings --- */
+TEST(test_after_two_fruitless_cut_overs_a_destination_must_stay_up_for_longer) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    is.was_fruitless = true;
+    set_standing(WEST, STANDING_DEAD);
+    set_standing(NORTH, STANDING_RETURNED);
+    EXPECT(EAST, PREPARING, DOWN);
+    set_standing(NORTH, STANDING_WELL);
+    EXPECT(EAST, PREPARING, DOWN);
+    pass(is.notice_ms);
+    EXPECT(NORTH, PREPARING, DOWN);
+}
 
 TEST(test_a_third_cut_over_that_moves_the_users_is_no_comeback) {
     begin(MOVER_NOCTUA, STANDING_DEAD);
@@ -486,6 +496,8 @@ TEST(test_a_third_cut_over_that_moves_the_users_is_no_comeback) {
     pass(HOUR_MS / 2);
     assert_false(ruling.has_come_back);
 }
+
+/* --- missing readings --- */
 
 TEST(test_a_missing_reading_only_delays_a_cut_over_from_a_region_that_answers) {
     begin(MOVER_NOCTUA, STANDING_SICK);

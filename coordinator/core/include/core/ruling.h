@@ -47,6 +47,7 @@ struct region_notes {
     bool was_dead;       /* while a move waited for those copies */
     uint64_t failed_ms;  /* when a cut-over to the region was given up because a step had failed */
     uint64_t excused_ms; /* until then, Noctua's own steps explain an outage of the region */
+    uint64_t doubted_ms; /* after two fruitless cut-overs: until then, its return doesn't count */
 };
 
 struct ruling {
