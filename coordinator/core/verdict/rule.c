@@ -273,7 +273,7 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     } rows[] = {
         {region->gate, region->gate != REASON_NONE},
         {why_unsteady(j, r), !is_up},
-        {REASON_RETURNED, is_new_try && j->ruling->regions[r].doubted_ms != 0},
+        {REASON_FRUITLESS, is_new_try && j->ruling->regions[r].doubted_ms != 0},
         {REASON_FRUITLESS, is_new_try && j->move->mover != MOVER_NONE && is->is_bounded},
         {REASON_NO_DNS, !region->can_get_users && is_new_try && is->was_fruitless},
         /* Users who are served lose nothing to a region that can't serve them better. */
