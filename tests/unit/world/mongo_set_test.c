@@ -498,3 +498,21 @@ TEST(test_a_candidacy_ends_with_its_config) {
     check_candidacy_ends_with_its_config(MONGO_RELEASE_3_6);
     check_candidacy_ends_with_its_config(MONGO_RELEASE_4_4);
 }
+
+TEST(test_a_primary_that_cannot_catch_up_is_relieved) {
+    struct mongo_view view;
+    struct world *world = begin(MONGO_RELEASE_4_4, 3, 7);
+    size_t primary = writable_process(world);
+    size_t slow = (primary + 1) % 3;
+    mongo_set_apply_delay(world->set, slow, 3600000);
+    mongo_set_apply_delay(world->set, (primary + 2) % 3, 3600000);
+    write_some(world, primary, false);
+    run(world, 100);
+    ask(world, slow, 1, "admin", BCON_NEW("replSetStepUp", BCON_INT32(1)));
+    run(world, 25000);
+    mongo_set_view(world->set, primary, &view);
+    assert_false(view.writable);
+    run(world, 15000);
+    assert_int_equal(writable_process(world), primary);
+    mongo_set_destroy(world->set);
+}

@@ -353,8 +353,28 @@ static bool election_is_better(const struct mongo_process *process) {
            mongo_self(process)->priority > election_priority_of(process, process->primary);
 }
 
+/* The condition of a catch-up takeover: the primary has written nothing in its term, and is behind
+ * this member, which nobody else is ahead of. */
+static bool election_may_relieve(const struct mongo_process *process) {
+    struct mongo_optime mine = mongo_oplog_last(&process->log);
+    bool may = process->state == STATE_SECONDARY && process->primary != MONGO_NONE &&
+               process->config->catch_up_takeover_ms >= 0 && mine.term < process->term &&
+               mongo_optime_order(mine, process->beliefs[process->primary].applied) > 0;
+    for (size_t host = 0; host < process->set->host_count; host++) {
+        const struct mongo_belief *belief = &process->beliefs[host];
+        may = may && (!belief->up || mongo_optime_order(mine, belief->applied) >= 0);
+    }
+    return may;
+}
+
 void mongo_election_schedule_takeover(struct mongo_process *process) {
     unsigned rank = 1;
+    if (!election_may_relieve(process)) {
+        process->timers[TIMER_RELIEF] = 0;
+    } else if (process->timers[TIMER_RELIEF] == 0) {
+        process->timers[TIMER_RELIEF] =
+            process->set->now_ms + (uint64_t)process->config->catch_up_takeover_ms;
+    }
     if (!election_is_better(process) || process->state != STATE_SECONDARY) {
         process->timers[TIMER_TAKEOVER] = 0;
         return;
@@ -401,6 +421,11 @@ void mongo_election_on_timer(struct mongo_process *process, enum mongo_timer tim
         break;
     case TIMER_TAKEOVER:
         election_take_over(process);
+        break;
+    case TIMER_RELIEF:
+        if (election_may_relieve(process) && mongo_election_obstacle(process) == NULL) {
+            mongo_election_stand(process, false);
+        }
         break;
     case TIMER_STEP_UP:
         if (mongo_election_obstacle(process) == NULL) {

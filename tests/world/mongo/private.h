@@ -80,6 +80,7 @@ enum mongo_timer {
     TIMER_LOADED,   /* its data are there */
     TIMER_ELECTION, /* no primary was heard of for so long */
     TIMER_TAKEOVER, /* a better primary than the present one */
+    TIMER_RELIEF,   /* a new primary has had its time to catch up */
     TIMER_STEP_UP,  /* the end of a single voter's step-down period */
     TIMER_CATCH_UP, /* a new primary needn't wait for the others any longer */
     TIMER_DRAIN,    /* a new primary becomes writable */

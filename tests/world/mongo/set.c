@@ -306,6 +306,7 @@ static void set_on_timer(struct mongo_process *process, enum mongo_timer timer) 
         break;
     case TIMER_ELECTION:
     case TIMER_TAKEOVER:
+    case TIMER_RELIEF:
     case TIMER_STEP_UP:
     case TIMER_CATCH_UP:
     case TIMER_DRAIN:
