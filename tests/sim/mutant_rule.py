@@ -162,9 +162,15 @@ RULE_MUTANTS = {
     ),
     "lease-goes-first": clause(
         "a failover takes the lease before the destination is ready",
-        "j->is->promotes ? ALLOW_CUT_OVER : ALLOW_PREPARING;",
-        "ALLOW_CUT_OVER;",
+        "j->is->promotes && !j->is->had_errors ?",
+        "!j->is->had_errors ?",
         night=1075,
+    ),
+    "dead-by-chance": clause(
+        "a region with errors that looks dead for a moment loses its store to a standby that isn't ready",
+        "j->is->promotes && !j->is->had_errors ?",
+        "j->is->promotes ?",
+        night=162201,
     ),
     "last-resort-again": clause(
         "users are sent from one region that has never answered to the next",

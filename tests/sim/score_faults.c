@@ -305,9 +305,21 @@ static uint32_t find_departure(const struct score *score, const struct pause *pa
     return has_left && score->samples[pause->begin].destination == pause->region ? t : pause->begin;
 }
 
+/* One cut-over may pause users twice: for an election, and for the runbook. */
+static bool is_one_move(const struct score *score, uint32_t from, uint32_t to) {
+    uint32_t destination = score->samples[from].destination;
+    for (uint32_t t = from; t <= to; t++) {
+        if (score->samples[t].destination != destination) {
+            return false;
+        }
+    }
+    return destination < WORLD_SERVING_MAX;
+}
+
 static void judge_pauses(struct score *score, uint32_t zone) {
     struct pause pause = {0};
     uint32_t fruitless = 0;
+    uint32_t counted = 0; /* when the last fruitless pause began */
     uint32_t last_end = 0;
     bool was_return = false;
     while (score_next_pause(score, zone, &pause)) {
@@ -336,7 +348,10 @@ static void judge_pauses(struct score *score, uint32_t zone) {
                         "%s is paused for %u s by a move that is given up although nothing changed",
                         name, seconds(pause.end - pause.begin));
         }
-        fruitless += pause.is_fruitless;
+        if (pause.is_fruitless && !is_one_move(score, counted, pause.begin)) {
+            fruitless++;
+            counted = pause.begin;
+        }
         if (fruitless > FRUITLESS_MAX + score->sim->night.orders) {
             add_verdict(score,
                         (struct verdict){FAULT_REPEATED_PAUSES, LIMIT_NONE, pause.begin, 0, ""},

@@ -346,10 +346,11 @@ static void allow_from_answering(const struct judging *j) {
 }
 
 /* The users' region is lost, so a promotion begins at once. A lease alone stays until the switch,
- * in case that region recovers. */
+ * in case that region recovers. So do all parts of a region that may look dead only by chance. */
 static void allow_from_lost(const struct judging *j) {
     uint32_t to = j->move->to;
-    enum allowance meanwhile = j->is->promotes ? ALLOW_CUT_OVER : ALLOW_PREPARING;
+    enum allowance meanwhile =
+        j->is->promotes && !j->is->had_errors ? ALLOW_CUT_OVER : ALLOW_PREPARING;
     if (is_voted_down(j, to) && !is_last_resort(j, to)) {
         allow(j, meanwhile,
               ruling_excuses(j->ruling, to) ? REASON_RESTARTING : why_unsteady(j, to));

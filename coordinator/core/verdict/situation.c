@@ -336,6 +336,7 @@ void situation_read(const struct state *state, const struct policy_input *input,
     ret->users = is_judged(s) ? move_users_region(s) : s->adopted ? s->active : r.spec->home;
     ret->suspect_index = s->suspect.index;
     ret->is_suspected_of_errors = errors_are_the_reason(state, service);
+    ret->had_errors = errors_are_seen(state, service, ret->users);
     ret->approved = s->suspect.approved ? s->suspect.approved_to : NONE_INDEX;
     ret->was_fruitless = bounds_were_fruitless(state, service);
     ret->is_bounded = state->time_ms < bounds_fruitless_end_ms(state, service);

@@ -188,7 +188,9 @@ TEST(test_from_a_lost_region_only_a_promotion_begins_at_once) {
     begin(MOVER_NOCTUA, STANDING_DEAD);
     is.move.has_all_copies = is.move.has_waited = false;
     EXPECT(WEST, CUT_OVER, COPIES);
-    is.promotes = false;
+    is.had_errors = true;
+    EXPECT(WEST, PREPARING, COPIES);
+    is.had_errors = is.promotes = false;
     EXPECT(WEST, PREPARING, COPIES);
     is.move.has_waited = true; /* with `enough` copies */
     EXPECT(WEST, ALL, NONE);

@@ -75,10 +75,11 @@ struct situation {
     bool is_deprived;       /* one of those parts has left the users' region */
     uint64_t suspect_index; /* of the open confirm window, or 0 */
     bool is_suspected_of_errors;
-    bool is_confirmed_dead;            /* the move has just been decided because of its death */
-    bool cannot_return;                /* its primary has left, and can't be promoted there again */
-    bool has_lost_checks;              /* `switch` has ended its checks with `standby: skip` */
-    bool runs_after_move;              /* a runbook with the key `after` is at work */
+    bool had_errors;        /* it has failed a share of its probes lately, apart from one outage */
+    bool is_confirmed_dead; /* the move has just been decided because of its death */
+    bool cannot_return;     /* its primary has left, and can't be promoted there again */
+    bool has_lost_checks;   /* `switch` has ended its checks with `standby: skip` */
+    bool runs_after_move;   /* a runbook with the key `after` is at work */
     bool is_set_unread, is_dns_unread; /* a current reading is missing */
     /* Two cut-overs were given up within the hour; and apply would refuse to begin another. */
     bool was_fruitless, is_bounded;
