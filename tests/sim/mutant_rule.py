@@ -166,6 +166,12 @@ RULE_MUTANTS = {
         "!j->is->had_errors ?",
         night=1075,
     ),
+    "few-probes": clause(
+        "users are paused for a cold standby whose first probes have already failed as often as home's",
+        "may_be_sick && !j->move->has_cut_over",
+        "may_be_sick && false",
+        night=164649,
+    ),
     "dead-by-chance": clause(
         "a region with errors that looks dead for a moment loses its store to a standby that isn't ready",
         "j->is->promotes && !j->is->had_errors ?",

@@ -250,12 +250,16 @@ static enum reason why_unsteady(const struct judging *j, uint32_t r) {
 
 /* --- 3. The users' region sets the bar --- */
 
+static bool is_clearly_better(const struct situation *is, uint32_t r) {
+    return is->regions[r].errors_percent * ERRORS_BETTER_FACTOR <=
+           is->regions[is->users].errors_percent;
+}
+
 static bool has_too_many_errors(const struct judging *j, uint32_t r) {
-    const struct region_facts *region = &j->is->regions[r];
-    const struct region_facts *users = &j->is->regions[j->is->users];
-    bool must_compare = region->standing == STANDING_SICK ||
-                        (users->standing == STANDING_SICK && !is_destination(j, r));
-    return must_compare && region->errors_percent * ERRORS_BETTER_FACTOR > users->errors_percent;
+    const struct situation *is = j->is;
+    bool must_compare = is->regions[r].standing == STANDING_SICK ||
+                        (is->regions[is->users].standing == STANDING_SICK && !is_destination(j, r));
+    return must_compare && !is_clearly_better(is, r);
 }
 
 /* Returns all that speaks against the region, as bits of reasons. */
@@ -332,10 +336,14 @@ static void allow_from_answering(const struct judging *j) {
     bool needs_dns = j->is->has_parts && (j->ruling->waived & REASON_BIT(REASON_NO_DNS)) == 0;
     bool is_unread = j->is->is_set_unread || (needs_dns && j->is->is_dns_unread) ||
                      !j->is->regions[to].is_voted_alive;
+    /* A cold standby has had too few probes for its standing to show errors. */
+    bool may_be_sick = is_starting(j, to) && j->is->had_errors && !is_clearly_better(j->is, to);
     if (!is_steady(j, to) && (j->ruling->waived & REASON_BIT(why_unsteady(j, to))) == 0) {
         allow(j, ALLOW_PREPARING, why_unsteady(j, to));
     } else if (!j->move->has_all_copies) {
         allow(j, ALLOW_PREPARING, REASON_COPIES);
+    } else if (may_be_sick && !j->move->has_cut_over) {
+        allow(j, ALLOW_PREPARING, REASON_ERRORS);
     } else if (is_unread && !j->move->has_cut_over) {
         allow(j, ALLOW_PREPARING, REASON_UNREAD);
     } else if (is_voted_down(j, to) && !j->move->awaits_runbook) {

@@ -184,6 +184,15 @@ TEST(test_nothing_is_taken_from_a_region_that_answers_until_all_is_ready) {
     EXPECT(WEST, ALL, NONE);
 }
 
+TEST(test_the_first_probes_of_a_cold_standby_must_be_clearly_better) {
+    begin(MOVER_NOCTUA, STANDING_SICK);
+    is.had_errors = is.regions[WEST].is_cold = true;
+    is.regions[WEST].errors_percent = is.regions[EAST].errors_percent = 30;
+    EXPECT(WEST, PREPARING, ERRORS);
+    is.regions[WEST].errors_percent = 10;
+    EXPECT(WEST, ALL, NONE);
+}
+
 TEST(test_from_a_lost_region_only_a_promotion_begins_at_once) {
     begin(MOVER_NOCTUA, STANDING_DEAD);
     is.move.has_all_copies = is.move.has_waited = false;
