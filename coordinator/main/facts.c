@@ -212,15 +212,19 @@ static void fill_links(const struct replica_status *status, struct facts *ret) {
     }
 }
 
-static bool has_all_copies(const struct noctuad *node, uint32_t service, uint32_t region) {
-    bool has = true;
+static void read_copies(const struct noctuad *node, uint32_t service, uint32_t region,
+                        struct service_readings *readings) {
+    bool has_all = true;
+    bool has_failed = false;
     for (uint32_t c = 0; c < node->state->spec.services[service].capacity_count; c++) {
         const struct capacity_reading *found =
             capacity_watch_find(node->capacity_watch, service, c, region);
-        has = has && found != NULL && !found->failed &&
-              found->copies.ready >= capacity_wanted(node->state, service, c);
+        has_all = has_all && found != NULL && !found->failed &&
+                  found->copies.ready >= capacity_wanted(node->state, service, c);
+        has_failed = has_failed || (found != NULL && found->failed);
     }
-    return has;
+    readings->ready_regions |= (uint32_t)has_all << region;
+    readings->unread_regions |= (uint32_t)has_failed << region;
 }
 
 void node_add_readings(const struct noctuad *node, struct policy_input *input) {
@@ -240,7 +244,7 @@ void node_add_readings(const struct noctuad *node, struct policy_input *input) {
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             if (spec_may_serve(&state->spec, s, r)) {
                 readings->refused_regions |= (uint32_t)!dns_can_follow(&facts, s, r) << r;
-                readings->ready_regions |= (uint32_t)has_all_copies(node, s, r) << r;
+                read_copies(node, s, r, readings);
             }
         }
     }

@@ -63,6 +63,12 @@ RULE_MUTANTS = {
         "bool is_back = false;",
         night=103225,
     ),
+    "dead-platform-blamed": clause(
+        "a cold standby whose platform was down while its copies were due isn't raised again",
+        "notes->was_dead || region->is_unread ||",
+        "notes->was_dead ||",
+        night=166931,
+    ),
     "rank-ignores-dns": clause(
         "a region to which users can't be sent ranks like any other",
         "        !region->can_get_users,\n",

@@ -102,7 +102,8 @@ static void note_copies(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &is->regions[r];
     struct region_notes *notes = &j->ruling->regions[r];
     /* A region that was dead may never have got the request, so it gets another when it is back. */
-    bool is_dead = region->is_silent || (!region->is_cold && is_voted_down(j, r));
+    bool is_dead =
+        region->is_silent || region->is_unread || (!region->is_cold && is_voted_down(j, r));
     bool is_back = notes->was_dead && !is_dead;
     if (is_leaving(j) && is_destination(j, r) && is->ready_within_ms != 0) {
         bool is_new_move = is->last->epoch != j->move->epoch;
@@ -122,7 +123,8 @@ static void note_copies(const struct judging *j, uint32_t r) {
         notes->due_ms = 0;
     }
     notes->has_answered = notes->due_ms != 0 && (notes->has_answered || region->is_voted_alive);
-    notes->was_dead = notes->due_ms != 0 && (notes->was_dead || (is_dead && is_destination(j, r)));
+    notes->was_dead = notes->due_ms != 0 &&
+                      (notes->was_dead || region->is_unread || (is_dead && is_destination(j, r)));
 }
 
 static void note_failure(const struct judging *j, uint32_t r) {

@@ -547,6 +547,21 @@ TEST(test_a_standby_that_was_dead_while_its_copies_were_due_is_raised_anew) {
     assert_int_equal(rule_choose(&is, lacks), WEST);
 }
 
+TEST(test_a_standby_whose_platform_was_down_is_raised_anew) {
+    enum reason lacks[REGION_MAX];
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    make_cold(WEST);
+    is.is_suspected_of_errors = true;
+    judge();
+    is.move = (struct move_facts){.mover = MOVER_NONE};
+    is.regions[WEST].is_unread = true;
+    pass(READY_WITHIN_MS);
+    judge();
+    assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
+    is.regions[WEST].is_unread = false;
+    assert_int_equal(rule_choose(&is, lacks), WEST);
+}
+
 TEST(test_a_cold_standby_that_has_answered_an_earlier_move_is_raised_anew) {
     enum reason lacks[REGION_MAX];
     begin_between_two(MOVER_NONE, STANDING_DEAD);

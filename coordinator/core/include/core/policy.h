@@ -199,8 +199,9 @@ struct service_readings {
     uint32_t left_regions; /* as in struct dns_answers */
     bool latch_fails;      /* the leader can't write the latch */
     /* Bitmasks of the regions to which DNS wouldn't send users for another reason, such as a
-     * missing fence, and of those in which all copies are ready. */
-    uint32_t refused_regions, ready_regions;
+     * missing fence, of those in which all copies are ready, and of those whose platform failed
+     * when it was last asked about them. */
+    uint32_t refused_regions, ready_regions, unread_regions;
 };
 
 /* What the leader knows besides the committed state. It is discarded when the leader's Raft term
