@@ -168,8 +168,8 @@ RULE_MUTANTS = {
     ),
     "lease-goes-first": clause(
         "a failover takes the lease before the destination is ready",
-        "j->is->promotes && !j->is->had_errors ?",
-        "!j->is->had_errors ?",
+        "j->is->promotes && !may_be_alive ?",
+        "!may_be_alive ?",
         night=1075,
     ),
     "few-probes": clause(
@@ -178,9 +178,15 @@ RULE_MUTANTS = {
         "may_be_sick && false",
         night=164649,
     ),
+    "dead-by-chance-without-dns": clause(
+        "a region with errors that looks dead for a moment loses its store, although its users can't follow",
+        "may_be_alive && !j->is->regions[to].can_get_users",
+        "false",
+        night=171271,
+    ),
     "dead-by-chance": clause(
         "a region with errors that looks dead for a moment loses its store to a standby that isn't ready",
-        "j->is->promotes && !j->is->had_errors ?",
+        "j->is->promotes && !may_be_alive ?",
         "j->is->promotes ?",
         night=162201,
     ),

@@ -359,13 +359,15 @@ static void allow_from_answering(const struct judging *j) {
  * in case that region recovers. So do all parts of a region that may look dead only by chance. */
 static void allow_from_lost(const struct judging *j) {
     uint32_t to = j->move->to;
-    enum allowance meanwhile =
-        j->is->promotes && !j->is->had_errors ? ALLOW_CUT_OVER : ALLOW_PREPARING;
+    bool may_be_alive = j->is->had_errors && j->is->has_parts && !j->move->has_cut_over;
+    enum allowance meanwhile = j->is->promotes && !may_be_alive ? ALLOW_CUT_OVER : ALLOW_PREPARING;
     if (is_voted_down(j, to) && !is_last_resort(j, to)) {
         allow(j, meanwhile,
               ruling_excuses(j->ruling, to) ? REASON_RESTARTING : why_unsteady(j, to));
     } else if (!j->move->has_waited && !is_overdue(j, to)) {
         allow(j, meanwhile, REASON_COPIES);
+    } else if (may_be_alive && !j->is->regions[to].can_get_users) {
+        allow(j, meanwhile, REASON_NO_DNS);
     } else {
         allow_rest(j);
     }

@@ -193,6 +193,14 @@ TEST(test_the_first_probes_of_a_cold_standby_must_be_clearly_better) {
     EXPECT(WEST, ALL, NONE);
 }
 
+TEST(test_a_region_that_may_only_look_dead_keeps_its_parts_until_its_users_can_follow) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    is.regions[WEST].can_get_users = false;
+    EXPECT(WEST, ALL, NONE);
+    is.had_errors = true;
+    EXPECT(WEST, PREPARING, NO_DNS);
+}
+
 TEST(test_from_a_lost_region_only_a_promotion_begins_at_once) {
     begin(MOVER_NOCTUA, STANDING_DEAD);
     is.move.has_all_copies = is.move.has_waited = false;
