@@ -47,12 +47,16 @@ static uint32_t count_fruitless(const struct score *score, uint32_t zone) {
 }
 
 /* Route 53's API has failed while a change was on its way, and fails still. Noctua can't read where
- * the users are, and can't bring the zones together. */
+ * the users are, and can't bring the zones together. An API that is back for a moment between two
+ * of Noctua's requests changes nothing. */
 static bool is_in_the_dark(const struct score *score, uint32_t time) {
-    for (uint32_t t = time; t > 0 && score->samples[t].is_api_down; t--) {
-        if (score->samples[t].has_late_change || score->samples[t].is_split) {
+    uint32_t down = score->samples[time].is_api_down ? time : 0;
+    for (uint32_t t = down; t > 0 && t + SAMPLES(2) >= down; t--) {
+        const struct sample *sample = &score->samples[t];
+        if (sample->is_api_down && (sample->has_late_change || sample->is_split)) {
             return true;
         }
+        down = sample->is_api_down ? t : down;
     }
     return false;
 }
