@@ -282,6 +282,7 @@ DEFINE_TABLE(service_table, struct service, service,
     ROW_PLACES_NUMBERS(struct service, fruitless_ms, TIME_MAX_MS),
     ROW_BOOL(struct service, was_exempt),
     ROW_NUMBER(struct service, unfenced, (UINT64_C(1) << REGION_MAX) - 1),
+    ROW_NUMBER(struct service, unfenced_back, (UINT64_C(1) << REGION_MAX) - 1),
 );
 
 DEFINE_TABLE(override_table, struct override, override,

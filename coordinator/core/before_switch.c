@@ -92,6 +92,7 @@ static void update_writable_regions(struct state *state, uint32_t service, const
         bool doubts = doubts_old_store(state, service, run);
         set_writable(s, (writable_regions(s) & ~from) | to, s->active);
         s->unfenced = ((s->unfenced & ~from) | (doubts ? from : 0)) & ~to;
+        s->unfenced_back &= s->unfenced & ~from;
     } else {
         set_writable(s, writable_regions(s) | from | to, s->active);
     }
@@ -107,6 +108,15 @@ static void note_old_store(struct state *state, uint32_t service, const struct r
     } else if (from != s->active && is_from_out_of_reach(state, service, run)) {
         s->unfenced |= region_bit(from);
     }
+}
+
+/* A region that fails its checks again may still take writes, so its alarm must not end. */
+static void note_returns(struct state *state, uint32_t service) {
+    struct service *s = &state->services[service];
+    for (uint32_t r = 0; s->unfenced >> r != 0; r++) {
+        s->unfenced_back |= votes_say_alive(state, service, r) ? region_bit(r) : 0;
+    }
+    s->unfenced_back &= s->unfenced;
 }
 
 void before_switch_note_health(struct apply *a) {
@@ -129,6 +139,9 @@ void before_switch_note_health(struct apply *a) {
         if (!run_is_open(run)) {
             note_old_store(state, service, run, from);
         }
+    }
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        note_returns(state, s);
     }
 }
 

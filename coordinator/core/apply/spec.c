@@ -120,6 +120,7 @@ static void reindex_regions(struct service *service, const struct spec *from,
         service->active < REGION_MAX && (writable & ~(UINT32_C(1) << service->active)) != 0;
     service->writable = has_runbook && has_stray ? writable : 0;
     service->unfenced = has_runbook ? new_region_bits(from, to, service->unfenced) : 0;
+    service->unfenced_back = new_region_bits(from, to, service->unfenced_back) & service->unfenced;
     service->users_behind = new_region_bits(from, to, service->users_behind);
     reindex_ruling(&service->ruling, from, to);
     if (service->execution.approved_by[0] != '\0') {

@@ -198,7 +198,7 @@ static uint32_t find_writable_region(const struct state *state, uint32_t service
     const struct service *s = &state->services[service];
     uint32_t found = before_switch_stray_region(s);
     for (uint32_t r = 0; found == NONE_INDEX && r < state->spec.region_count; r++) {
-        bool answers = votes_say_alive(state, service, r) ||
+        bool answers = (s->unfenced_back >> r & 1) != 0 || votes_say_alive(state, service, r) ||
                        (capacity_is_cold(state, service, r) && !region_is_silent(state, r));
         found = (s->unfenced >> r & 1) != 0 && r != s->active && answers ? r : NONE_INDEX;
     }

@@ -78,6 +78,17 @@ TEST(test_a_persons_run_fences_it_only_once_it_answers, PLAY) {
     assert_int_equal(group_service(group)->unfenced, 0);
 }
 
+TEST(test_its_return_is_remembered_until_the_next_run, PLAY) {
+    struct group *group = open_failed_over();
+    assert_int_equal(group_service(group)->unfenced_back, 0);
+    play_revive(group, EAST);
+    play_kill(group, EAST);
+    assert_int_equal(group_service(group)->unfenced_back, BIT(EAST));
+    play_finish_run(group, group_start_run(group, "prepare"));
+    assert_int_equal(group_service(group)->unfenced, BIT(EAST));
+    assert_int_equal(group_service(group)->unfenced_back, 0);
+}
+
 TEST(test_a_move_back_or_an_adoption_forgets_it, PLAY) {
     for (int adopts = 0; adopts < 2; adopts++) {
         struct group *group = open_failed_over();

@@ -268,6 +268,9 @@ TEST(test_an_unfenced_store_is_named_when_its_region_answers_again, TOLD) {
     play_vote(played, EAST, OPINION_UP);
     assert_true(warns_of_store());
     expect_status("STORE WRITABLE", "noctuactl run nocturnal prepare");
+    play_vote(played, EAST, OPINION_DOWN);
+    assert_true(warns_of_store());
+    play_vote(played, EAST, OPINION_UP);
     play_finish_run(played, group_start_run(played, "prepare"));
     assert_false(warns_of_store());
 }

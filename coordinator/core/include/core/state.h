@@ -271,8 +271,8 @@ struct service {
     /* True if the last move of the users was exempt from `cooldown` and `max_moves`. */
     bool was_exempt;
     /* A bitmask of the regions that `before_switch` has reported as read-only, although they were
-     * down or silent during its run. */
-    uint32_t unfenced;
+     * down or silent during its run; and of those among them that have answered since. */
+    uint32_t unfenced, unfenced_back;
 };
 
 enum override_kind {
