@@ -352,6 +352,8 @@ static void describe_hold(const struct course_context *context) {
                 course->has_switched ? "records follow" : "move goes on", context->to);
     if (context->reason == REASON_ERRORS) {
         concern_say(course->next, "is clearly better than %s", context->from);
+    } else if (context->reason == REASON_NO_DNS) {
+        concern_say(course->next, "can get the users, or when %s has stayed down", context->from);
     } else if (context->reason == REASON_RETURNED ||
                (context->execution->automatic && !course->has_switched)) {
         concern_say(course->next, "has been up for %s", context->confirm);

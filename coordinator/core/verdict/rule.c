@@ -359,7 +359,7 @@ static void allow_from_answering(const struct judging *j) {
  * in case that region recovers. So do all parts of a region that may look dead only by chance. */
 static void allow_from_lost(const struct judging *j) {
     uint32_t to = j->move->to;
-    bool may_be_alive = j->is->had_errors && j->is->has_parts && !j->move->has_cut_over;
+    bool may_be_alive = j->is->had_errors && j->is->has_parts && !j->is->is_deprived;
     enum allowance meanwhile = j->is->promotes && !may_be_alive ? ALLOW_CUT_OVER : ALLOW_PREPARING;
     if (is_voted_down(j, to) && !is_last_resort(j, to)) {
         allow(j, meanwhile,

@@ -199,6 +199,8 @@ TEST(test_a_region_that_may_only_look_dead_keeps_its_parts_until_its_users_can_f
     EXPECT(WEST, ALL, NONE);
     is.had_errors = true;
     EXPECT(WEST, PREPARING, NO_DNS);
+    is.is_deprived = true; /* by an earlier move */
+    EXPECT(WEST, ALL, NONE);
 }
 
 TEST(test_from_a_lost_region_only_a_promotion_begins_at_once) {
