@@ -9,6 +9,7 @@
 #include "rows.h"
 #include "core/errors.h"
 #include "core/pace.h"
+#include "core/standing.h"
 #include "countdown.h"
 #include "explain/course.h"
 #include "explain/document_parts.h"
@@ -155,8 +156,23 @@ static bool outage_is_in_stage(const struct facts *facts, uint32_t service, enum
     return true;
 }
 
+/* Whether the confirm window has begun anew for a region that was dead already, and will end in no
+ * move. The alarm `blocked` must not end meanwhile. */
+static bool is_blocked_again(const struct facts *facts, uint32_t service) {
+    const struct service *s = &facts->state->services[service];
+    uint64_t confirm_ms = facts->state->spec.services[service].policy.confirm_ms;
+    struct outage outage;
+    struct countdown countdown;
+    return s->suspect.open && s->outage.began_wall_ms + confirm_ms < s->suspect.since_wall_ms &&
+           standing_of(facts->state, service, s->suspect.region) == STANDING_DEAD &&
+           outage_judge(facts, service, &outage) &&
+           !countdown_of_outage(facts, &outage, &countdown);
+}
+
 bool concern_blocked(const struct facts *facts, uint32_t service, struct concern *concern) {
-    return outage_is_in_stage(facts, service, OUTAGE_BLOCKED, concern);
+    return outage_is_in_stage(facts, service, OUTAGE_BLOCKED, concern) ||
+           (is_blocked_again(facts, service) &&
+            outage_is_in_stage(facts, service, OUTAGE_CONFIRMING, concern));
 }
 
 /* Returns how long an outage may last without a decision before people are paged. Within that time

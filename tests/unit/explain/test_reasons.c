@@ -274,3 +274,18 @@ TEST(test_an_unfenced_store_is_named_when_its_region_answers_again, TOLD) {
     play_finish_run(played, group_start_run(played, "prepare"));
     assert_false(warns_of_store());
 }
+
+TEST(test_an_outage_stays_blocked_when_its_confirm_window_begins_anew, TOLD) {
+    played = play_open(0);
+    assert_int_equal(group_override(played, OVERRIDE_MAINTENANCE, "us-west-2", 0), CORE_OK);
+    play_vote(played, EAST, OPINION_DOWN);
+    assert_false(play_lead(played, 2 * CONFIRM_S));
+    expect_status("BLOCKED", "maintenance");
+    uint64_t window = group_service(played)->suspect.index;
+    struct spec *spec = play_spec(played);
+    spec->services[0].records[0].ttl_s++;
+    assert_int_equal(group_spec(played, spec), CORE_OK);
+    assert_false(play_lead(played, 5));
+    assert_true(group_service(played)->suspect.index > window);
+    expect_status("BLOCKED", "maintenance");
+}
