@@ -221,7 +221,7 @@ STEP_MUTANTS = {
     "released-is-served": Mutant(
         "an outage ends when a person releases the step `dns`, before the leader has read the records",
         ["no outage ends before users are served (45)"],
-        [(CORE + "apply/ledger.c", "    outage->is_doubted = traffic == TRAFFIC_BY_PERSON;",
+        [(CORE + "apply/ledger.c", "    outage->is_doubted = traffic == TRAFFIC_UNPROVED;",
           "    outage->is_doubted = false;")],
         world=(3, 60),
         options=("--staged", "stuck-records"),

@@ -199,11 +199,13 @@ TEST(test_a_standby_whose_members_lag_is_raised_for_a_person, PLAY) {
     assert_int_equal(rising(group), BIT(WEST));
 }
 
-TEST(test_errors_raise_a_standby_that_is_no_better_because_a_death_may_follow, PLAY) {
+TEST(test_errors_raise_a_standby_that_is_ruled_out_because_a_death_may_follow, PLAY) {
     struct group *group = open_preparing(WITH_COPIES);
-    play_errors(group, WEST, ERRORS_TOO_MANY, false);
+    group_service(group)->ruling.regions[WEST].failed_ms = group->wall_ms;
+    play_errors(group, WEST, ERRORS_FEW, true);
     play_errors(group, EAST, ERRORS_TOO_MANY, false);
     lead(group, 2 * CONFIRM_S);
+    assert_true(was_blocked(group));
     assert_int_equal(rising(group), BIT(WEST));
 }
 
