@@ -112,7 +112,8 @@ bool score_next_trip(const struct score *score, uint32_t zone, struct trip *trip
                                   .from = sample[-1].users[zone],
                                   .to = sample->users[zone],
                                   .is_ordered = sample->is_ordered,
-                                  .is_late = sample->has_late_change};
+                                  .is_late = sample->has_late_change,
+                                  .follows_late = trip->is_late};
             return true;
         }
     }

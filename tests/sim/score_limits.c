@@ -164,10 +164,12 @@ enum score_limit score_limit_at_end(const struct score *score, uint32_t zone, ui
 }
 
 enum score_limit score_limit_of_trip(const struct score *score, const struct trip *trip) {
-    if (trip->is_late || was_blind(score, trip->sent)) {
+    const struct region_sample *left = &score->samples[trip->sent].regions[trip->from];
+    /* A late change may have sent users to a region that the service had left already. */
+    bool fetches_strays = trip->follows_late && left->is_deprived;
+    if (trip->is_late || fetches_strays || was_blind(score, trip->sent)) {
         return LIMIT_LATE_REQUEST;
     }
-    const struct region_sample *left = &score->samples[trip->sent].regions[trip->from];
     if (left->is_deprived && !left->can_have_primary) {
         return LIMIT_MONGO;
     }

@@ -54,6 +54,7 @@ struct trip {
     uint32_t sent, arrived; /* Noctua asked for it no earlier than `sent` */
     uint32_t from, to;
     bool is_ordered, is_late;
+    bool follows_late; /* the trip before this one was late */
 };
 
 /* The region of one zone's users lacks a part, from `begin` until before `end`. */
