@@ -301,7 +301,7 @@ static void choices_of_open(const struct story *story, json_t *choices) {
         (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
         document_offer(choices,
                        state->services[story->service].ruling.is_lost
-                           ? "if the runbook hangs, let it fail now, and the move go on without it"
+                           ? "if the runbook hangs, let it fail now; the move goes on without it"
                            : "if the runbook hangs, let it fail now, which gives the move up",
                        ADVICE(runs_abort, number));
     }

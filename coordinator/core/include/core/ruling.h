@@ -44,7 +44,7 @@ struct region_notes {
      * probe the region even if it is a cold standby. */
     uint64_t due_ms;
     bool has_answered;   /* since a move asked for those copies */
-    bool was_dead;       /* while a move waited for those copies */
+    bool was_dead;       /* the region or its platform, since a move asked for those copies */
     uint64_t failed_ms;  /* when a cut-over to the region was given up because a step had failed */
     uint64_t excused_ms; /* until then, Noctua's own steps explain an outage of the region */
     uint64_t doubted_ms; /* after two fruitless cut-overs: until then, its return doesn't count */
