@@ -65,7 +65,7 @@ RULE_MUTANTS = {
     ),
     "dead-platform-blamed": clause(
         "a cold standby whose platform was down while its copies were due isn't raised again",
-        "notes->was_dead || region->is_unread ||",
+        "notes->was_dead || region->is_platform_down ||",
         "notes->was_dead ||",
         night=166931,
     ),
@@ -255,8 +255,8 @@ RULE_MUTANTS = {
     ),
     "deprivation-counts": clause(
         "an outage that the cut-over causes counts against the users' region",
-        "bool is_deprived = r == is->users && is->is_deprived;",
-        "bool is_deprived = false;",
+        "return r == j->is->users && j->is->is_deprived;",
+        "return r == j->is->users && false;",
         night=80891, features="third-region,runbooks",
     ),
     "recovery-not-excused": clause(
@@ -267,7 +267,7 @@ RULE_MUTANTS = {
     ),
     "undo-outlasts-excuse": clause(
         "an undo is interrupted while its runbook starts the application",
-        "is_deprived && is_restarted && until_ms > is->now_ms",
+        "is_deprived(j, r) && is_restarted(j, r) && excused_ms > is->now_ms",
         "false",
         night=50541,
     ),

@@ -42,36 +42,50 @@ static bool is_voted_down(const struct judging *j, uint32_t r) {
     return !standing_is_alive(j->is->regions[r].standing);
 }
 
+static bool is_deprived(const struct judging *j, uint32_t r) {
+    return r == j->is->users && j->is->is_deprived;
+}
+
+/* Whether a runbook is at work that may restart the region's application. */
+static bool is_restarted(const struct judging *j, uint32_t r) {
+    bool is_on_trial = r == j->is->users && j->is->last->trial_ms != 0;
+    return (is_destination(j, r) && j->move->is_runbook_active) ||
+           (is_on_trial && j->is->runs_after_move);
+}
+
+/* Whether Noctua's own steps may stop the region now, or keep it stopped. */
+static bool may_be_stopped(const struct judging *j, uint32_t r) {
+    const struct situation *is = j->is;
+    uint64_t excused_ms = is->last->regions[r].excused_ms;
+    bool is_cutting_over = is->last->allowance != ALLOW_PREPARING || j->move->is_runbook_active;
+    if (is_deprived(j, r) && is_leaving(j) && is_cutting_over && !is_voted_down(j, r)) {
+        return true;
+    }
+    /* A destination has an excuse only if it was settled when the runbook began. */
+    if (standing_is_settled(is->regions[r].standing)) {
+        return is_restarted(j, r) || (is_deprived(j, r) && excused_ms != 0);
+    }
+    /* The runbook of an undo may have to start what an earlier run has stopped. */
+    return is_deprived(j, r) && is_restarted(j, r) && excused_ms > is->now_ms;
+}
+
 /* Returns until when an outage of the region doesn't count, or 0. */
 static uint64_t find_excuse_ms(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
-    uint64_t until_ms = is->last->regions[r].excused_ms;
-    bool is_on_trial = r == is->users && is->last->trial_ms != 0;
-    bool is_restarted = (is_destination(j, r) && j->move->is_runbook_active) ||
-                        (is_on_trial && is->runs_after_move);
-    bool is_deprived = r == is->users && is->is_deprived;
-    bool is_being_left = is_deprived && is_leaving(j);
     /* No step of Noctua's explains silent nodes, or dead members of the replica set. */
     if (is->regions[r].is_silent || (r == is->users && is->cannot_return)) {
         return 0;
     }
-    bool is_cutting_over = is->last->allowance != ALLOW_PREPARING || j->move->is_runbook_active;
-    if (is_being_left && is_cutting_over && !is_voted_down(j, r)) {
+    if (may_be_stopped(j, r)) {
         return RULING_UNDATED;
     }
-    /* A destination has an excuse only if it was settled when the runbook began. */
-    if (standing_is_settled(is->regions[r].standing)) {
-        return is_restarted || (is_deprived && until_ms != 0) ? RULING_UNDATED : 0;
-    }
-    /* The runbook of an undo may have to start what an earlier run has stopped. */
-    if (is_deprived && is_restarted && until_ms > is->now_ms) {
-        return RULING_UNDATED;
-    }
-    if (!is_being_left) {
-        bool is_disturbed = is_restarted || is_deprived;
+    /* An outage that was excused gets a deadline, unless the region is being left. */
+    uint64_t until_ms = is->last->regions[r].excused_ms;
+    if (!is_deprived(j, r) || !is_leaving(j)) {
+        bool is_disturbed = is_restarted(j, r) || is_deprived(j, r);
         until_ms = at_most(j, until_ms, (is_disturbed ? LONG_WAIT : 1) * is->confirm_ms);
     }
-    return until_ms > is->now_ms ? until_ms : 0;
+    return until_ms > is->now_ms && !standing_is_settled(is->regions[r].standing) ? until_ms : 0;
 }
 
 /* Whether the region has been up for `confirm`, apart from outages that Noctua has caused. Missing
@@ -103,7 +117,7 @@ static void note_copies(const struct judging *j, uint32_t r) {
     struct region_notes *notes = &j->ruling->regions[r];
     /* A region that was dead may never have got the request, so it gets another when it is back. */
     bool is_dead =
-        region->is_silent || region->is_unread || (!region->is_cold && is_voted_down(j, r));
+        region->is_silent || region->is_platform_down || (!region->is_cold && is_voted_down(j, r));
     bool is_back = notes->was_dead && !is_dead;
     if (is_leaving(j) && is_destination(j, r) && is->ready_within_ms != 0) {
         bool is_new_move = is->last->epoch != j->move->epoch;
@@ -123,8 +137,8 @@ static void note_copies(const struct judging *j, uint32_t r) {
         notes->due_ms = 0;
     }
     notes->has_answered = notes->due_ms != 0 && (notes->has_answered || region->is_voted_alive);
-    notes->was_dead = notes->due_ms != 0 &&
-                      (notes->was_dead || region->is_unread || (is_dead && is_destination(j, r)));
+    notes->was_dead = notes->due_ms != 0 && (notes->was_dead || region->is_platform_down ||
+                                             (is_dead && is_destination(j, r)));
 }
 
 static void note_failure(const struct judging *j, uint32_t r) {

@@ -153,7 +153,7 @@ static struct region_facts read_region(const struct reading *r, const struct sit
             users_fall_back_to(r, region) || ((readings->refused_regions >> region & 1) == 0 &&
                                               (!r->zones_fail || latch_leads_to(r, region))),
         .has_copies = r->spec->capacity_count == 0 || (readings->ready_regions >> region & 1) != 0,
-        .is_unread = (readings->unread_regions >> region & 1) != 0,
+        .is_platform_down = (readings->unread_regions >> region & 1) != 0,
         .was_lowered = execution->kind == EXECUTION_STANDBY && execution->to == region,
         /* The probes of a cold standby fail until it has started. */
         .errors_percent = is_cold && !is_alive ? 0 : find_errors_percent(r, region),

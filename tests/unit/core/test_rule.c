@@ -564,11 +564,11 @@ TEST(test_a_standby_whose_platform_was_down_is_raised_anew) {
     is.is_suspected_of_errors = true;
     judge();
     is.move = (struct move_facts){.mover = MOVER_NONE};
-    is.regions[WEST].is_unread = true;
+    is.regions[WEST].is_platform_down = true;
     pass(READY_WITHIN_MS);
     judge();
     assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
-    is.regions[WEST].is_unread = false;
+    is.regions[WEST].is_platform_down = false;
     assert_int_equal(rule_choose(&is, lacks), WEST);
 }
 

@@ -183,6 +183,28 @@ TEST(test_each_wait_is_named, TOLD) {
     }
 }
 
+TEST(test_a_region_that_may_only_look_dead_waits_for_dns, TOLD) {
+    open_failover(0);
+    rule(WEST, ALLOW_PREPARING, REASON_NO_DNS, 0);
+    expect_course("goes on when us-west-2 can get the users, or when us-east-1 has stayed down.");
+}
+
+static json_t *explanation_of_service(const struct facts *facts) {
+    return document_explain(facts, 0, NULL);
+}
+
+TEST(test_the_choice_to_abort_a_runbook_says_what_follows, TOLD) {
+    played = play_open(WITH_RUNBOOK);
+    play_failover(played);
+    (void)play_begin_run(played);
+    expect_said(explanation_of_service, "choices.1", "the move goes on without it");
+
+    played = play_open(WITH_RUNBOOK);
+    play_failover_for_errors(played);
+    (void)play_begin_run(played);
+    expect_said(explanation_of_service, "choices.1", "which gives the move up");
+}
+
 TEST(test_a_ruling_about_an_earlier_move_is_not_shown, TOLD) {
     open_failover(0);
     rule(NORTH, ALLOW_PREPARING, REASON_DOWN, played->wall_ms);

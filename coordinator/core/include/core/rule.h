@@ -22,9 +22,9 @@ struct region_facts {
     bool is_cold;
     bool shares_risk; /* with the users' region, by `risk_group` */
     bool can_get_users;
-    bool has_copies;  /* all copies are ready, or the service has no `capacity` */
-    bool is_unread;   /* the platform that runs the copies doesn't answer */
-    bool was_lowered; /* by the service's last operation */
+    bool has_copies;       /* all copies are ready, or the service has no `capacity` */
+    bool is_platform_down; /* the platform that runs the copies doesn't answer */
+    bool was_lowered;      /* by the service's last operation */
     uint32_t errors_percent;
 };
 
