@@ -1,7 +1,7 @@
 /* noctuactl: one command, one answer. */
-#include "commands.h"
+#include "cli/settings.h"
+#include "commands/commands.h"
 #include "net/pem.h"
-#include "settings.h"
 
 int main(int argc, char **argv) {
     static struct options options;

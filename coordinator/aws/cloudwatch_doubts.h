@@ -3,7 +3,7 @@
 #define AWS_CLOUDWATCH_DOUBTS_H
 
 #include "aws/xml_document.h"
-#include "yaml/sources.h"
+#include "config/sources.h"
 
 /* `alarm` is a member of one of the lists in a reply to DescribeAlarms. */
 struct source_doubts cloudwatch_find_doubts(const struct xml_document *reply,

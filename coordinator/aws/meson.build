@@ -25,7 +25,7 @@ aws_dep = declare_dependency(
     dependencies: [
       base_dep,
       core_dep,
-      yaml_dep,
+      config_dep,
       http_dep,
       uv_dep,
       openssl_dep,
@@ -34,7 +34,7 @@ aws_dep = declare_dependency(
     ],
   ),
   include_directories: include_directories('include'),
-  dependencies: [base_dep, core_dep, yaml_dep, http_dep, uv_dep],
+  dependencies: [base_dep, core_dep, config_dep, http_dep, uv_dep],
 )
 
 # For tests.

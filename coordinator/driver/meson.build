@@ -3,13 +3,14 @@ driver_dep = declare_dependency(
   link_with: static_library(
     'driver',
     'driver.c',
+    'target_of.c',
     'url_request.c',
     driver_sources,
     include_directories: include_directories('include', 'aws', 'zone'),
     dependencies: [
       base_dep,
       core_dep,
-      yaml_dep,
+      config_dep,
       net_dep,
       mongo_dep,
       aws_dep,
@@ -21,7 +22,7 @@ driver_dep = declare_dependency(
     ],
   ),
   include_directories: include_directories('include'),
-  dependencies: [base_dep, core_dep, yaml_dep, mongo_dep, aws_dep],
+  dependencies: [base_dep, core_dep, config_dep, mongo_dep, aws_dep],
 )
 
 # What each kind of target needs, for `noctuactl spec needs`.
@@ -30,8 +31,8 @@ driver_needs_dep = declare_dependency(
     'driver_needs',
     'needs.c',
     driver_needs_sources,
-    include_directories: [include_directories('include', 'aws'), yaml_private_include],
-    dependencies: [base_dep, core_dep, yaml_dep, aws_dep],
+    include_directories: [include_directories('include', 'aws'), config_private_include],
+    dependencies: [base_dep, core_dep, config_dep, aws_dep],
   ),
   include_directories: include_directories('include'),
 )
@@ -44,7 +45,7 @@ driver_by_hand_dep = declare_dependency(
     'driver.c',
     driver_by_hand_sources,
     include_directories: include_directories('include', 'aws', 'zone'),
-    dependencies: [base_dep, core_dep, yaml_dep, aws_dep, jansson_dep],
+    dependencies: [base_dep, core_dep, config_dep, aws_dep, jansson_dep],
   ),
   include_directories: include_directories('include'),
 )

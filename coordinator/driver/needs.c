@@ -10,8 +10,8 @@
 #include "base/text.h"
 #include "base/aws_partition.h"
 #include "core/public_url.h"
-#include "yaml/secret.h"
-#include "yaml/sources.h"
+#include "config/secret.h"
+#include "config/sources.h"
 #include "spec/reader.h"
 
 #define HTTPS_PORT 443

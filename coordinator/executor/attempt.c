@@ -9,8 +9,8 @@
 
 #include "base/text.h"
 #include "core/move.h"
+#include "driver/target_of.h"
 #include "driver/zone_records.h"
-#include "target.h"
 #include "test_point.h"
 
 static void on_attempt_proposed(void *context, enum error_code error, enum core_error answer,

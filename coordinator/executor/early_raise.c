@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "core/early_raise.h"
-#include "target.h"
+#include "driver/target_of.h"
 
 /* The pause after a failed request doubles from the first of these times to the second. */
 #define AGAIN_FIRST_MS 1000

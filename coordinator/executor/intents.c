@@ -12,8 +12,8 @@
 #include "core/mongo_steer.h"
 #include "driver/latch.h"
 #include "driver/mongo.h"
+#include "driver/target_of.h"
 #include "driver/zone_records.h"
-#include "target.h"
 #include "test_point.h"
 
 static void copy_blob(struct blob *to, const struct driver_blob *from) {

@@ -14,8 +14,8 @@
 #include "core/pending.h"
 #include "core/run_nodes.h"
 #include "driver/capacity.h"
+#include "driver/target_of.h"
 #include "run_programs.h"
-#include "target.h"
 #include "test_point.h"
 
 #define HTTP_TIMEOUT_MS 5000

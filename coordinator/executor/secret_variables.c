@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/allocate.h"
+#include "config/secret.h"
 #include "driver/needs.h"
-#include "yaml/secret.h"
 
 static void on_secret(void *context, const char *secret, const char *key) {
     struct secret_reference reference;

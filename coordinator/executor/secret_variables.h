@@ -3,8 +3,8 @@
 #define EXECUTOR_SECRET_VARIABLES_H
 
 #include "base/buffer.h"
+#include "config/config.h"
 #include "core/state.h"
-#include "yaml/config.h"
 
 /* Appends each NAME that the spec or noctuad.yaml refers to as `env:NAME`, in the form of
  * program_request.secret_variables. Sets names->failed if the list may be incomplete. */

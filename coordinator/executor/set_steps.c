@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "core/pending.h"
 #include "driver/database.h"
-#include "target.h"
+#include "driver/target_of.h"
 #include "test_point.h"
 
 static enum database_aim database_aim_of(enum step_kind kind) {

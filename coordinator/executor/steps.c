@@ -10,8 +10,8 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "driver/target_of.h"
 #include "driver/zone_records.h"
-#include "target.h"
 #include "test_point.h"
 
 /* --- steps that send nothing and only wait: `lease` and `capacity` --- */

@@ -8,7 +8,7 @@
 
 #include "base/backoff.h"
 #include "base/text.h"
-#include "target.h"
+#include "driver/target_of.h"
 #include "test_point.h"
 
 uint64_t executor_now(const struct executor *executor) {

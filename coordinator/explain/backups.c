@@ -7,9 +7,9 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "config/schedule_text.h"
 #include "core/schedule.h"
 #include "explain/document_parts.h"
-#include "yaml/schedule_text.h"
 
 #define SIZE_TEXT_SIZE 32
 #define SLOW_UPLOAD ". If the next one is still uploading, make `grace` longer than an upload"

@@ -64,10 +64,10 @@ explain_dep = declare_dependency(
     'ready/set.c',
     'ready/targets.c',
     include_directories: include_directories('include'),
-    dependencies: [base_dep, core_dep, codec_dep, yaml_dep, jansson_dep, openssl_dep],
+    dependencies: [base_dep, core_dep, codec_dep, config_dep, jansson_dep, openssl_dep],
   ),
   include_directories: include_directories('include'),
-  dependencies: [base_dep, core_dep, yaml_dep, jansson_dep],
+  dependencies: [base_dep, core_dep, config_dep, jansson_dep],
 )
 
 # For tests.

@@ -3,7 +3,7 @@
  * install` compares a bundle with that note.
  *
  * A start doesn't compare, because a person may replace the CA while the node is stopped. */
-#include "node.h"
+#include "main/node.h"
 
 #include <string.h>
 

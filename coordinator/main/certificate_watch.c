@@ -6,7 +6,7 @@
  * valid by waiting. Meanwhile the node keeps its identity, and reports the cause.
  *
  * The same thread notes the CAs of each identity in the data directory (authorities.c). */
-#include "node.h"
+#include "main/node.h"
 
 #include "base/log.h"
 #include "base/text.h"

@@ -4,7 +4,7 @@
  * work left when the daemon ends: the process that sends the alarm `stopped`, and the runners (the
  * processes that run the programs of runbooks). A general init such as tini exits together with the
  * daemon, but this init waits for them. */
-#include "node.h"
+#include "main/node.h"
 
 #include <errno.h>
 #include <signal.h>

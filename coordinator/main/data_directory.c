@@ -1,11 +1,10 @@
 /* Makes a node's data directory. main.c calls this file for the commands `noctuad bootstrap` and
  * `noctuad join`. It also calls it before each start, because the configuration's key `first_start`
  * may tell the node to make a missing directory by itself. */
-#include "node.h"
+#include "main/node.h"
 
 #include "base/log.h"
 #include "base/text.h"
-#include "install.h"
 #include "replica/first_start.h"
 
 enum error_code node_make_directory(const struct noctuad *node, bool bootstrap,

@@ -1,6 +1,6 @@
 /* Creates one driver for each kind of target when the node starts (wiring.c). A timer of round.c
  * then calls node_prepare_drivers to keep the drivers' credentials fresh. */
-#include "node.h"
+#include "main/node.h"
 
 #include "base/text.h"
 #include "aws/client.h"

@@ -1,6 +1,6 @@
 /* Writes the events of the group's history, refused commands, and what is wrong with this node's
  * file to the node's log on standard error. round.c calls this file. */
-#include "node.h"
+#include "main/node.h"
 
 #include "base/log.h"
 #include "base/text.h"

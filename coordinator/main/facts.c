@@ -2,7 +2,7 @@
  * alarms and everything else that people see are derived. The module `explain` doesn't know the
  * executor's types, so this file also converts the results of the pollers (periodic readings) into
  * its types. */
-#include "node.h"
+#include "main/node.h"
 
 #include <stdlib.h>
 #include <string.h>

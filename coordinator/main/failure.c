@@ -1,6 +1,6 @@
 /* Tells why the node can't go on. The libraries name only the cause of damage (ERROR_CORRUPT); this
  * file adds the advice, which is the same for every damaged file. */
-#include "node.h"
+#include "main/node.h"
 
 #include "base/log.h"
 #include "base/text.h"

@@ -15,11 +15,12 @@
 #include "base/buffer.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "install.h"
+#include "main/node.h"
 #include "net/pem.h"
-#include "node.h"
 #include "program/program.h"
-#include "recover.h"
+#include "setup/check.h"
+#include "setup/install.h"
+#include "setup/recover.h"
 
 #define DOCUMENTS_EVERY_MS 250
 

@@ -15,23 +15,18 @@ noctuad_simulated_sources = files(
 noctuad_process_sources = files(
   'authorities.c',
   'certificate_watch.c',
-  'check.c',
   'container_init.c',
   'data_directory.c',
-  'install.c',
-  'install_start.c',
   'main.c',
-  'own_process.c',
-  'recover.c',
-  'recover_report.c',
   'reload.c',
   'shutdown_deadline.c',
-)
+) + setup_sources
 noctuad_dependencies = [
+  declare_dependency(include_directories: include_directories('include')),
   base_dep,
   core_dep,
   codec_dep,
-  yaml_dep,
+  config_dep,
   program_dep,
   poller_dep,
   net_dep,
@@ -42,6 +37,7 @@ noctuad_dependencies = [
   notify_dep,
   aws_dep,
   driver_dep,
+  watch_dep,
   explain_dep,
   handover_dep,
   endpoints_dep,
@@ -64,6 +60,7 @@ noctuad_simulated = static_library(
 noctuad_process = static_library(
   'noctuad_process',
   noctuad_process_sources,
+  include_directories: setup_include,
   build_by_default: false,
   dependencies: noctuad_headers,
 )
@@ -89,6 +86,7 @@ noctuad_test_points = executable(
 executable(
   'noctuad-next',
   noctuad_process_sources,
+  include_directories: setup_include,
   c_args: '-DNOCTUA_NEXT',
   link_whole: [core_next, codec_next, noctuad_simulated],
   dependencies: [noctuad_dependencies, executor_dep],

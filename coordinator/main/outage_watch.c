@@ -1,6 +1,6 @@
 /* Proposes the entries OUTAGE. This poller makes no request itself. While an outage is open, it
  * gathers the leader's facts, and explain/outage_news.h says what they add to the ledger. */
-#include "node.h"
+#include "main/node.h"
 
 #include <string.h>
 

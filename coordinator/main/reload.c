@@ -1,7 +1,7 @@
 /* Reloads the configuration and the certificates at SIGHUP. Everything is read and checked first,
  * and then applied as a whole. If a key has changed that needs a restart, the change is logged but
  * not applied. */
-#include "node.h"
+#include "main/node.h"
 
 #include <stdlib.h>
 

@@ -3,14 +3,14 @@
  *
  * A leader of an older version refuses a report with a field that it doesn't know, so newer fields
  * stay empty until the group has reached their feature level. */
-#include "node.h"
+#include "main/node.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/allocate.h"
 #include "base/text.h"
-#include "yaml/control.h"
+#include "config/control.h"
 
 /* Adds to the report a list of the other nodes to which this node has no working link, and for how
  * long each link has been down. A node may be in the group but missing from the key `peers` of this

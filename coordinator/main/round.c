@@ -10,7 +10,7 @@
  *
  * Everything that a node reads from outside at intervals, apart from the probes, is a row of the
  * table in node_begin_pollers. */
-#include "node.h"
+#include "main/node.h"
 
 #include "base/log.h"
 #include "base/text.h"
@@ -110,7 +110,7 @@ static void lead(struct noctuad *node) {
     /* 2. Move: take the next step of each open execution (core/pending.c, executor/steps.c). */
     executor_poke(node->executor);
     /* 3. Check: tell the pollers that an entry was applied. If a move or a new spec has changed a
-     * target, that target is then read again (executor/inspector.c). */
+     * target, that target is then read again (watch/inspector.c). */
     for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
         poller_on_applied(node->pollers[i]);
     }

@@ -5,7 +5,7 @@
  *   3. Every module ends the work that it has under way. The HTTP port closes last.
  *
  * The first two stages are cut short by a second signal, or after DRAIN_MS. */
-#include "node.h"
+#include "main/node.h"
 
 #include "aws/client.h"
 #include "base/log.h"

@@ -4,7 +4,7 @@
  * that hangs in a disk access, a resolver or a library, and an event loop that hangs never handles
  * the signal. So the signal handler itself sets the kernel's alarm timer. A process that is cut
  * short is like a killed process: the next start continues from the data on the disk. */
-#include "node.h"
+#include "main/node.h"
 
 #include <signal.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  *
  * The main loop sends WATCHDOG=1 twice in each watchdog period. So if the loop hangs, systemd
  * restarts the process. */
-#include "node.h"
+#include "main/node.h"
 
 #include <inttypes.h>
 #include <stddef.h>

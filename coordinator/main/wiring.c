@@ -1,6 +1,6 @@
 /* Creates the modules of a node, and gives each the callbacks through which it reaches the others.
  * The `context` of every callback here is the node. */
-#include "node.h"
+#include "main/node.h"
 
 #include <signal.h>
 #include <stdio.h>

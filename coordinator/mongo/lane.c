@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "yaml/mongo_uri.h"
-#include "yaml/secret.h"
+#include "config/mongo_uri.h"
+#include "config/secret.h"
 #include "library.h"
 #include "mongo/reply.h"
 #include "net/pem.h"

@@ -11,7 +11,7 @@ mongo_dep = declare_dependency(
     'result.c',
     'roster.c',
     include_directories: include_directories('include'),
-    dependencies: [base_dep, core_dep, yaml_dep, net_dep, uv_dep, mongoc_dep, openssl_dep, thread_dep],
+    dependencies: [base_dep, core_dep, config_dep, net_dep, uv_dep, mongoc_dep, openssl_dep, thread_dep],
   ),
   include_directories: include_directories('include'),
   dependencies: [base_dep, core_dep, uv_dep, bson_dep],

@@ -4,8 +4,8 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "config/secret.h"
 #include "notify/alarms.h"
-#include "yaml/secret.h"
 
 /* The keys of the configuration that say where pages and heartbeats go. Each value is "none", a
  * literal text, or a reference to a secret. */

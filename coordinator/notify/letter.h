@@ -7,7 +7,7 @@
 
 #include "http/client.h"
 #include "notify/messenger.h"
-#include "yaml/config.h"
+#include "config/config.h"
 #include "base/buffer.h"
 #include "delivery.h"
 

@@ -5,8 +5,8 @@
 
 #include <uv.h>
 
+#include "config/notify.h"
 #include "http/client.h"
-#include "yaml/notify.h"
 
 struct mail {
     const char *url; /* smtps://, or smtp://, where anything but loopback must offer STARTTLS */

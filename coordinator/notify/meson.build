@@ -24,7 +24,7 @@ notify_dep = declare_dependency(
       base_dep,
       core_dep,
       codec_dep,
-      yaml_dep,
+      config_dep,
       explain_dep,
       http_dep,
       replica_dep,
@@ -36,5 +36,5 @@ notify_dep = declare_dependency(
     ],
   ),
   include_directories: include_directories('include'),
-  dependencies: [base_dep, core_dep, codec_dep, yaml_dep, explain_dep, http_dep, poller_dep, uv_dep],
+  dependencies: [base_dep, core_dep, codec_dep, config_dep, explain_dep, http_dep, poller_dep, uv_dep],
 )

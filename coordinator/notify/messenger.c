@@ -8,7 +8,7 @@
 
 #include "base/allocate.h"
 #include "base/text.h"
-#include "yaml/secret.h"
+#include "config/secret.h"
 #include "letter.h"
 #include "mail.h"
 

@@ -27,7 +27,7 @@ operators_dep = declare_dependency(
       base_dep,
       core_dep,
       codec_dep,
-      yaml_dep,
+      config_dep,
       net_dep,
       explain_dep,
       handover_dep,

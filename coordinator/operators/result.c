@@ -6,7 +6,7 @@
 #include "base/advice.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "yaml/control.h"
+#include "config/control.h"
 #include "core/lease.h"
 #include "core/policy.h"
 #include "explain/course.h"

@@ -5,10 +5,10 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "config/input_pattern.h"
 #include "core/run_nodes.h"
 #include "explain/document_parts.h"
 #include "server_private.h"
-#include "yaml/input_pattern.h"
 
 static uint32_t find_runbook(struct operator_request *request, const struct spec_service *service,
                              const char *name) {

@@ -9,9 +9,9 @@
 #include "base/advice.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "config/name_findings.h"
 #include "explain/document_parts.h"
 #include "server_private.h"
-#include "yaml/name_findings.h"
 
 #define DOMAIN_LENGTH_MAX 200 /* leaves room for the test's two labels */
 

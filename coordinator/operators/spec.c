@@ -6,10 +6,10 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "yaml/control.h"
-#include "yaml/spec.h"
+#include "config/control.h"
+#include "config/spec.h"
 #include "server_private.h"
-#include "yaml/spec_levels.h"
+#include "config/spec_levels.h"
 
 /* "o*" leaves out a text that isn't valid UTF-8. */
 static json_t *finding_row(const struct finding *finding) {
@@ -106,7 +106,7 @@ static void word_refusal(const struct facts *facts, const char *what, struct ans
 }
 
 /* Whether every node of the group can read this spec. If not, `answer` gets the refusal, which
- * names the key and the older nodes. yaml/spec/levels.c has the rules of each feature level. */
+ * names the key and the older nodes. config/spec/levels.c has the rules of each feature level. */
 static bool is_readable_by_all(const struct facts *facts, const struct command_spec *c,
                                struct answer *answer) {
     struct error error = {ERROR_OK, ""};

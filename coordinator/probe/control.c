@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/allocate.h"
-#include "yaml/control.h"
+#include "config/control.h"
 #include "target.h"
 
 struct probe_control {

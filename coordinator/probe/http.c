@@ -15,9 +15,9 @@
 #include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "config/secret.h"
 #include "files.h"
 #include "http/multi.h"
-#include "yaml/secret.h"
 
 enum {
     CA_CACHE_S = 300,

@@ -2,8 +2,6 @@ probe_dep = declare_dependency(
   link_with: static_library(
     'probe',
     'answer.c',
-    'backup_history.c',
-    'backup_watch.c',
     'check.c',
     'cloudwatch_checks.c',
     'cloudwatch_plan.c',
@@ -30,7 +28,7 @@ probe_dep = declare_dependency(
     dependencies: [
       base_dep,
       core_dep,
-      yaml_dep,
+      config_dep,
       net_dep,
       http_dep,
       mongo_dep,

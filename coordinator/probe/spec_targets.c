@@ -7,12 +7,12 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "config/control.h"
+#include "config/sources.h"
 #include "core/capacity.h"
 #include "core/early_raise.h"
 #include "core/move.h"
 #include "probe/observer.h"
-#include "yaml/control.h"
-#include "yaml/sources.h"
 
 /* Returns whether the region is the service's home or one of its standbys. */
 static bool is_probed(const struct spec_service *service, uint32_t region) {

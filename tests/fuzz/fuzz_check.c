@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "yaml/spec.h"
+#include "config/spec.h"
 #include "fuzz.h"
 #include "probe/target.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "yaml/bundle.h"
+#include "config/bundle.h"
 #include "fuzz.h"
 
 static void check_address(const struct config_address *address) {

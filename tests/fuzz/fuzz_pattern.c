@@ -3,9 +3,9 @@
 #include <assert.h>
 #include <string.h>
 
+#include "config/input_pattern.h"
 #include "core/limits.h"
 #include "fuzz.h"
-#include "yaml/input_pattern.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     char text[2 * RUN_INPUT_SIZE] = "";

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 
 #include "base/text.h"
-#include "commands.h"
-#include "evacuation.h"
+#include "commands/commands.h"
+#include "commands/evacuation.h"
 #include "fuzz.h"
-#include "views.h"
+#include "views/views.h"
 
 #define WATCHED 3 /* replies to a watch, each the same */
 

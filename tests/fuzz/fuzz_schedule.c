@@ -3,10 +3,10 @@
 #include <assert.h>
 #include <string.h>
 
+#include "config/schedule_text.h"
+#include "config/time_zone.h"
 #include "core/schedule.h"
 #include "fuzz.h"
-#include "yaml/schedule_text.h"
-#include "yaml/time_zone.h"
 
 #define NOW_MS UINT64_C(1800000000000)
 

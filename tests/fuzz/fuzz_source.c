@@ -7,10 +7,10 @@
 #include <stdio.h>
 
 #include "aws/cloudwatch.h"
+#include "config/query_window.h"
 #include "doubt.h"
 #include "fuzz.h"
 #include "prometheus.h"
-#include "yaml/query_window.h"
 
 static void read_prometheus(const char *body, size_t size_bytes) {
     static const struct probe_query bounded = {"q", .above = 0.2, .below = 0};

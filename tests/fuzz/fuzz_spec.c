@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "codec/command_codec.h"
-#include "yaml/spec.h"
+#include "config/spec.h"
 #include "fuzz.h"
 
 static void check_spec(const struct spec *spec, const uint8_t *data, size_t size) {

@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "codec/command_codec.h"
 #include "explain/own_words.h"
-#include "yaml/secret.h"
+#include "config/secret.h"
 #include "fuzz.h"
 #include "net/tls.h"
 #include "record.h"

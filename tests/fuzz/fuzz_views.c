@@ -8,8 +8,8 @@
 
 #include "base/text.h"
 #include "fuzz.h"
-#include "render.h"
-#include "views.h"
+#include "views/render.h"
+#include "views/views.h"
 
 static void check_yaml(const char *text, size_t size) {
     yaml_parser_t parser;

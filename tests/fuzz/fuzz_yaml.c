@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "yaml/tree.h"
+#include "config/tree.h"
 #include "fuzz.h"
 
 #define LIMIT_BYTES 65536

@@ -6,10 +6,10 @@
 
 #include "base/text.h"
 #include "driver/zone_records.h"
-#include "yaml/spec.h"
+#include "config/spec.h"
 #include "fuzz.h"
 #include "reader.h"
-#include "executor/target.h"
+#include "driver/target_of.h"
 
 /* The record's content before the move. */
 static void append_content(const struct spec_record *record, const char *type, struct buffer *out) {

@@ -7,7 +7,7 @@ fuzz_private = include_directories(
   '../../coordinator/operators',
   '../../coordinator/codec',
   '../../coordinator/aws',
-  '../../coordinator/yaml',
+  '../../coordinator/config',
   '../../coordinator/driver/aws',
   '../../coordinator/driver/kubernetes',
   '../../coordinator/driver/latch',
@@ -17,11 +17,12 @@ fuzz_private = include_directories(
   '../../coordinator/net',
   '../../coordinator/probe',
   '../../coordinator/replica',
+  '../../coordinator/watch',
   '../../client',
   '../unit/explain',
   '../unit/core',
 )
-fuzz_deps = [base_dep, core_dep, codec_dep, yaml_dep, net_dep, notify_dep, aws_dep, driver_dep]
+fuzz_deps = [base_dep, core_dep, codec_dep, config_dep, net_dep, notify_dep, aws_dep, driver_dep]
 fuzz_support = static_library('fuzz_support', 'fuzz.c', 'scratch.c', dependencies: base_dep)
 fuzz_replay = static_library('fuzz_replay', 'replay.c')
 fuzz_midlife = static_library(
@@ -51,7 +52,7 @@ fuzz_targets = {
   'latch': {},
   'lease': {'message': 'lease_answer'},
   'link': {'sources': 'streams.c', 'dependencies': uv_dep},
-  'listing': {'dependencies': probe_dep},
+  'listing': {'dependencies': watch_dep},
   'log_files': {'dependencies': replica_dep},
   'mark': {'dependencies': replica_dep},
   'meta': {'dependencies': replica_dep},
@@ -65,12 +66,12 @@ fuzz_targets = {
     'message': 'reply',
     'mode_bytes': 2,
     'sources': [
-      '../../client/ask.c',
-      '../../client/evacuation.c',
-      '../../client/output.c',
-      '../../client/spec_commands.c',
-      '../../client/spec_diff.c',
-      '../../client/spec_source.c',
+      '../../client/cli/ask.c',
+      '../../client/commands/evacuation.c',
+      '../../client/cli/output.c',
+      '../../client/commands/spec.c',
+      '../../client/commands/spec_diff.c',
+      '../../client/commands/spec_source.c',
     ],
     'link_with': client_render,
     'dependencies': [jansson_dep, libyaml_dep],
@@ -96,7 +97,7 @@ fuzz_targets = {
   'views': {'link_with': client_render, 'dependencies': [jansson_dep, libyaml_dep]},
   'xml': {},
   'yaml': {'dependencies': libyaml_dep},
-  'zone': {'also': 'spec', 'dependencies': executor_dep},
+  'zone': {'also': 'spec'},
 }
 
 fuzz_programs = []

@@ -2,7 +2,7 @@
  * and looks up no names. Exit status 0: the file is valid. */
 #include <stdio.h>
 
-#include "yaml/config.h"
+#include "config/config.h"
 
 int main(int argc, char **argv) {
     static struct node_config config;

@@ -1,5 +1,5 @@
 /* `noctuad recover` and `noctuad restore` on a simulated disk. They call replica/recovery.c as
- * main/recover.c does. replica/trial.h and replica/log_swap.h are defined here instead. */
+ * setup/recover.c does. replica/trial.h and replica/log_swap.h are defined here instead. */
 #include <stdlib.h>
 #include <string.h>
 

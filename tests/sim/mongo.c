@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "yaml/mongo_uri.h"
+#include "config/mongo_uri.h"
 #include "mongo/client.h"
 #include "node.h"
 #include "set.h"

@@ -35,7 +35,7 @@ SET_MUTANTS = {
         ["a failure is followed by a move (22)", "liveness (16, 22)"],
         [("coordinator/driver/mongo/elect.c", "bool hands_over = has_primary &&",
           "bool hands_over = view->facts.member_count == 0 && has_primary &&"),
-         ("coordinator/executor/target.c", "execution->kind == EXECUTION_FAILOVER && !execution->hands_over;", "true;")],
+         ("coordinator/driver/target_of.c", "execution->kind == EXECUTION_FAILOVER && !execution->hands_over;", "true;")],
         world=(2, 40),
         options=("--staged", "slow-standby", "--with", "set,steer-primary,steady-writes"),
     ),

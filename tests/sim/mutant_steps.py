@@ -6,7 +6,7 @@ STEP_MUTANTS = {
     "lucky-heir": Mutant(
         "a node that has failed to reach a zone gets leadership for one test that passes",
         ["leadership doesn't circle"],
-        [("coordinator/executor/reach_watch.c", "tested->owed_passes = REACH_PASSES_AFTER_FAILURE;",
+        [("coordinator/watch/reach_watch.c", "tested->owed_passes = REACH_PASSES_AFTER_FAILURE;",
           "tested->owed_passes = 1;")],
         world=(7, 150),
         options=("--ready",),
@@ -140,7 +140,7 @@ STEP_MUTANTS = {
     "state-after-close": Mutant(
         "the inspector looks at a state that is gone",
         ["ended by a signal"],
-        [("coordinator/executor/inspector.c",
+        [("coordinator/watch/inspector.c",
           "    if (!poller_end_request(&inspector->poller)) {",
           "    if (!poller_end_request(&inspector->poller) && inspector->poller.options.every_ms == 0) {")],
         world=(17, 150),

@@ -11,7 +11,7 @@
 #include "base/allocate.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "yaml/secret.h"
+#include "config/secret.h"
 #include "local.h"
 
 enum { TOKEN_FILE_MAX_BYTES = 32 * 1024, ROLE_MAX = 5 };

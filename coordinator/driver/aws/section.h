@@ -1,4 +1,4 @@
-/* Shared code for reading the spec's sections about capacity in AWS (see yaml/spec/reader.h). It
+/* Shared code for reading the spec's sections about capacity in AWS (see config/spec/reader.h). It
  * defines the keys `role` and `external_id` for ECS, Auto Scaling and EKS. It also declares the
  * function that reads a section `ecs:` or `autoscaling:`. The functions are in place.c. */
 #ifndef DRIVER_AWS_SECTION_H

@@ -17,7 +17,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "base/allocate.h"
-#include "yaml/secret.h"
+#include "config/secret.h"
 #include "net/pem.h"
 #include "exec_plugin.h"
 

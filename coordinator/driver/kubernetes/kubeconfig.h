@@ -5,7 +5,7 @@
 #define DRIVER_KUBERNETES_KUBECONFIG_H
 
 #include "base/error.h"
-#include "yaml/tree.h"
+#include "config/tree.h"
 
 #define KUBECONFIG_SIZE_MAX ((size_t)1024 * 1024)
 /* The most arguments that a kubeconfig may give to a credential plugin (the key `exec`). The same

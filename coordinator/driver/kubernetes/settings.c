@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "yaml/secret.h"
+#include "config/secret.h"
 #include "section.h"
 
 #define LOWER "abcdefghijklmnopqrstuvwxyz"

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/mongo_uri.h"
 #include "core/mongo_region.h"
-#include "yaml/mongo_uri.h"
 
 /* The mongosh lines that raise the priorities of the destination's members above all others. 1000
  * is the highest priority that MongoDB accepts, so the others get at most 999.

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "yaml/mongo_uri.h"
+#include "config/mongo_uri.h"
 
 /* `seed` has the form "name:port". This function cuts the port off in the caller's string. */
 static void list_seed_host(const struct needs *needs, char *seed) {

@@ -15,7 +15,7 @@
 
 #include "base/saved_text.h"
 #include "base/text.h"
-#include "yaml/secret.h"
+#include "config/secret.h"
 
 #define FORM "save the output of tsig-keygen or keymgr -t, or one line hmac-sha256:NAME:SECRET"
 #define ALPHANUMERIC "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"

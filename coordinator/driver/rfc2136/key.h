@@ -17,7 +17,7 @@ struct rfc2136_key {
  * file may be the secret. */
 enum error_code rfc2136_key_parse(const char *text, struct rfc2136_key *ret, struct error *error);
 
-/* Reads and parses the key that `reference` names (yaml/secret.h). */
+/* Reads and parses the key that `reference` names (config/secret.h). */
 enum error_code rfc2136_key_read(const char *reference, const char *directory,
                                  struct rfc2136_key *ret, struct error *error);
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
-#include "yaml/alias_zone.h"
+#include "config/alias_zone.h"
 #include "record.h"
 
 #define WEIGHT_OF_ACTIVE 100

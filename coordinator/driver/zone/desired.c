@@ -7,7 +7,7 @@
 
 #include "aws/text.h"
 #include "base/text.h"
-#include "yaml/alias_zone.h"
+#include "config/alias_zone.h"
 #include "driver/zone_records.h"
 #include "record.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "yaml/alias_zone.h"
+#include "config/alias_zone.h"
 
 /* --- by the listing --- */
 

@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "concerns/rows.h"
-#include "yaml/control.h"
+#include "config/control.h"
 
 /* For this long after a new spec was committed, a node may have no opinions for a harmless reason:
  * it hasn't applied the spec yet, or hasn't finished the first probes of the spec's checks. */

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "core/mongo_login.h"
 #include "core/mongo_count.h"
-#include "yaml/mongo_uri.h"
+#include "config/mongo_uri.h"
 
 void document_view_set(const struct facts *facts, uint32_t service, struct mongo_view *ret) {
     struct policy_input own;

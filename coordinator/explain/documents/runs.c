@@ -11,7 +11,7 @@
 #include "base/advice.h"
 #include "base/shell_words.h"
 #include "base/text.h"
-#include "yaml/schedule_text.h"
+#include "config/schedule_text.h"
 #include "core/run_nodes.h"
 #include "core/schedule.h"
 #include "explain/document_parts.h"

@@ -1,5 +1,5 @@
 /* Warns in the output of `noctuactl ready` of CloudWatch alarms whose state may not mean what their
- * check takes it to mean. The facts come from the leader's own readings (yaml/sources.h). */
+ * check takes it to mean. The facts come from the leader's own readings (config/sources.h). */
 #include "ready.h"
 
 #define ROW "check alarm"

@@ -2,8 +2,8 @@
  * Prometheus or CloudWatch checks that a node leaves out of its opinion, certificates that expire
  * soon, and checks that use the same URL for two regions. None of these stops a move now. The facts
  * come from the nodes' reports and the spec. */
+#include "config/spec.h"
 #include "ready.h"
-#include "yaml/spec.h"
 
 /* The reasons why a node may leave a Prometheus or CloudWatch check out of its opinion. Each reason
  * has one wording for Prometheus and one for CloudWatch. */

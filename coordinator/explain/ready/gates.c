@@ -9,7 +9,7 @@
 #include "explain/reach.h"
 #include "base/text.h"
 #include "ready.h"
-#include "yaml/control.h"
+#include "config/control.h"
 
 /* Returns a failing gate's value, followed by the time `end_ms` at which the gate will pass again:
  * "14s, until 03:37:20Z (in 29m46s)". */

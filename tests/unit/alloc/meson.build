@@ -25,7 +25,7 @@ if get_option('b_sanitize') == 'none'
     'codec': {
       'sources': files('../codec/fill.c', '../codec/state_scene.c'),
       'link_with': [],
-      'dependencies': yaml_test_deps,
+      'dependencies': config_test_deps,
     },
     'net': {'sources': [], 'link_with': [], 'dependencies': [base_dep, net_dep]},
     'peers': {

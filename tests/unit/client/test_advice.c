@@ -7,7 +7,7 @@
 #include <wordexp.h>
 
 #include "base/advice.h"
-#include "commands.h"
+#include "commands/commands.h"
 
 /* --- the line to the group --- */
 

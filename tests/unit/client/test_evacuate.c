@@ -8,9 +8,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "commands.h"
-#include "evacuation.h"
-#include "views.h"
+#include "commands/commands.h"
+#include "commands/evacuation.h"
+#include "views/views.h"
 
 #define EAST "us-east-1"
 #define WEST "us-west-2"

@@ -1,7 +1,7 @@
 /* The post-mortem's first page, and what the report says of an end that wasn't verified. */
 #include "client_test.h"
 
-#include "views.h"
+#include "views/views.h"
 
 static const char held_move[] =
     "{\"move\": {\"service\": \"shop\", \"kind\": \"failover\", \"from\": \"east\", \"to\": "

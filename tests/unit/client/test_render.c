@@ -1,7 +1,7 @@
 /* Tables, cells and fields of documents. */
 #include "client_test.h"
 
-#include "render.h"
+#include "views/render.h"
 
 /* Fills a table of two columns with these rows, NULL ends them. */
 static char *table_of(const char *const (*rows)[2], size_t count) {

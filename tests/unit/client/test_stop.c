@@ -1,7 +1,7 @@
 /* What `noctuactl nodes prepare-stop` waits for. */
 #include "client_test.h"
 
-#include "stop_obstacle.h"
+#include "commands/stop_obstacle.h"
 
 enum { N3 = 2, N4 = 3, INDEX = 40 };
 

@@ -2,7 +2,7 @@
  */
 #include "client_test.h"
 
-#include "views.h"
+#include "views/views.h"
 
 static const view_function views[] = {
     view_status,          view_service,         view_explain,      view_plan,

@@ -6,7 +6,7 @@
 #include <strings.h>
 #include <yaml.h>
 
-#include "render.h"
+#include "views/render.h"
 
 /* --- a small reader --- */
 

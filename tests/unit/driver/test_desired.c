@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "records.h"
 #include "aws/xml_document.h"
-#include "yaml/alias_zone.h"
+#include "config/alias_zone.h"
 
 static struct zone_target target;
 static struct driver_blob before, after, expected;

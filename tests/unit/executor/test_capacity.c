@@ -1,6 +1,6 @@
 /* Capacity: what is asked of its API, and what the step that waits for it says, and when. */
-#include "executor/capacity_watch.h"
 #include "executor_test.h"
+#include "watch/capacity_watch.h"
 
 #define SCALE 0
 #define CAPACITY 1

@@ -1,6 +1,6 @@
 /* The latch in moves, in its preparation, and between moves. */
-#include "executor/inspector.h"
-#include "executor/latch_watch.h"
+#include "watch/inspector.h"
+#include "watch/latch_watch.h"
 
 #include "executor_test.h"
 #include "latch_private.h"

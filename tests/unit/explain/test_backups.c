@@ -9,8 +9,8 @@
 #include "explain/backups.h"
 #include "explain/concerns.h"
 #include "shown.h"
-#include "yaml/schedule_text.h"
-#include "yaml/time_zone.h"
+#include "config/schedule_text.h"
+#include "config/time_zone.h"
 
 #define MINUTE UINT64_C(60000)
 #define MIB (UINT64_C(1) << 20)

@@ -1,4 +1,4 @@
-mongo_test_deps = [mongo_dep, yaml_dep, core_dep, base_dep, bson_dep, uv_dep, cmocka_dep, thread_dep]
+mongo_test_deps = [mongo_dep, config_dep, core_dep, base_dep, bson_dep, uv_dep, cmocka_dep, thread_dep]
 
 test(
   'mongo_reply',

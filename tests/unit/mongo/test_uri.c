@@ -4,7 +4,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "yaml/mongo_uri.h"
+#include "config/mongo_uri.h"
 
 static struct mongo_uri uri;
 

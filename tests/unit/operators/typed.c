@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <wordexp.h>
 
-#include "commands.h"
+#include "commands/commands.h"
 
 static typed_ask ask_group;
 

@@ -36,17 +36,6 @@ test(
 )
 
 test(
-  'probe_backup_history',
-  executable(
-    'test_probe_backup_history',
-    'test_backup_history.c',
-    include_directories: include_directories('../../../coordinator/probe'),
-    dependencies: [probe_test_deps, aws_dep],
-  ),
-  suite: 'unit',
-)
-
-test(
   'probe_cloudwatch_plan',
   executable(
     'test_probe_cloudwatch_plan',

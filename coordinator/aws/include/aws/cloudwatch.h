@@ -8,7 +8,7 @@
 
 #include "aws/client.h"
 #include "aws/text.h"
-#include "yaml/sources.h"
+#include "config/sources.h"
 
 #define CLOUDWATCH_NAME_MAX 100 /* in one request */
 #define CLOUDWATCH_TOKEN_SIZE 4096

@@ -1,7 +1,7 @@
 /* Decides which message about a move or a run is due for a receiver: `initial` when the move or run
  * has begun, `progress` while it is open, and a last message about how it ended. The receivers and
  * the wording aren't in struct spec, because no decision depends on them. They are read from the
- * spec's committed text (yaml/notify.h).
+ * spec's committed text (config/notify.h).
  *
  * The leader sends each message, and commits the log entry TOLD once the receiver has got it. A new
  * leader therefore knows what is left to send. If the old leader sent a message but didn't commit

@@ -1,5 +1,5 @@
 /* What `noctuactl selftest` is to do in a zone, and what the leader has found there.
- * executor/selftest.h runs the test, and operators/selftest.c puts the results into words. Nothing
+ * watch/selftest.h runs the test, and operators/selftest.c puts the results into words. Nothing
  * of it is in the log or the state. */
 #ifndef CORE_SELFTEST_H
 #define CORE_SELFTEST_H

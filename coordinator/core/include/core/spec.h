@@ -238,7 +238,7 @@ uint32_t spec_record_set_count(const struct spec *spec, uint32_t service, uint32
  * log entry.
  *
  * Only state_apply calls this function directly. Other code calls spec_check_level
- * (yaml/spec_levels.h), which also checks the spec's text. */
+ * (config/spec_levels.h), which also checks the spec's text. */
 const char *spec_beyond_level(const struct spec *spec, uint32_t level);
 
 /* Checks the rules that every committed spec keeps, whichever node parsed it: counts, enums and

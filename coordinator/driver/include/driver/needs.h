@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "yaml/notify.h"
+#include "config/notify.h"
 #include "core/spec.h"
 
 #define NEED_WORD_MAX 4

@@ -1,6 +1,6 @@
 /* Judges the whole of each DNS name that a service moves, and not only the record sets that the
- * spec lists. The results are warnings (yaml/name_findings.h). They have no part in a zone's state
- * (driver/zone_records.h), so they never hold a move or count as a foreign change.
+ * spec lists. The results are warnings (config/name_findings.h). They have no part in a zone's
+ * state (driver/zone_records.h), so they never hold a move or count as a foreign change.
  *
  * A survey has two stages. zone_survey judges the record sets that a read has listed, and says
  * which names must be looked up. zone_look_up asks a resolver, and zone_judge_answers judges its
@@ -11,8 +11,8 @@
 #ifndef DRIVER_ZONE_SURVEY_H
 #define DRIVER_ZONE_SURVEY_H
 
+#include "config/name_findings.h"
 #include "driver/zone_records.h"
-#include "yaml/name_findings.h"
 
 /* --- the record sets that a read has seen (zone/listing.c) --- */
 

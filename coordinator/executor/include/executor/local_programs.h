@@ -7,8 +7,8 @@
 #include <uv.h>
 
 #include "base/clock.h"
+#include "config/config.h"
 #include "core/policy.h"
-#include "yaml/config.h"
 
 /* What this noctuad process last learned about the program that one log entry told it to start. */
 struct program_news {

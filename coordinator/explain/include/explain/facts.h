@@ -11,9 +11,9 @@
 #include <stdint.h>
 
 #include "base/alarm.h"
-#include "yaml/config.h"
-#include "yaml/name_findings.h"
-#include "yaml/sources.h"
+#include "config/config.h"
+#include "config/name_findings.h"
+#include "config/sources.h"
 #include "core/dns.h"
 #include "core/policy.h"
 #include "core/restart_strategy.h"

@@ -38,7 +38,7 @@ struct mongo_link;
 
 /* How to reach one member. Copied. */
 struct mongo_target {
-    char uri[MONGO_URI_SIZE];         /* of the set: TLS and how to log in; yaml/mongo_uri.h */
+    char uri[MONGO_URI_SIZE];         /* of the set: TLS and how to log in; config/mongo_uri.h */
     char host[MONGO_HOST_SIZE];       /* "name:port" of the member; "": only to look up seeds */
     char credentials[URL_SIZE];       /* "file:NAME" or "env:NAME" of user:password; "": none */
     char secrets[MONGO_SECRETS_SIZE]; /* the directory of file:NAME, and of the URI's files */

@@ -21,7 +21,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "yaml/notify.h"
+#include "config/notify.h"
 
 #define MESSENGER_TEXT_SIZE 4096
 #define MESSENGER_TITLE_SIZE 256

@@ -1,6 +1,6 @@
 /* Records the tests of whether this node can reach one outside system, such as a DNS zone or a
  * receiver of alarms (core/reach.h). The record says when the next test is due, and what the node's
- * report says about the system. executor/reach_watch.c and notify/receiver_reach.c run the tests.
+ * report says about the system. watch/reach_watch.c and notify/receiver_reach.c run the tests.
  *
  * Times are CLOCK_BOOTTIME. The functions do no I/O except for logging. */
 #ifndef POLLER_REACH_RECORD_H

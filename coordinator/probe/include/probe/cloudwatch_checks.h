@@ -4,9 +4,9 @@
 #define PROBE_CLOUDWATCH_CHECKS_H
 
 #include "base/entropy.h"
+#include "config/sources.h"
 #include "poller/poller.h"
 #include "probe/engine.h"
-#include "yaml/sources.h"
 
 struct aws_session;
 struct cloudwatch_checks;

@@ -1,0 +1,406 @@
+/* `noctuactl init` writes all files of a new group, into two new directories: one with the CA, the
+ * nodes' files and a spec, and one with the admin's settings (settings.h). Both are filled under
+ * temporary names and renamed at the end, so a run that fails leaves nothing in a second run's way.
+ */
+#include <errno.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/advice.h"
+#include "base/directory.h"
+#include "base/file.h"
+#include "base/shell_words.h"
+#include "base/text.h"
+#include "cli/settings.h"
+#include "init.h"
+#include "pki/pki.h"
+
+#define SECRET_MAX_BYTES (32 * 1024)
+
+/* A directory that appears whole, or not at all. */
+struct new_directory {
+    char path[PATH_MAX];
+    char draft[PATH_MAX]; /* its temporary name, or "" while there is none */
+};
+
+struct init {
+    struct init_group group;
+    struct bundle bundle; /* the secrets stay; the rest is each node's in turn */
+    struct new_directory out, settings;
+    char pki_path[PATH_MAX];
+    struct pki pki;
+    char admin[NAME_SIZE];
+};
+
+static void forget_text(const char *text) {
+    if (text != NULL) {
+        file_forget((char *)text, strlen(text));
+    }
+}
+
+/* --- before anything is written --- */
+
+static enum error_code read_secret(const char *path, struct bundle *bundle, struct error *error) {
+    const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+    char *text = NULL;
+    size_t size_bytes = 0;
+    for (uint32_t i = 0; i < bundle->secret_count; i++) {
+        if (text_equal(bundle->secrets[i].name, name)) {
+            return error_set(error, ERROR_INVALID, "two files have the name %s", name);
+        }
+    }
+    if (file_read_text(path, SECRET_MAX_BYTES, &text, &size_bytes, error) != ERROR_OK) {
+        return error->code = ERROR_INVALID;
+    }
+    bundle->secrets[bundle->secret_count++] = (struct bundle_file){name, text};
+    if (!bundle_is_secret_name(name)) {
+        return error_set(error, ERROR_INVALID,
+                         "`file:NAME` can't name '%.100s': use letters, digits and _ - .", name);
+    }
+    return text[strspn(text, " \t\n")] != '\0'
+               ? ERROR_OK
+               : error_set(error, ERROR_INVALID, "%.200s is empty", path);
+}
+
+static enum error_code check_absent(const char *path, const char *advice, struct error *error) {
+    struct stat status;
+    return lstat(path, &status) != 0
+               ? ERROR_OK
+               : error_set(error, ERROR_EXISTS, "%.130s exists, and init overwrites nothing: %s",
+                           path, advice);
+}
+
+static enum error_code choose_places(const struct options *options, struct init *init,
+                                     struct error *error) {
+    char root[PATH_MAX];
+    char *out = init->out.path;
+    if (!TEXT_COPY(init->out.path, options->out != NULL ? options->out : init->group.cluster) ||
+        out[0] == '\0') {
+        return error_set(error, ERROR_INVALID, "--out needs the name of a new directory");
+    }
+    for (size_t length = strlen(out); length > 1 && out[length - 1] == '/'; length--) {
+        out[length - 1] = '\0';
+    }
+    enum error_code code = settings_root(root, error);
+    code = code != ERROR_OK ? code
+                            : directory_path(root, init->group.cluster, init->settings.path, error);
+    code = code != ERROR_OK ? code
+                            : check_absent(init->settings.path,
+                                           "choose another name for the group, or remove these "
+                                           "settings if their group is gone",
+                                           error);
+    return code != ERROR_OK ? code : check_absent(out, "name a new directory with --out", error);
+}
+
+/* The history records the admin's name with each command, so it is the user's login if possible. */
+static void choose_admin(struct init *init) {
+    const struct passwd *user = getpwuid(geteuid());
+    bool fits = user != NULL && text_is_name(user->pw_name, NAME_SIZE - 1);
+    (void)TEXT_COPY(init->admin, fits ? user->pw_name : "admin");
+}
+
+/* --- writing --- */
+
+/* Makes the directory's missing parents, and its draft. The draft's name begins with a dot, so it
+ * is no group's name. */
+static enum error_code begin_directory(struct new_directory *directory, struct error *error) {
+    char draft[PATH_MAX] = "";
+    int parent_length = 0;
+    for (const char *at = strchr(directory->path + 1, '/'); at != NULL; at = strchr(at + 1, '/')) {
+        char parent[PATH_MAX] = "";
+        parent_length = (int)(at - directory->path) + 1;
+        (void)TEXT_APPEND(parent, "%.*s", parent_length, directory->path);
+        if (directory_make(parent, 0700, DIRECTORY_OWN_GROUP, error) != ERROR_OK) {
+            return error->code;
+        }
+    }
+    parent_length = parent_length == 0 && directory->path[0] == '/' ? 1 : parent_length;
+    (void)TEXT_APPEND(draft, "%.*s.noctua-init.XXXXXX", parent_length, directory->path);
+    if (mkdtemp(draft) == NULL) {
+        return error_set(error, ERROR_IO, "can't make directory %.180s: %s", directory->path,
+                         strerror(errno));
+    }
+    (void)TEXT_COPY(directory->draft, draft);
+    return ERROR_OK;
+}
+
+/* rename(2) replaces no file, and no directory that holds something. */
+static enum error_code publish_directory(const struct new_directory *directory,
+                                         struct error *error) {
+    return rename(directory->draft, directory->path) == 0
+               ? ERROR_OK
+               : error_set(error, ERROR_IO, "can't make directory %.180s: %s", directory->path,
+                           strerror(errno));
+}
+
+/* Writes the file NAME + ENDING, and forgets the text. */
+static enum error_code save(const struct new_directory *directory, const char *name,
+                            const char *ending, mode_t mode, struct buffer *text,
+                            struct error *error) {
+    char file[2 * NAME_SIZE] = "";
+    (void)TEXT_APPEND(file, "%s%s", name, ending);
+    enum error_code code = text->failed
+                               ? error_set(error, ERROR_NO_MEMORY, "out of memory")
+                               : directory_write(directory->draft, file, mode, DIRECTORY_OWN_GROUP,
+                                                 text->data, text->size_bytes, error);
+    buffer_forget(text);
+    buffer_init(text, 0);
+    return code;
+}
+
+/* Issues the node's certificate into init->bundle. */
+static enum error_code issue_node(struct init *init, const struct init_node *node,
+                                  struct error *error) {
+    char directory[PATH_MAX];
+    if (directory_path(init->out.draft, ".tls", directory, error) != ERROR_OK) {
+        return error->code;
+    }
+    enum error_code code = pki_issue_node(&init->pki, node->name, NULL, 0, PKI_DAYS_CERTIFICATE,
+                                          directory, NULL, error);
+    for (uint32_t i = 0; i < BUNDLE_TLS_COUNT; i++) {
+        char path[PATH_MAX];
+        char *text = NULL;
+        size_t size_bytes = 0;
+        code =
+            code != ERROR_OK ? code : directory_path(directory, bundle_tls_names[i], path, error);
+        code =
+            code != ERROR_OK ? code : file_read(path, SECRET_MAX_BYTES, &text, &size_bytes, error);
+        init->bundle.tls[i] = (struct bundle_file){bundle_tls_names[i], text};
+    }
+    directory_remove(directory);
+    return code;
+}
+
+/* Parses the bundle as the node will, so that nobody carries an unusable one to a machine. */
+static enum error_code check_bundle(const struct bundle *bundle, struct error *error) {
+    struct buffer text;
+    struct yaml_tree tree = {NULL, NULL};
+    struct bundle parsed;
+    struct node_config config;
+    buffer_init(&text, 0);
+    bundle_write(bundle, &text);
+    enum error_code code =
+        text.failed ? error_set(error, ERROR_NO_MEMORY, "needs more memory")
+                    : bundle_parse(text.data, text.size_bytes, &tree, &parsed, &config, error);
+    yaml_tree_finish(&tree);
+    buffer_forget(&text);
+    return code == ERROR_OK ? code : error_prefix(error, "the bundle can't be made");
+}
+
+static enum error_code save_node(struct init *init, const struct init_node *node,
+                                 struct error *error) {
+    struct buffer text;
+    buffer_init(&text, 0);
+    if (init->group.image == NULL) {
+        bundle_write(&init->bundle, &text);
+        return save(&init->out, node->name, ".bundle", 0600, &text, error);
+    }
+    init_write_secrets(&init->bundle, &text);
+    if (save(&init->out, node->name, ".secret.yaml", 0600, &text, error) != ERROR_OK) {
+        return error->code;
+    }
+    init_write_values(&init->group, node, &init->bundle, &text);
+    return save(&init->out, node->name, ".values.yaml", 0644, &text, error);
+}
+
+static enum error_code write_node(struct init *init, const struct init_node *node,
+                                  struct error *error) {
+    struct buffer config;
+    buffer_init(&config, 0);
+    init_write_config(&init->group, node, &config);
+    init->bundle.config = config.failed ? "" : config.data;
+    enum error_code code = issue_node(init, node, error);
+    code = code != ERROR_OK ? code : check_bundle(&init->bundle, error);
+    code = code != ERROR_OK ? code : save_node(init, node, error);
+    for (uint32_t i = 0; i < BUNDLE_TLS_COUNT; i++) {
+        forget_text(init->bundle.tls[i].text);
+        init->bundle.tls[i].text = NULL;
+    }
+    buffer_finish(&config);
+    return code;
+}
+
+static enum error_code write_spec(const struct init *init, struct error *error) {
+    const struct bundle *bundle = &init->bundle;
+    struct buffer text;
+    buffer_init(&text, 0);
+    init_write_spec(&init->group,
+                    bundle->secret_count == 1 ? bundle->secrets[0].name : "noctua.key", &text);
+    return save(&init->out, "spec", ".yaml", 0644, &text, error);
+}
+
+static enum error_code write_settings(const struct init *init, struct error *error) {
+    struct buffer text;
+    if (pki_issue_user(&init->pki, init->admin, "admin", NULL, 0, PKI_DAYS_CERTIFICATE,
+                       init->settings.draft, NULL, error) != ERROR_OK) {
+        return error->code;
+    }
+    buffer_init(&text, 0);
+    for (uint32_t i = 0; i < init->group.node_count; i++) {
+        buffer_append_format(&text, "%s\n", INIT_ADDRESS(&init->group.nodes[i].address, 1));
+    }
+    return save(&init->settings, SETTINGS_ENDPOINTS_FILE, "", 0644, &text, error);
+}
+
+static enum error_code write_drafts(struct init *init, struct error *error) {
+    init->pki = (struct pki){init->pki_path, init->group.cluster, &clock_system, false};
+    enum error_code code = begin_directory(&init->out, error);
+    code = code != ERROR_OK ? code : begin_directory(&init->settings, error);
+    code = code != ERROR_OK ? code : directory_path(init->out.draft, "pki", init->pki_path, error);
+    code = code != ERROR_OK ? code : pki_init(&init->pki, PKI_DAYS_CA, error);
+    for (uint32_t i = 0; i < init->group.node_count && code == ERROR_OK; i++) {
+        code = write_node(init, &init->group.nodes[i], error);
+    }
+    code = code != ERROR_OK ? code : write_spec(init, error);
+    return code != ERROR_OK ? code : write_settings(init, error);
+}
+
+/* The work takes a moment, so a signal such as ^C waits for its end. */
+static enum error_code write_all(struct init *init, struct error *error) {
+    sigset_t all, before;
+    (void)sigfillset(&all);
+    (void)sigprocmask(SIG_BLOCK, &all, &before);
+    enum error_code code = write_drafts(init, error);
+    sigset_t pending;
+    (void)sigpending(&pending);
+    if (code == ERROR_OK &&
+        (sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1)) {
+        code = error_set(error, ERROR_CANCELLED, "interrupted, and nothing was written");
+    }
+    code = code != ERROR_OK ? code : publish_directory(&init->out, error);
+    if (code == ERROR_OK && publish_directory(&init->settings, error) != ERROR_OK) {
+        code = error->code;
+        (void)rename(init->out.path, init->out.draft);
+    }
+    if (code != ERROR_OK) {
+        directory_remove(init->out.draft);
+        directory_remove(init->settings.draft);
+    }
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    return code;
+}
+
+/* --- what to do next --- */
+
+static void append_file(const struct init *init, const char *name, const char *ending,
+                        struct buffer *out) {
+    char path[PATH_MAX + 2 * NAME_SIZE] = "";
+    (void)TEXT_APPEND(path, "%s/%s%s", init->out.path, name, ending);
+    shell_words_append(out, path);
+}
+
+static void append_node_commands(const struct init *init, const struct init_node *node,
+                                 struct buffer *out) {
+    if (init->group.image == NULL) {
+        buffer_append_format(out, "  ssh root@%s noctuad install < ", node->address.host);
+        append_file(init, node->name, ".bundle", out);
+        buffer_append_text(out, "\n");
+        return;
+    }
+    buffer_append_format(out,
+                         "  # In the Kubernetes cluster of %s:\n"
+                         "  kubectl create namespace noctua\n"
+                         "  kubectl -n noctua create -f ",
+                         node->region);
+    append_file(init, node->name, ".secret.yaml", out);
+    buffer_append_text(out, "\n  helm install noctua deploy/helm/noctua -n noctua -f ");
+    append_file(init, node->name, ".values.yaml", out);
+    buffer_append_format(out, "\n  kubectl -n noctua get service noctua-peers   # point %s to it\n",
+                         node->address.host);
+}
+
+/* Whether a command without options would now reach the new group. */
+static bool is_found_by_itself(const struct init *init) {
+    static struct settings settings;
+    struct options bare = {.group = NULL};
+    settings_find(&bare, &settings);
+    return bare.settings_error == NULL && bare.endpoints == settings.endpoints &&
+           text_equal(bare.tls, init->settings.path);
+}
+
+static void append_group_commands(const struct init *init, struct buffer *out) {
+    const struct init_group *group = &init->group;
+    const char *service = group->cluster;
+    char spec[PATH_MAX + NAME_SIZE] = "", choice[2 * NAME_SIZE] = "";
+    (void)TEXT_APPEND(spec, "%s/spec.yaml", init->out.path);
+    if (!is_found_by_itself(init)) {
+        (void)TEXT_APPEND(choice, " --group %s", group->cluster);
+        buffer_append_text(out, "\nYou have settings for another group too, so add --group.");
+    }
+    buffer_append_text(out,
+                       "\nDescribe your service, and put it under Noctua's control:\n  editor ");
+    shell_words_append(out, spec);
+    buffer_append_format(out, "\n  %s%s\n  %s --wait%s\n", ADVICE(spec_apply, spec), choice,
+                         ADVICE(adopt, service), choice);
+    buffer_append_format(out,
+                         "\nMove it to the standby and back, as a drill:\n"
+                         "  %s%s\n  %s --wait%s\n  %s --wait%s\n",
+                         ADVICE(ready, service), choice,
+                         ADVICE(switchover, service, group->regions[1]), choice,
+                         ADVICE(switchover, service, group->regions[0]), choice);
+}
+
+static void append_control(const struct init_group *group, struct buffer *out) {
+    if (group->control_count == 0) {
+        buffer_append_text(out, "Warning: without --control hosts, a node that is cut off votes "
+                                "down every region.\n");
+        return;
+    }
+    buffer_append_text(out,
+                       "A node votes only while it reaches half of these hosts (--control):\n ");
+    for (uint32_t i = 0; i < group->control_count; i++) {
+        buffer_append_format(out, " %s", INIT_ADDRESS(&group->control[i], 0));
+    }
+    buffer_append_text(out, "\n");
+}
+
+static void tell_what_is_next(const struct options *options, const struct init *init) {
+    const struct init_group *group = &init->group;
+    struct buffer text;
+    buffer_init(&text, 0);
+    buffer_append_format(&text,
+                         "The nodes' files and a spec are in %s. Keep pki/ca.key there offline.\n"
+                         "Your settings, as the admin %s, are in %s.\n",
+                         init->out.path, init->admin, init->settings.path);
+    append_control(group, &text);
+    buffer_append_text(&text, "\nInstall and start each node:\n");
+    for (uint32_t i = 0; i < group->node_count; i++) {
+        append_node_commands(init, &group->nodes[i], &text);
+    }
+    append_group_commands(init, &text);
+    output_buffer(&text, output_for_words(options));
+    output_result(options,
+                  json_pack("{ssssssss}", "cluster", group->cluster, "directory", init->out.path,
+                            "settings", init->settings.path, "admin", init->admin),
+                  NULL);
+}
+
+int run_init(const struct options *options) {
+    static struct init init;
+    struct error error = {ERROR_OK, ""};
+    enum error_code code = ERROR_OK;
+    for (uint32_t i = 0; i < options->secret_count && code == ERROR_OK; i++) {
+        if (read_secret(options->secrets[i], &init.bundle, &error) != ERROR_OK) {
+            code = error_prefix(&error, "--secret");
+        }
+    }
+    choose_admin(&init);
+    code = code != ERROR_OK ? code : init_group_read(options, &init.group, &error);
+    code = code != ERROR_OK ? code : choose_places(options, &init, &error);
+    code = code != ERROR_OK ? code : write_all(&init, &error);
+    for (uint32_t i = 0; i < init.bundle.secret_count; i++) {
+        forget_text(init.bundle.secrets[i].text);
+    }
+    if (code != ERROR_OK) {
+        (void)text_make_line(error.message);
+        return complain(&error);
+    }
+    streams_note_effect();
+    tell_what_is_next(options, &init);
+    return EXIT_DONE;
+}

@@ -1,0 +1,48 @@
+/* `noctuactl init`: what its files share. init_group.c finds out which group the user wants,
+ * init_texts.c writes the texts for that group, and init.c puts them on the disk. */
+#ifndef CLIENT_INIT_H
+#define CLIENT_INIT_H
+
+#include "config/bundle.h"
+#include "commands.h"
+
+#define INIT_PORT_DEFAULT 7600
+#define INIT_PORT_COUNT 3 /* a node listens on its port, and on the next two */
+#define INIT_ADDRESS_SIZE (CONFIG_HOST_SIZE + 8)
+
+struct init_node {
+    char name[NAME_SIZE], region[NAME_SIZE];
+    struct config_address address;
+};
+
+struct init_group {
+    char cluster[NAME_SIZE];
+    struct init_node nodes[NODE_MAX];
+    uint32_t node_count;
+    const char *regions[NODE_MAX]; /* each once, in the nodes' order: home, standby, witnesses */
+    uint32_t region_count;
+    struct config_address control[CONFIG_CONTROL_MAX];
+    uint32_t control_count;
+    const char *image; /* NULL unless the nodes run in Kubernetes */
+};
+
+/* Fills and checks the group from the command line. On a terminal, it asks for what is missing. */
+enum error_code init_group_read(const struct options *options, struct init_group *group,
+                                struct error *error);
+/* Writes "HOST:PORT", with the port raised by `offset`. Returns `text`. */
+const char *init_address_text(const struct config_address *address, unsigned offset,
+                              char text[INIT_ADDRESS_SIZE]);
+#define INIT_ADDRESS(address, offset)                                                              \
+    init_address_text((address), (offset), (char[INIT_ADDRESS_SIZE]){""})
+bool init_is_loopback(const struct config_address *address);
+
+/* Each of these appends the text of one file. */
+void init_write_config(const struct init_group *group, const struct init_node *node,
+                       struct buffer *out);
+void init_write_values(const struct init_group *group, const struct init_node *node,
+                       const struct bundle *bundle, struct buffer *out);
+void init_write_secrets(const struct bundle *bundle, struct buffer *out);
+/* `key_name` is the secret that the comments suggest as a name server's key. */
+void init_write_spec(const struct init_group *group, const char *key_name, struct buffer *out);
+
+#endif

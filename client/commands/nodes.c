@@ -1,0 +1,234 @@
+/* The commands that add, remove and replace nodes, correct their regions, and hand the leadership
+ * to another node. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/advice.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "commands.h"
+#include "core/limits.h"
+#include "views/views.h"
+
+#define LOOK_EVERY_S 1
+#define NODES_TOLD 16
+
+static int change(const struct options *options, Noctua__MemberRequest__Kind kind,
+                  const char *node) {
+    Noctua__MemberRequest wanted = NOCTUA__MEMBER_REQUEST__INIT;
+    wanted.kind = kind;
+    wanted.node = (char *)node;
+    wanted.reason = request_text(options->reason);
+    /* Raft logs a change of nodes without the client's ID, so --id can't repeat it. */
+    struct answer answer = ask_once(options, &wanted.base, ASK_NEXT_COMMAND);
+    answer_show(options, &answer, NULL);
+    if (answer.reply == NULL && answer.status == EXIT_UNREACHABLE) {
+        (void)fprintf(stderr, "The command may have taken effect: %s shows the group\n",
+                      ADVICE(nodes));
+    }
+    return answer_finish(&answer);
+}
+
+int run_nodes_add(const struct options *options) {
+    return change(options, NOCTUA__MEMBER_REQUEST__KIND__ADD, options->arguments[0]);
+}
+
+int run_nodes_accept_regions(const struct options *options) {
+    return change(options, NOCTUA__MEMBER_REQUEST__KIND__ACCEPT_REGIONS, "");
+}
+
+/* What the leader says of one node. */
+struct seen {
+    bool is_member, has_vote, leads, joins;
+    uint64_t behind;
+};
+
+static struct seen find(const json_t *document, const char *name) {
+    struct seen seen = {.is_member = false};
+    const json_t *nodes = json_object_get(document, "nodes");
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+        const char *role = field_text(node, "role");
+        if (!text_equal(field_text(node, "name"), name) || text_equal(role, "not added")) {
+            continue;
+        }
+        seen.is_member = true;
+        seen.leads = text_equal(role, "leader");
+        seen.joins = text_equal(role, "joining") || text_equal(role, "silent");
+        seen.has_vote = seen.leads || text_equal(role, "follower");
+        uint64_t last = field_u64(node, "last_index");
+        uint64_t match = field_u64(node, "match_index");
+        seen.behind = last > match ? last - match : 0;
+    }
+    return seen;
+}
+
+/* Returns the leader's document `nodes`, which the caller must release, or NULL. */
+static json_t *fetch_nodes(const struct options *options, int *ret_status) {
+    struct session session = {.options = options};
+    json_t *document = ask_document(&session, "nodes", "", 0, ret_status);
+    session_end(&session);
+    return document;
+}
+
+static int read_node(const struct options *options, const char *name, struct seen *ret) {
+    int status;
+    json_t *document = fetch_nodes(options, &status);
+    *ret = find(document, name);
+    json_decref(document);
+    return status;
+}
+
+#define VOTERS_LEAST 3 /* the group refuses to become smaller */
+
+/* What the group's regions would be without a node. */
+struct loss {
+    char region[64]; /* the node's region if it has no other node, else "" */
+    uint32_t regions_left, nodes_left;
+};
+
+static bool belongs(const json_t *node) {
+    const char *role = field_text(node, "role");
+    return !text_equal(role, "joining") && !text_equal(role, "not added");
+}
+
+static struct loss weigh(const json_t *nodes, const char *name) {
+    struct loss loss = {.region = ""};
+    size_t count = json_array_size(nodes);
+    for (size_t i = 0; i < count; i++) {
+        const json_t *node = json_array_get(nodes, i);
+        if (text_equal(field_text(node, "name"), name) && belongs(node)) {
+            (void)TEXT_COPY(loss.region, field_text(node, "region"));
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        const json_t *node = json_array_get(nodes, i);
+        bool first = belongs(node) && !text_equal(field_text(node, "name"), name);
+        loss.nodes_left += first;
+        if (first && text_equal(field_text(node, "region"), loss.region)) {
+            loss.region[0] = '\0';
+        }
+        for (size_t j = 0; j < i && first; j++) {
+            const json_t *other = json_array_get(nodes, j);
+            first = !belongs(other) || text_equal(field_text(other, "name"), name) ||
+                    !text_equal(field_text(other, "region"), field_text(node, "region"));
+        }
+        loss.regions_left += first;
+    }
+    return loss;
+}
+
+static int complain_of_node(const json_t *document, const char *name) {
+    const char *names[NODES_TOLD];
+    char words[GUESS_SIZE];
+    uint32_t count = 0;
+    const json_t *nodes = json_object_get(document, "nodes");
+    for (size_t i = 0; i < json_array_size(nodes) && count < NODES_TOLD; i++) {
+        if (belongs(json_array_get(nodes, i))) {
+            names[count++] = field_text(json_array_get(nodes, i), "name");
+        }
+    }
+    return complain_with(EXIT_USAGE, "%s", guess_sentence("node", name, names, count, words));
+}
+
+/* Warns if the node is the only one in its region. With `asks`, the user must confirm a removal
+ * that would end automatic failover. There is no question if the group will refuse the removal
+ * anyway. */
+static int remove_node(const struct options *options, const char *name, bool asks) {
+    int status;
+    json_t *document = fetch_nodes(options, &status);
+    struct loss loss = weigh(json_object_get(document, "nodes"), name);
+    struct seen node = find(document, name);
+    json_decref(document);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (loss.region[0] != '\0' && !node.leads && loss.nodes_left >= VOTERS_LEAST) {
+        bool enough = loss.regions_left >= VERDICT_REGIONS_MIN;
+        (void)fprintf(output_for_words(options),
+                      "%s is the only node in %s. Without it the group has nodes in %" PRIu32
+                      " regions%s\n",
+                      name, loss.region, loss.regions_left,
+                      enough ? "; no node checks from that region any more."
+                             : ", and automatic failover needs nodes in 3: nothing would move by "
+                               "itself.");
+        bool ends_automation = loss.regions_left + 1 == VERDICT_REGIONS_MIN;
+        if (asks && ends_automation && !ask_to_type(options, "yes", "remove it")) {
+            return EXIT_CANCELLED;
+        }
+    }
+    return change(options, NOCTUA__MEMBER_REQUEST__KIND__REMOVE, name);
+}
+
+int run_nodes_remove(const struct options *options) {
+    return remove_node(options, options->arguments[0], !options->yes);
+}
+
+static int add_and_wait(const struct options *options, const char *name) {
+    struct seen node;
+    uint64_t begun_ms = clock_boottime_ms(&clock_system);
+    int status = read_node(options, name, &node);
+    if (status == EXIT_DONE && !node.has_vote && !node.joins) {
+        status = change(options, NOCTUA__MEMBER_REQUEST__KIND__ADD, name);
+    }
+    while (status == EXIT_DONE && !node.has_vote) {
+        status = read_node(options, name, &node);
+        if (status != EXIT_DONE || node.has_vote) {
+            break;
+        }
+        uint64_t passed_ms = clock_boottime_ms(&clock_system) - begun_ms;
+        if (options->wait_ms > 0 && passed_ms >= options->wait_ms) {
+            return complain_with(EXIT_STILL_RUNNING,
+                                 "%s has no vote yet, and nothing was removed. Repeat the "
+                                 "command to continue",
+                                 name);
+        }
+        (void)fprintf(output_for_words(options), "%s joins: %" PRIu64 " entries behind\n", name,
+                      node.behind);
+        (void)fflush(stdout);
+        (void)sleep(LOOK_EVERY_S);
+    }
+    return status;
+}
+
+static int hand_over(const struct options *options, const char *to) {
+    Noctua__TransferLeaderRequest wanted = NOCTUA__TRANSFER_LEADER_REQUEST__INIT;
+    wanted.to = (char *)to;
+    wanted.reason = request_text(options->reason);
+    return ask_unlogged_command(options, &wanted.base, NULL);
+}
+
+int run_transfer_leader(const struct options *options) {
+    return hand_over(options, options->argument_count > 0 ? options->arguments[0] : "");
+}
+
+/* The new node gets its vote before the old node loses its own, so the group never shrinks. Every
+ * part can be repeated, so the whole command can be, too. */
+int run_nodes_replace(const struct options *options) {
+    const char *old = options->arguments[0];
+    const char *new = options->arguments[1];
+    int status;
+    json_t *document = fetch_nodes(options, &status);
+    struct seen node = find(document, old);
+    if (status == EXIT_DONE && !node.is_member) {
+        status = complain_of_node(document, old);
+    } else if (status == EXIT_DONE && text_equal(old, new)) {
+        status = complain_with(EXIT_USAGE, "the new node needs another name than the old one");
+    }
+    json_decref(document);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    struct options earlier = *options;
+    earlier.hides_document = true;
+    status = add_and_wait(&earlier, new);
+    if (status == EXIT_DONE) {
+        (void)fprintf(output_for_words(options), "%s has its vote\n", new);
+        status = read_node(options, old, &node);
+    }
+    if (status == EXIT_DONE && node.leads) {
+        status = hand_over(&earlier, new);
+    }
+    return status == EXIT_DONE ? remove_node(options, old, false) : status;
+}

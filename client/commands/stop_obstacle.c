@@ -1,0 +1,130 @@
+/* What stands in the way of stopping a node (see stop_obstacle.h). */
+#include "stop_obstacle.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/text.h"
+#include "core/limits.h"
+#include "views/render.h"
+
+#define VOTERS_LEAST 3 /* a smaller group needs all of its nodes */
+
+__attribute__((format(printf, 3, 4))) static struct stop_obstacle
+obstacle(enum stop_cause cause, const char *subject, const char *format, ...) {
+    struct stop_obstacle found = {.cause = cause};
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(found.words, sizeof found.words, format, arguments);
+    va_end(arguments);
+    (void)TEXT_COPY(found.subject, subject);
+    return found;
+}
+
+static const struct stop_obstacle none = {.cause = STOP_SAFE};
+
+static bool has(const json_t *object, const char *key, const char *value) {
+    return text_equal(field_text(object, key), value);
+}
+
+static bool votes(const json_t *row) {
+    return !has(row, "role", "joining") && !has(row, "role", "not added");
+}
+
+/* Finds what waiting can't change. `own` is the row of `node`, or NULL. */
+static struct stop_obstacle check_group(const json_t *rows, const json_t *own, const char *node) {
+    const char *names[NODE_MAX];
+    uint32_t voters = 0;
+    for (size_t i = 0; i < json_array_size(rows) && voters < NODE_MAX; i++) {
+        if (votes(json_array_get(rows, i))) {
+            names[voters++] = field_text(json_array_get(rows, i), "name");
+        }
+    }
+    if (own == NULL) {
+        char words[GUESS_SIZE];
+        return obstacle(STOP_NO_SUCH_NODE, node, "%s",
+                        guess_sentence("node", node, names, voters, words));
+    }
+    if (votes(own) && voters < VOTERS_LEAST) {
+        return obstacle(STOP_TOO_FEW_NODES, node,
+                        "the group has no quorum without %s, because it has fewer than three "
+                        "voting nodes",
+                        node);
+    }
+    return none;
+}
+
+/* The leader calls a node a follower for some seconds after its last report. So this also requires
+ * a working link and a report that is on time. */
+static struct stop_obstacle check_voter(const json_t *row, uint64_t applied_index) {
+    const char *name = field_text(row, "name");
+    if (field_true(row, "disk_is_full")) { /* the node stops when its log next grows by a segment */
+        return obstacle(STOP_DISK_FULL, name,
+                        "the disk of %s is full: make room in its data directory", name);
+    }
+    if (has(row, "role", "leader")) {
+        return none;
+    }
+    if (!has(row, "role", "follower") || !field_true(row, "link") ||
+        field_is_null(row, "behind_ms") || field_u64(row, "behind_ms") > 0) {
+        return obstacle(STOP_NODE_AWAY, name, "the leader doesn't hear from %s", name);
+    }
+    if (field_u64(row, "applied_index") < applied_index) {
+        return obstacle(STOP_NODE_BEHIND, name, "%s hasn't caught up with the log", name);
+    }
+    return none;
+}
+
+static struct stop_obstacle check_service(const json_t *row) {
+    const char *name = field_text(row, "name");
+    if (has(row, "state", "moving")) {
+        return obstacle(STOP_MOVE_OPEN, name, "%s has an open move", name);
+    }
+    bool is_doubted = has(row, "state", "looks-down") || has(row, "state", "suspect") ||
+                      has(row, "state", "confirming");
+    if (is_doubted && !has(row, "mode", "observe")) {
+        return obstacle(STOP_FAILOVER_PENDING, name,
+                        "the active region of %s may be down, and a failover needs the nodes' "
+                        "votes",
+                        name);
+    }
+    return none;
+}
+
+/* In a container, a program ends with its node. */
+static struct stop_obstacle check_run(const json_t *run, const char *node) {
+    const json_t *step = json_array_get(json_object_get(run, "steps"), field_u64(run, "step") - 1);
+    if (has(run, "phase", "running") && has(step, "node", node)) {
+        return obstacle(STOP_PROGRAM_RUNS, field_text(run, "service"),
+                        "run %" PRIu64 " (%s) has a program running on %s",
+                        field_u64(run, "number"), field_text(run, "runbook"), node);
+    }
+    return none;
+}
+
+struct stop_obstacle stop_find_obstacle(const struct stop_documents *documents, const char *node,
+                                        uint64_t applied_index) {
+    const json_t *nodes = json_object_get(documents->nodes, "nodes");
+    const json_t *services = json_object_get(documents->status, "services");
+    const json_t *runs = json_object_get(documents->runs, "runs");
+    const json_t *own = NULL;
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        own = has(json_array_get(nodes, i), "name", node) ? json_array_get(nodes, i) : own;
+    }
+    struct stop_obstacle found = check_group(nodes, own, node);
+    for (size_t i = 0; i < json_array_size(nodes) && found.cause == STOP_SAFE; i++) {
+        const json_t *row = json_array_get(nodes, i);
+        found = row != own && votes(row) ? check_voter(row, applied_index) : none;
+    }
+    for (size_t i = 0; i < json_array_size(services) && found.cause == STOP_SAFE; i++) {
+        found = check_service(json_array_get(services, i));
+    }
+    for (size_t i = 0; i < json_array_size(runs) && found.cause == STOP_SAFE; i++) {
+        found = check_run(json_array_get(runs, i), node);
+    }
+    if (found.cause == STOP_SAFE && has(own, "role", "leader")) {
+        found = obstacle(STOP_LEADS, node, "%s leads, and hands the leadership over", node);
+    }
+    return found;
+}

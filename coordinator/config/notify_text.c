@@ -1,0 +1,104 @@
+/* The standard texts of messages, for services without their own texts, and the variables that any
+ * text may use. */
+#include "config/notify.h"
+
+#include <string.h>
+
+#include "notify_reader.h"
+
+/* For each kind of message, the texts for an outage, a planned move and a drill. The texts for an
+ * outage follow the usual disaster-recovery plan. The other texts must not sound like an outage. */
+static const char *const standard[MESSAGE_KIND_COUNT][OCCASION_COUNT] = {
+    [MESSAGE_INITIAL] =
+        {"We are currently experiencing issues with $service. Our team is investigating and "
+         "working on a resolution. We will provide updates every $every.",
+         "Planned maintenance: $service is moving from $from to $to.",
+         "This is a drill: we are practising the recovery of $service. There is no outage."},
+    [MESSAGE_PROGRESS] =
+        {"Update: We have identified the issue as $cause. Expected resolution "
+         "time: $eta. Current status: $status.",
+         "Update: The maintenance of $service is still under way. Current status: "
+         "$status.",
+         "Update: The drill with $service is still under way. Current status: $status."},
+    [MESSAGE_RESOLUTION] = {"Resolved: Services have been fully restored. Root cause: $cause. We "
+                            "apologize for the inconvenience.",
+                            "The maintenance of $service is complete. It is running in $region.",
+                            "The drill with $service is over. It is running in $region."},
+    [MESSAGE_STOPPED] = {"Update: The recovery of $service has stopped: $status. Our team is "
+                         "working on it.",
+                         "Update: The maintenance of $service has stopped: $status. Our team is "
+                         "working on it.",
+                         "Update: The drill with $service has stopped: $status."},
+};
+
+static const struct {
+    const char *name;
+    size_t offset;
+} variables[] = {
+#define X(name, doc) {#name, offsetof(struct notify_values, name)},
+    NOTIFY_VARIABLES(X)
+#undef X
+};
+
+const char *severity_text(enum severity severity) {
+    static const char *const words[] = {"P0", "P1", "P2", "P3"};
+    return (unsigned)severity < SEVERITY_COUNT ? words[severity] : "?";
+}
+
+const char *receiver_kind_text(enum receiver_kind kind) {
+    static const char *const words[] = {"slack", "statuspage", "email", "webhook"};
+    return (unsigned)kind < RECEIVER_KIND_COUNT ? words[kind] : "?";
+}
+
+/* Returns the index of the variable with this name, or -1 if there is no such variable. */
+static int find_variable(const char *name, size_t length) {
+    for (size_t i = 0; i < ARRAY_LENGTH(variables); i++) {
+        if (strlen(variables[i].name) == length && memcmp(variables[i].name, name, length) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+static size_t name_length(const char *text) {
+    return strspn(text, LETTERS "_");
+}
+
+bool notify_is_variable(const char *name) {
+    return find_variable(name, strlen(name)) >= 0;
+}
+
+const char *notify_unknown_variable(const char *text, size_t *ret_length) {
+    for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
+        size_t length = name_length(at + 1);
+        if (length > 0 && find_variable(at + 1, length) < 0) {
+            *ret_length = length;
+            return at + 1;
+        }
+    }
+    return NULL;
+}
+
+const char *notify_text(const struct notify_service *service, enum message_kind kind,
+                        enum occasion occasion) {
+    bool has_own = service->texts[kind][0] != '\0' && occasion != OCCASION_DRILL;
+    return has_own ? service->texts[kind] : standard[kind][occasion];
+}
+
+void notify_write(const char *text, const struct notify_values *values, struct buffer *out) {
+    while (*text != '\0') {
+        size_t plain = strcspn(text, "$");
+        (void)buffer_append(out, text, plain);
+        text += plain;
+        size_t length = *text == '$' ? name_length(text + 1) : 0;
+        int variable = find_variable(text + (*text == '$'), length);
+        if (variable >= 0) {
+            const char *const *value =
+                (const void *)((const char *)values + variables[variable].offset);
+            (void)buffer_append_text(out, *value);
+            text += 1 + length;
+        } else if (*text == '$') {
+            (void)buffer_append(out, text++, 1);
+        }
+    }
+}

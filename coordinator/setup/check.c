@@ -1,0 +1,246 @@
+/* `noctuad --check-config`. The check has no list of what a start needs. It runs the start itself,
+ * in a child process and on a copy of the data directory (replica/trial.h), up to the moment at
+ * which the event loop would begin. So it fails wherever the start would, with the same words. It
+ * contacts nobody, and so can't know whether the peers will accept the node. */
+#include "setup/check.h"
+
+#include <errno.h>
+#include <ftw.h>
+#include <grp.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/allocate.h"
+#include "base/directory.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "config/control.h"
+#include "replica/trial.h"
+
+#define EXIT_WRONG 2
+#define EXIT_NOT_TRIED 3 /* of one trial, whose temporary folder was of no use */
+#define CERTIFICATE_WARNING_DAYS 7
+/* Before each start, the systemd unit lets the node's user read the files in this directory. */
+#define TLS_OF_UNIT "/etc/noctua/tls"
+
+bool node_become_owner(const char *directory) {
+    struct stat status;
+    if (geteuid() != 0 || stat(directory, &status) != 0 || status.st_uid == 0) {
+        return true;
+    }
+    /* Like systemd, give the user its own groups, through which it may read its key. */
+    const struct passwd *entry = getpwuid(status.st_uid);
+    gid_t group = entry != NULL ? entry->pw_gid : status.st_gid;
+    return (entry != NULL ? initgroups(entry->pw_name, group) : setgroups(0, NULL)) == 0 &&
+           setgid(group) == 0 && setuid(status.st_uid) == 0;
+}
+
+static void warn_of_control(const struct node_config *config, const char *path) {
+    struct spec_findings *findings = allocate_zeroed(sizeof *findings);
+    struct buffer text;
+    buffer_init(&text, 0);
+    findings_init(findings, path);
+    control_check(config, findings);
+    findings_format(findings, &text);
+    (void)fputs(text.data == NULL ? "" : text.data, stderr);
+    buffer_finish(&text);
+    free(findings);
+}
+
+/* Prints a warning for each secret of the alarm receivers that can't be read. That is not an error,
+ * because the secret's environment variable may be set for the daemon although it isn't set for
+ * this process. */
+static void warn_of_secrets(const struct node_config *config, const char *path) {
+    struct pager_receivers receivers;
+    struct unread_secret unread[ALARM_SECRET_MAX];
+    uint32_t count = alarm_receivers_read(config, &receivers, unread);
+    for (uint32_t i = 0; i < count; i++) {
+        (void)fprintf(stderr, "%s: warning: %s: its secret can't be used: %s\n", path,
+                      unread[i].key, unread[i].error.message);
+    }
+    explicit_bzero(&receivers, sizeof receivers);
+}
+
+static int tell_failure(const struct noctuad *node, const char *user, const char *why) {
+    (void)fprintf(stderr, "%s: error: the start would fail%s%s: %s\n", node->config_path,
+                  user[0] == '\0' ? "" : " for the user ", user, why);
+    return EXIT_WRONG;
+}
+
+static int tell_not_tried(const struct noctuad *node, const char *why) {
+    (void)fprintf(stderr, "%s: warning: a trial start was given up: %s\n", node->config_path, why);
+    return EXIT_NOT_TRIED;
+}
+
+/* Runs in the child. `folder` is empty, and is removed afterwards. */
+static int try_start(struct noctuad *node, const char *user, const char *folder) {
+    struct node_config *config = &node->config;
+    struct error error = {ERROR_OK, ""};
+    char real[CONFIG_PATH_SIZE], copy[CONFIG_PATH_SIZE] = "";
+    (void)TEXT_COPY(real, config->data);
+    (void)TEXT_APPEND(copy, "%s/data", folder);
+    const struct trial trial = {.directory = real,
+                                .folder = folder,
+                                .copy = copy,
+                                .cluster = config->cluster,
+                                .node = config->node,
+                                .is_locked = trial_is_locked(real),
+                                .may_make = config->first_start != FIRST_START_MANUAL};
+    node_spare_own_ports(config, trial.is_locked);
+    log_configure(LOG_LEVEL_ERROR, config->log.format, config->node);
+    node->is_trial = true;
+    node->loop = uv_default_loop();
+    (void)TEXT_COPY(config->data, copy);
+    enum error_code code = trial_prepare(&trial, &error);
+    if (code == ERROR_UNAVAILABLE) {
+        return tell_not_tried(node, error.message);
+    }
+    if (code != ERROR_OK || node_first_start(node, &error) != ERROR_OK ||
+        node_create_modules(node, &error) != ERROR_OK) {
+        char why[NODE_FAILURE_SIZE];
+        trial_name_real_directory(&trial, &error);
+        node_describe_failure(node, &error, why);
+        return tell_failure(node, user, why);
+    }
+    return EXIT_SUCCESS;
+}
+
+static int open_up(const char *path, const struct stat *status, int kind, struct FTW *place) {
+    (void)place;
+    if (S_ISDIR(status->st_mode) && kind != FTW_NS) {
+        (void)chmod(path, S_IRWXU);
+    }
+    return 0;
+}
+
+/* Waits for the child. A signal that asks this process to end, ends the child, and is left pending.
+ * The caller has blocked `signals`. */
+static bool wait_for_child(pid_t child, const sigset_t *signals, int *ret_status) {
+    int number = 0;
+    pid_t ended;
+    while ((ended = waitpid(child, ret_status, WNOHANG)) == 0) {
+        if (sigwait(signals, &number) == 0 && number != SIGCHLD) {
+            (void)kill(child, SIGKILL);
+            (void)raise(number);
+            return waitpid(child, ret_status, 0) == child;
+        }
+    }
+    return ended == child;
+}
+
+/* The child ends without closing its modules, whose threads may still write to the copy. So the
+ * parent removes the copy, and holds back signals until it has done so. */
+static int try_start_in_child(struct noctuad *node, const char *user, const char *place) {
+    enum { OPEN_FOLDERS_MAX = 8 };
+    static const int awaited[] = {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+    char folder[CONFIG_PATH_SIZE] = "";
+    sigset_t signals, before;
+    int status = 0;
+    if (place == NULL || place[0] != '/' ||
+        !text_append(folder, CONFIG_PATH_SIZE / 2, "%s/noctua-check-XXXXXX", place) ||
+        mkdtemp(folder) == NULL) {
+        return EXIT_NOT_TRIED;
+    }
+    (void)signal(SIGCHLD, SIG_DFL);
+    (void)sigemptyset(&signals);
+    for (size_t i = 0; i < ARRAY_LENGTH(awaited); i++) {
+        (void)sigaddset(&signals, awaited[i]);
+    }
+    (void)sigprocmask(SIG_BLOCK, &signals, &before);
+    pid_t child = fork();
+    if (child == 0) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* it holds the node's ports */
+        (void)sigprocmask(SIG_SETMASK, &before, NULL);
+        _exit(try_start(node, user, folder));
+    }
+    bool has_ended = child > 0 && wait_for_child(child, &signals, &status);
+    int reason = errno;
+    (void)nftw(folder, open_up, OPEN_FOLDERS_MAX, FTW_PHYS);
+    directory_remove(folder);
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    if (!has_ended) {
+        return tell_not_tried(node, strerror(reason));
+    }
+    return WIFEXITED(status) ? WEXITSTATUS(status)
+                             : tell_failure(node, user, strsignal(WTERMSIG(status)));
+}
+
+/* A read-only container usually has nothing but /dev/shm. */
+static int try_start_somewhere(struct noctuad *node, const char *user) {
+    const char *const places[] = {getenv("TMPDIR"), "/tmp", "/var/tmp", "/dev/shm"};
+    for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {
+        int status = try_start_in_child(node, user, places[i]);
+        if (status != EXIT_NOT_TRIED) {
+            return status;
+        }
+    }
+    (void)fprintf(stderr,
+                  "%s: error: no start could be tried in /tmp, /var/tmp or /dev/shm; set TMPDIR to "
+                  "a folder with room for a copy of the data\n",
+                  node->config_path);
+    return EXIT_FAILURE;
+}
+
+static int check_identity(struct noctuad *node, const char *user) {
+    struct error error = {ERROR_OK, ""};
+    if (node->identity == NULL &&
+        node_load_identity(&node->config, &node->identity, &error) != ERROR_OK) {
+        return tell_failure(node, user, error.message);
+    }
+    int64_t days = tls_identity_days_left(node->identity, clock_wall_ms(node->clock));
+    if (days < CERTIFICATE_WARNING_DAYS) {
+        (void)fprintf(stderr,
+                      "%s: warning: tls: the certificate or the revocation list ends in "
+                      "%lld days: renew it\n",
+                      node->config_path, (long long)days);
+    }
+    return EXIT_SUCCESS;
+}
+
+/* Root can read and write everything, so it goes on as the user who will run the node. Stores that
+ * user's name, or "" if the user stays the same. */
+static int become_user_of_node(struct noctuad *node, char user[NAME_SIZE]) {
+    struct error error = {ERROR_OK, ""};
+    uid_t caller = geteuid();
+    char *config_path = realpath(node->config_path, NULL);
+    if (text_equal(node->config.tls, TLS_OF_UNIT)) {
+        (void)node_load_identity(&node->config, &node->identity, &error);
+    }
+    int status = EXIT_SUCCESS;
+    if (!node_become_owner(node->config.data)) {
+        (void)fprintf(stderr,
+                      "%s: warning: checking as root, who can't become the owner of %s: %s\n",
+                      node->config_path, node->config.data, strerror(errno));
+    } else if (geteuid() != caller) {
+        const struct passwd *entry = getpwuid(geteuid());
+        (void)(entry != NULL ? text_append(user, NAME_SIZE, "%s", entry->pw_name)
+                             : text_append(user, NAME_SIZE, "%u", (unsigned)geteuid()));
+        if (config_path != NULL && access(config_path, R_OK) != 0) {
+            (void)error_set(&error, ERROR_IO, "%s: %s", config_path, strerror(errno));
+            status = tell_failure(node, user, error.message);
+        }
+    }
+    free(config_path);
+    return status;
+}
+
+int node_check_config(struct noctuad *node) {
+    char user[NAME_SIZE] = "";
+    warn_of_control(&node->config, node->config_path);
+    warn_of_secrets(&node->config, node->config_path);
+    int status = become_user_of_node(node, user);
+    status = status == EXIT_SUCCESS ? check_identity(node, user) : status;
+    status = status == EXIT_SUCCESS ? try_start_somewhere(node, user) : status;
+    tls_identity_unref(node->identity);
+    if (status == EXIT_SUCCESS) {
+        (void)printf("%s is good\n", node->config_path);
+    }
+    return status;
+}

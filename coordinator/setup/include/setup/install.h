@@ -1,0 +1,24 @@
+/* `noctuad install`: what main.c, install.c and install_start.c share. Each function prints what it
+ * has to say, and returns the exit status. */
+#ifndef SETUP_INSTALL_H
+#define SETUP_INSTALL_H
+
+#include <stdbool.h>
+
+#include "config/config.h"
+
+#define CONFIG_DEFAULT "/etc/noctua/noctuad.yaml"
+
+struct installation {
+    const char *config_path;
+    struct node_config config; /* as the bundle has it */
+    bool has_written;          /* some file was missing until now */
+};
+
+/* Installs the bundle at this path, or from standard input if the path is NULL or "-". */
+int install_bundle(const char *bundle_path, const char *config_path);
+
+/* Checks the installed files, and starts the node if systemd can do that. */
+int install_check_and_start(const struct installation *installation);
+
+#endif

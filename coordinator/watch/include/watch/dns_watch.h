@@ -1,0 +1,22 @@
+/* Checks where DNS really sends the users. Route 53 may hold the right records and still answer
+ * with another region, because it skips a record set whose health check fails. So the leader reads
+ * those health checks, and queries the name servers for each service's records, after each move and
+ * between moves. The findings are shown to people, and never cause a move or a repair. */
+#ifndef WATCH_DNS_WATCH_H
+#define WATCH_DNS_WATCH_H
+
+#include "core/dns.h"
+#include "core/state.h"
+#include "driver/driver.h"
+#include "poller/poller.h"
+
+struct dns_watch;
+
+/* Creates the poller (poller/poller.h). The caller closes the drivers. */
+struct dns_watch *dns_watch_create(const struct poller_options *options,
+                                   struct driver *const drivers[TARGET_KIND_COUNT]);
+/* Fills in the findings about the service with this index in the spec. The pointer in *ret is valid
+ * until control returns to the event loop. */
+void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_facts *ret);
+
+#endif

@@ -1,0 +1,122 @@
+/* Checks that the latches would work if a move needed them. The findings are shown to people, and
+ * never block a move.
+ *
+ * Every node tests whether it may write each latch's S3 object. Two pollers share that work: the
+ * one in reach_watch.h tests one latch in each bucket, and this one tests the other latches. The
+ * leader also reads each latch's Route 53 health checks, to learn whether Route 53's checkers can
+ * read the object. The object's content and the DNS records are checked elsewhere (inspector.h).
+ *
+ * This header also offers latch_watch_survey, which reads everything about one latch for `noctuactl
+ * dns prepare`. */
+#ifndef WATCH_LATCH_WATCH_H
+#define WATCH_LATCH_WATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/buffer.h"
+#include "core/state.h"
+#include "driver/latch.h"
+#include "watch/reach_watch.h"
+
+/* The last findings about one service's latch. */
+struct latch_reading {
+    /* The CLOCK_BOOTTIME at which this node last finished testing whether it may write the latch's
+     * S3 object; 0 if it never has. */
+    uint64_t write_ms;
+    /* Why this node can't write the latch's S3 object; "" if it can. */
+    char write_error[REASON_SIZE];
+    /* The CLOCK_BOOTTIME at which the latch's Route 53 health checks were last read; 0 if they
+     * never were. */
+    uint64_t checks_ms;
+    /* What is wrong with the latch's Route 53 health checks; "" if nothing is. */
+    char checks_problem[REASON_SIZE];
+    /* The ID of the latch's Route 53 health check named `move`; "" if that check doesn't exist.
+     * When the check finds the keyword in the S3 object, Route 53 sends the users to the
+     * standby. */
+    char move_id[LATCH_CHECK_ID_SIZE];
+    /* Why the last read of the latch's Route 53 health checks failed; "" if it succeeded. */
+    char checks_error[REASON_SIZE];
+};
+
+/* The next thing to do in setting up a latch with `noctuactl dns prepare`. */
+enum latch_stage {
+    /* An AWS administrator must run the setup script (latch_survey_result.script). */
+    LATCH_NEEDS_ADMIN,
+    /* Noctua must write the latch's S3 object. */
+    LATCH_NEEDS_OBJECT,
+
+    /* The setup can't go on yet, for example because Route 53's checkers haven't read the S3
+     * object. latch_survey_result.words gives the reason. */
+    LATCH_WAITS,
+
+    LATCH_MAY_BE_ARMED,
+    LATCH_PREPARED
+};
+
+/* The result of latch_watch_survey. */
+struct latch_survey_result {
+    enum latch_stage stage;
+    /* Tells people what the latch's setup still lacks, or what the setup is waiting for. */
+    char words[REASON_SIZE];
+
+    struct buffer script; /* only with LATCH_NEEDS_ADMIN */
+};
+
+struct latch_watch;
+
+/* Creates the poller (poller/poller.h). The caller closes the drivers. */
+struct latch_watch *latch_watch_create(const struct poller_options *options,
+                                       struct driver *const drivers[TARGET_KIND_COUNT],
+                                       const struct reach_watch *reach);
+/* Returns a bitmask, by index in the spec, of the services whose latch object this node couldn't
+ * write in its last test. */
+uint64_t latch_watch_unwritable(const struct latch_watch *watch);
+/* Returns why this node can't write the service's latch, or "" if it can or hasn't tried yet. Sets
+ * *ret_tested_ms to the CLOCK_BOOTTIME of the last test, or to 0 if there was none. */
+const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t service,
+                                    uint64_t *ret_tested_ms);
+/* Returns what this poller has found out about the service's latch, or NULL if it has no findings
+ * yet. For some latches, another poller (reach_watch.h) tests the right to write, and the result
+ * lacks that test. latch_watch_write_error covers both pollers. */
+const struct latch_reading *latch_watch_find(const struct latch_watch *watch, const char *service);
+
+/* Receives the result of latch_watch_survey. It is called exactly once, and only after that
+ * function has returned. If something couldn't be read, `error` says what, and `look` is NULL. Both
+ * pointers are valid only during the callback. */
+typedef void (*latch_surveyed_cb)(void *context, const struct error *error,
+                                  const struct latch_survey_result *look);
+/* Reads the service's zones, latch object and health checks afresh, and passes to on_looked how far
+ * the latch's setup has got (enum latch_stage). The service must have a latch, and be active in its
+ * home region. */
+void latch_watch_survey(struct latch_watch *watch, uint32_t service, latch_surveyed_cb on_looked,
+                        void *context);
+
+/* --- pure functions, in latch_judge.c --- */
+
+/* Describes what is wrong with a latch's health checks. Writes "" if nothing is wrong. */
+void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZE]);
+
+/* Everything that latch_watch_survey has read about a latch. */
+struct latch_findings {
+    struct driver_reading object;
+    char no_bucket[REASON_SIZE]; /* the error if the bucket is missing; else "" */
+
+    /* Why this node can't write the latch's object; "" if it can. */
+    char write_error[REASON_SIZE];
+
+    struct latch_checks checks;
+    uint32_t zone_count;
+    bool are_pairs[ZONE_MAX], are_armed[ZONE_MAX];
+
+    /* For each zone, true if the zone's failover pairs depend only on the latch's Route 53 health
+     * check named `move`. That check then decides whether Route 53 answers with a pair's primary or
+     * secondary record. */
+    bool follow[ZONE_MAX];
+};
+/* Returns the stage of the latch's preparation, and writes what is missing to `words`. `home` is
+ * the name of the service's home region. */
+enum latch_stage latch_find_stage(const struct latch_findings *found, const char *home,
+                                  char words[REASON_SIZE]);
+
+#endif

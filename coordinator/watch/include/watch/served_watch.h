@@ -1,0 +1,25 @@
+/* Finds out whether users are served. The leader looks the host of a service's `public_url` up as a
+ * user would, and requests the URL at the addresses of that answer. It does so at the pace of
+ * `inspect.every`, and once a second during a move or an outage. The result is an observation: it
+ * never causes or holds a move. */
+#ifndef WATCH_SERVED_WATCH_H
+#define WATCH_SERVED_WATCH_H
+
+#include "core/public_url.h"
+#include "driver/driver.h"
+#include "watch/url_watch.h"
+
+struct served_watch;
+
+/* Creates the poller (poller/poller.h). `client` is copied. The caller closes the drivers. */
+struct served_watch *served_watch_create(const struct poller_options *options,
+                                         const struct url_client *client,
+                                         const struct url_watch *regions,
+                                         struct driver *const drivers[TARGET_KIND_COUNT]);
+/* Fills in the newest result for the service with this index in the spec. A result is forgotten
+ * when the spec, the leader, the service's epoch or its active region changes, and when an outage
+ * begins or ends. So it is never older than any of these. */
+void served_watch_find(const struct served_watch *watch, uint32_t service,
+                       struct served_facts *ret);
+
+#endif

@@ -1,0 +1,432 @@
+/* Reads the zones, replica sets and latches in turn, and keeps a finding for each (see
+ * watch/inspector.h). */
+#include "watch/inspector.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "driver/latch.h"
+#include "driver/target_of.h"
+#include "driver/zone_records.h"
+#include "target_judge.h"
+
+/* The pause between two reads. Route 53 allows an account ten requests a second, and moves need
+ * them more than the inspector does. */
+#define GAP_MS 500
+/* The inspector pauses during moves, but only this long, so that a stuck move doesn't hide the
+ * problems of other services. */
+#define YIELD_MS 60000
+/* The longest pause between two rounds while an outage waits for records that a person may be
+ * correcting by hand. It doesn't apply while a move needs Route 53's requests. */
+#define OUTAGE_PAUSE_MS 5000
+
+struct inspector {
+    struct poller poller;
+    struct driver *drivers[TARGET_KIND_COUNT];
+    struct name_watch *names; /* may be NULL */
+    /* The CLOCK_BOOTTIME at which the inspector first saw that some service is moving; 0 if none is
+     * moving. */
+    uint64_t moving_since_ms;
+    /* The target that is being read: the index of its service, and its index within that service. A
+     * service's targets are numbered from 0: its zones, then its replica set if Noctua writes the
+     * set's config, then its latch. */
+    uint32_t service, target_index;
+    struct inspection pending; /* the finding for the read under way */
+    struct driver_target target;
+    struct inspection found[SERVICE_MAX * (ZONE_MAX + 2)];
+    uint32_t found_count;
+    uint64_t fence_epochs[SERVICE_MAX]; /* the newest epoch in each service's fences, or 0 */
+    /* The inspector normally reads all targets in a fixed order. But when the version of a replica
+     * set's config changes, it reads that set at once ("out of turn"). `config_versions` has the
+     * last version seen for each service. `set_is_due` marks the sets that await such a read, and
+     * `is_out_of_turn` is true during one. */
+    uint64_t config_versions[SERVICE_MAX];
+    bool set_is_due[SERVICE_MAX];
+    bool is_out_of_turn;
+    /* While a replica set is read out of turn (ahead of the regular order), these two save
+     * `service` and `target_index`. The regular round continues from there afterwards. */
+    uint32_t turn_service, turn_target_index;
+    /* For each service, whether its latch's bucket failed to answer in the current round. */
+    bool latch_was_silent[SERVICE_MAX];
+};
+
+static bool yields_to_moves(struct inspector *inspector, const struct state *state) {
+    uint64_t now_ms = poller_now_ms(&inspector->poller);
+    if (!any_service_moves(state)) {
+        inspector->moving_since_ms = 0;
+        return false;
+    }
+    if (inspector->moving_since_ms == 0) {
+        inspector->moving_since_ms = now_ms;
+    }
+    return now_ms - inspector->moving_since_ms < YIELD_MS;
+}
+
+/* Returns true if Noctua manages the service and isn't moving it. The inspector judges a service's
+ * targets only then. During a move, the executor reads them. */
+static bool is_at_rest(const struct service *service) {
+    return service_is_managed(service) && !execution_is_moving(&service->execution);
+}
+
+/* Returns whether the inspector should read the service's targets now. It reads them if Noctua
+ * manages the service and isn't moving it. It also reads the targets of a service that isn't
+ * adopted yet, but only to learn the epochs in their fences. */
+static bool is_to_be_read(const struct service *service) {
+    return is_at_rest(service) || (!service->adopted && !execution_is_moving(&service->execution));
+}
+
+static uint32_t target_count(const struct spec_service *spec) {
+    return spec->zone_count + spec_writes_config(&spec->mongo) + spec_has_latch(spec);
+}
+
+static enum target_kind target_kind_at(const struct spec_service *spec, uint32_t target_index) {
+    return target_index < spec->zone_count ? spec_zone_kind(&spec->zones[target_index])
+           : target_index == spec->zone_count && spec_writes_config(&spec->mongo) ? KIND_MONGO
+                                                                                  : KIND_LATCH;
+}
+
+static const char *target_name_at(const struct spec_service *spec, uint32_t target_index) {
+    enum target_kind kind = target_kind_at(spec, target_index);
+    return target_index < spec->zone_count ? spec->zones[target_index].id
+           : kind == KIND_MONGO            ? INSPECTION_SET
+                                           : LATCH_NAME;
+}
+
+/* Returns the element of inspector->found that holds the finding for the same target as `pending`,
+ * or else a new element. There is always room, because all findings belong to one spec, and the
+ * array has an element for every target that a spec can have. */
+static struct inspection *finding_slot_for(struct inspector *inspector,
+                                           const struct inspection *pending) {
+    for (uint32_t i = 0; i < inspector->found_count; i++) {
+        struct inspection *found = &inspector->found[i];
+        if (text_equal(found->service, pending->service) &&
+            text_equal(found->zone, pending->zone)) {
+            return found;
+        }
+    }
+    assert(inspector->found_count < ARRAY_LENGTH(inspector->found));
+    return &inspector->found[inspector->found_count++];
+}
+
+static void log_changed_finding(const struct inspection *before, const struct inspection *finding) {
+    bool same = before->result == finding->result && text_equal(before->words, finding->words);
+    if (same || (before->result == INSPECTION_NONE && finding->result == INSPECTION_RIGHT)) {
+        return;
+    }
+    enum log_event event = finding->result == INSPECTION_RIGHT        ? LOG_TARGET_RIGHT
+                           : finding->result == INSPECTION_UNREADABLE ? LOG_TARGET_UNREADABLE
+                           : finding->result == INSPECTION_IMMOVABLE  ? LOG_TARGET_IMMOVABLE
+                                                                      : LOG_TARGET_FOREIGN;
+    const struct log_field fields[] = {
+        LOG_TEXT("service", finding->service),
+        LOG_TEXT("zone", finding->zone),
+        LOG_TEXT("why", finding->words),
+    };
+    log_write(event, fields, ARRAY_LENGTH(fields));
+}
+
+static void note_epoch(struct inspector *inspector, const char *service,
+                       const struct driver_reading *reading) {
+    const struct state *state = poller_state(&inspector->poller);
+    uint64_t *newest = &inspector->fence_epochs[inspector->service];
+    struct fence fence;
+    if (reading->fence_present && fence_parse(reading->fence, state->cluster, &fence) &&
+        text_equal(fence.service, service) && fence.incarnation == state->incarnation &&
+        fence.epoch > *newest) {
+        *newest = fence.epoch;
+    }
+}
+
+static void read_due_set(struct inspector *inspector);
+
+static void advance_to_next_target(struct inspector *inspector) {
+    if (!inspector->is_out_of_turn) {
+        inspector->target_index++;
+        poller_continue_in(&inspector->poller, GAP_MS);
+        read_due_set(inspector);
+        return;
+    }
+    inspector->is_out_of_turn = false;
+    inspector->service = inspector->turn_service;
+    inspector->target_index = inspector->turn_target_index;
+    if (!uv_is_active((uv_handle_t *)&inspector->poller.timer)) {
+        poller_continue_in(&inspector->poller, GAP_MS);
+    }
+}
+
+static void on_target_read(void *context, const struct error *error,
+                           const struct driver_reading *reading) {
+    struct inspector *inspector = context;
+    struct inspection *finding = &inspector->pending;
+    if (!poller_end_request(&inspector->poller)) {
+        return;
+    }
+    const struct state *state = poller_state(&inspector->poller);
+    uint32_t s = state_find_service(state, finding->service);
+    bool counts =
+        poller_answer_counts(&inspector->poller) && s != NONE_INDEX && s == inspector->service &&
+        inspector->target_index < target_count(&state->spec.services[s]) &&
+        text_equal(target_name_at(&state->spec.services[s], inspector->target_index),
+                   finding->zone) &&
+        is_to_be_read(&state->services[s]) && inspection_is_current(finding, &state->services[s]);
+    if (counts && error == NULL) {
+        note_epoch(inspector, finding->service, reading);
+        if (inspector->names != NULL && inspector->target.family == FAMILY_ZONE) {
+            name_watch_take(inspector->names,
+                            &(struct zone_view){state, s, inspector->target_index,
+                                                &inspector->target.zone, reading});
+        }
+    } else if (counts && text_equal(finding->zone, LATCH_NAME)) {
+        inspector->latch_was_silent[s] = error->code == ERROR_TIMEOUT;
+    }
+    if (counts && inspector->is_out_of_turn && error != NULL && error->code == ERROR_UNAVAILABLE) {
+        /* Read the replica set again soon: its new config may not have reached a majority of the
+         * members yet. */
+        inspector->set_is_due[s] = true;
+    } else if (counts && is_at_rest(&state->services[s])) {
+        if (error != NULL) {
+            target_judge_failure(state, s, inspector->target_index,
+                                 inspector_find(inspector, finding->service, finding->zone), error,
+                                 finding);
+        } else {
+            target_judge_reading(state, s, inspector->target_index, &inspector->target, reading,
+                                 finding);
+        }
+        (void)text_clean(finding->words);
+        finding->read_ms = poller_now_ms(&inspector->poller);
+        struct inspection *slot = finding_slot_for(inspector, finding);
+        log_changed_finding(slot, finding);
+        *slot = *finding;
+    }
+    advance_to_next_target(inspector);
+}
+
+/* Returns true, and fills *ret_error, if the current service's latch is in an S3 bucket that has
+ * already timed out for another service in this round. The caller then skips the read. The
+ * inspector reads one target at a time, so waiting for that timeout once for each service would
+ * delay all other reads. It would then notice edited DNS records many minutes late. */
+static bool bucket_is_silent(const struct inspector *inspector, const struct spec *spec,
+                             struct error *ret_error) {
+    const struct spec_zone *bucket = &spec->services[inspector->service].latch.bucket;
+    for (uint32_t s = 0; s < inspector->service; s++) {
+        const struct spec_zone *earlier = &spec->services[s].latch.bucket;
+        /* Require the same IAM role as well as the same bucket. The earlier timeout may have come
+         * from assuming that role, and then says nothing about reads with another role. */
+        if (inspector->latch_was_silent[s] && text_equal(earlier->id, bucket->id) &&
+            text_equal(earlier->role, bucket->role)) {
+            (void)error_set(ret_error, ERROR_TIMEOUT, "the bucket %s didn't answer for %s",
+                            bucket->id, spec->services[s].name);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void read_target(struct inspector *inspector, const struct state *state) {
+    const struct service *service = &state->services[inspector->service];
+    const struct spec_service *spec = &state->spec.services[inspector->service];
+    enum target_kind kind = target_kind_at(spec, inspector->target_index);
+    assert(inspector->target_index < target_count(spec));
+    struct inspection *pending = &inspector->pending;
+    memset(pending, 0, sizeof *pending);
+    memcpy(pending->service, service->name, sizeof pending->service);
+    (void)TEXT_COPY(pending->zone, target_name_at(spec, inspector->target_index));
+    pending->kind = kind;
+    pending->epoch = service->epoch;
+    pending->is_early = inspection_is_early(service);
+    if (kind == KIND_MONGO) {
+        inspector->set_is_due[inspector->service] = false;
+        target_of_set(state, inspector->service, service->active, &inspector->target);
+    } else if (kind == KIND_LATCH) {
+        target_of_latch(state, inspector->service, service->active, &inspector->target);
+    } else {
+        target_of_zone(state, inspector->service, inspector->target_index, &inspector->target);
+        if (inspector->names != NULL) {
+            name_watch_ask_for_listing(inspector->names, inspector->service,
+                                       inspector->target_index, &inspector->target.zone);
+        }
+    }
+    poller_begin_request(&inspector->poller);
+    struct error silence;
+    if (kind == KIND_LATCH && bucket_is_silent(inspector, &state->spec, &silence)) {
+        on_target_read(inspector, &silence, NULL);
+        return;
+    }
+    driver_read(inspector->drivers[kind], &inspector->target, "", on_target_read, inspector);
+}
+
+/* If a replica set's config has changed, reads that set now, ahead of the regular round over all
+ * targets. This also happens while other services move, because the read doesn't count against
+ * Route 53's rate limit. */
+static void read_due_set(struct inspector *inspector) {
+    const struct state *state = poller_state(&inspector->poller);
+    if (!inspector->poller.leads || inspector->poller.is_busy ||
+        !poller_has_current_spec(&inspector->poller)) {
+        return;
+    }
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if (inspector->set_is_due[s] && is_at_rest(&state->services[s])) {
+            inspector->is_out_of_turn = true;
+            inspector->turn_service = inspector->service;
+            inspector->turn_target_index = inspector->target_index;
+            inspector->service = s;
+            inspector->target_index = state->spec.services[s].zone_count;
+            read_target(inspector, state);
+            return;
+        }
+    }
+}
+
+static void forget_findings(struct poller *poller) {
+    struct inspector *inspector = (struct inspector *)poller;
+    memset(inspector->config_versions, 0, sizeof inspector->config_versions);
+    memset(inspector->set_is_due, 0, sizeof inspector->set_is_due);
+    inspector->turn_service = 0;
+    inspector->turn_target_index = 0;
+    memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
+    memset(inspector->found, 0, sizeof inspector->found);
+    inspector->found_count = 0;
+    memset(inspector->fence_epochs, 0, sizeof inspector->fence_epochs);
+    inspector->service = 0;
+    inspector->target_index = 0;
+}
+
+static bool is_unread(const struct inspector *inspector, uint32_t s, uint32_t target_index) {
+    const struct state *state = poller_state(&inspector->poller);
+    const struct service *service = &state->services[s];
+    const struct inspection *found = inspector_find(
+        inspector, service->name, target_name_at(&state->spec.services[s], target_index));
+    return is_at_rest(service) && (found == NULL || !inspection_is_current(found, service));
+}
+
+/* Returns whether some target has no up-to-date finding. That can be so at the end of a round too,
+ * because a whole move may take less time than one round. */
+static bool has_unread_target(const struct inspector *inspector) {
+    const struct spec *spec = &poller_state(&inspector->poller)->spec;
+    for (uint32_t s = 0; s < spec->service_count; s++) {
+        for (uint32_t t = 0; t < target_count(&spec->services[s]); t++) {
+            if (is_unread(inspector, s, t)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static uint64_t pause_between_rounds_ms(const struct poller *poller) {
+    const struct state *state = poller_state(poller);
+    uint64_t pause_ms = poller->options.every_ms;
+    if (any_service_moves(state)) {
+        return pause_ms;
+    }
+    if (has_unread_target((const struct inspector *)poller)) {
+        return GAP_MS;
+    }
+    for (uint32_t s = 0; s < state->spec.service_count && pause_ms > OUTAGE_PAUSE_MS; s++) {
+        pause_ms = outage_awaits_users(&state->services[s].outage) ? OUTAGE_PAUSE_MS : pause_ms;
+    }
+    return pause_ms;
+}
+
+static void read_next_target(struct poller *poller) {
+    struct inspector *inspector = (struct inspector *)poller;
+    const struct state *state = poller_state(poller);
+    if (yields_to_moves(inspector, state)) {
+        poller_continue_in(&inspector->poller, GAP_MS);
+        return;
+    }
+    poller_follow_spec(poller);
+    for (; inspector->service < state->spec.service_count; inspector->service++) {
+        if (is_to_be_read(&state->services[inspector->service]) &&
+            inspector->target_index < target_count(&state->spec.services[inspector->service])) {
+            read_target(inspector, state);
+            return;
+        }
+        inspector->target_index = 0;
+    }
+    inspector->service = 0;
+    inspector->target_index = 0;
+    memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
+    poller_continue_in(&inspector->poller, pause_between_rounds_ms(poller));
+}
+
+/* Called after each applied log entry. If some target has no up-to-date finding, shortens the pause
+ * before the inspector's next round over the targets. */
+static void hurry_if_unread(struct poller *poller) {
+    struct inspector *inspector = (struct inspector *)poller;
+    const struct state *state = poller_state(&inspector->poller);
+    if (poller->is_busy || any_service_moves(state)) {
+        /* There is no pause to shorten: a read is under way, or a service is moving. The current
+         * round or the next one will read any target that lacks a finding. */
+        return;
+    }
+    if (uv_timer_get_due_in(&poller->timer) > GAP_MS && has_unread_target(inspector)) {
+        poller_continue_in(poller, GAP_MS);
+    }
+}
+
+void inspector_share_readings(struct inspector *inspector, struct name_watch *names) {
+    inspector->names = names;
+}
+
+void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_t version) {
+    assert(service < SERVICE_MAX);
+    if (!inspector->poller.leads ||
+        !spec_writes_config(&poller_state(&inspector->poller)->spec.services[service].mongo)) {
+        return;
+    }
+    if (inspector->config_versions[service] != version) {
+        inspector->config_versions[service] = version;
+        inspector->set_is_due[service] = true;
+    }
+    read_due_set(inspector);
+}
+
+const struct inspection *inspector_find(const struct inspector *inspector, const char *service,
+                                        const char *zone) {
+    for (uint32_t i = 0; i < inspector->found_count; i++) {
+        const struct inspection *found = &inspector->found[i];
+        if (text_equal(found->service, service) && text_equal(found->zone, zone)) {
+            return found;
+        }
+    }
+    return NULL;
+}
+
+void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]) {
+    bool current = poller_has_current_spec(&inspector->poller);
+    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
+        ret[s] = current ? inspector->fence_epochs[s] : 0;
+    }
+}
+
+_Static_assert(REGION_MAX <= 16, "stray_to has a bit for each region");
+
+void inspector_stray_zones(const struct inspector *inspector,
+                           uint8_t ret[SERVICE_MAX][REGION_MAX]) {
+    const struct state *state = poller_state(&inspector->poller);
+    for (uint32_t i = 0;
+         inspector->poller.spec_index == state->spec_index && i < inspector->found_count; i++) {
+        const struct inspection *found = &inspector->found[i];
+        uint32_t s = found->stray_to == 0 ? NONE_INDEX : state_find_service(state, found->service);
+        if (s == NONE_INDEX || !inspection_is_current(found, &state->services[s])) {
+            continue;
+        }
+        const struct spec_service *spec = &state->spec.services[s];
+        for (uint32_t z = 0; z < spec->zone_count; z++) {
+            ret[s][__builtin_ctz(found->stray_to)] |=
+                (uint8_t)(text_equal(spec->zones[z].id, found->zone) << z);
+        }
+    }
+}
+
+struct inspector *inspector_create(const struct poller_options *options,
+                                   struct driver *const drivers[TARGET_KIND_COUNT]) {
+    static const struct poller_ops ops = {
+        .poll = read_next_target, .reset = forget_findings, .on_applied = hurry_if_unread};
+    struct inspector *inspector = poller_create(sizeof *inspector, &ops, options);
+    memcpy(inspector->drivers, drivers, sizeof inspector->drivers);
+    return inspector;
+}

@@ -1,0 +1,343 @@
+/* Asks DNS where a service's users are sent, and requests its `public_url` there (see
+ * watch/served_watch.h). Each round first asks the name servers for the URL's records, and then
+ * makes the request with the values of their answers. For a family without a record, the request
+ * looks the URL's host up with the node's resolver. */
+#include "watch/served_watch.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+#include "driver/zone.h"
+
+#define ROUNDS_MAX 16 /* at once; each needs one socket */
+
+/* While users aren't served or DNS gives no usable answer, although there is neither an outage nor
+ * a move, the round is repeated after this time at the latest. */
+#define UNSERVED_AGAIN_MS 5000
+
+/* The parts of a service's state for which a result holds. */
+struct moment {
+    uint64_t epoch, outage_wall_ms;
+    uint32_t active;
+};
+
+/* One round of questions about a service. */
+struct round {
+    struct zone_answer_query *query; /* NULL unless a name server is being asked */
+    struct url_request *request;     /* NULL unless the URL is being requested */
+    uint64_t began_ms;
+    uint32_t record; /* the index of the record that is being asked for */
+    /* The answers' values for each family, or "" where the URL's host is to be looked up. */
+    char values[URL_FAMILY_COUNT][DNS_NAME_SIZE];
+    bool is_asked[URL_FAMILY_COUNT], leads_to_active[URL_FAMILY_COUNT];
+    bool has_requested;
+};
+
+struct watched {
+    struct served_watch *watch;
+    uint32_t service;
+    struct moment moment;
+    struct served_facts facts;
+    uint64_t due_ms;
+    bool is_second_try;
+    struct round round;
+};
+
+struct served_watch {
+    struct poller poller;
+    struct url_client client;
+    const struct url_watch *regions;
+    struct driver *drivers[TARGET_KIND_COUNT];
+    struct watched *services[SERVICE_MAX]; /* NULL until a service is first watched */
+    uint32_t round_count;
+};
+
+static const struct state *state_of(const struct watched *watched) {
+    return poller_state(&watched->watch->poller);
+}
+
+static const struct spec_service *spec_of(const struct watched *watched) {
+    return &state_of(watched)->spec.services[watched->service];
+}
+
+static struct moment moment_of(const struct service *service) {
+    return (struct moment){service->epoch, service->outage.began_wall_ms, service->active};
+}
+
+static bool is_current(const struct watched *watched) {
+    struct moment now = moment_of(&state_of(watched)->services[watched->service]);
+    return poller_has_current_spec(&watched->watch->poller) && now.epoch == watched->moment.epoch &&
+           now.outage_wall_ms == watched->moment.outage_wall_ms &&
+           now.active == watched->moment.active;
+}
+
+static bool is_in_round(const struct watched *watched) {
+    return watched->round.query != NULL || watched->round.request != NULL;
+}
+
+/* --- the end of a round --- */
+
+/* Stores the round's result, and schedules the next round. */
+__attribute__((format(printf, 3, 4))) static void
+conclude(struct watched *watched, enum served_result result, const char *format, ...) {
+    const struct poller *poller = &watched->watch->poller;
+    const struct service *service = &state_of(watched)->services[watched->service];
+    bool is_urgent = service->outage.began_wall_ms != 0 || execution_is_moving(&service->execution);
+    uint64_t pause_ms = poller->options.every_ms;
+    /* A site that refuses the nodes may do so for ever, and must not get more requests for it. */
+    bool hurries = result == SERVED_NO || !watched->round.has_requested;
+    /* One lost packet must not put a caution into a healthy `status`. */
+    watched->is_second_try = !watched->is_second_try && !is_urgent && result != SERVED_YES &&
+                             result != watched->facts.result;
+    if (is_urgent || watched->is_second_try) {
+        pause_ms = 0; /* the next run of the poller */
+    } else if (hurries && pause_ms > UNSERVED_AGAIN_MS) {
+        pause_ms = UNSERVED_AGAIN_MS;
+    }
+    watched->due_ms = poller_now_ms(poller) + pause_ms;
+    if (watched->is_second_try) {
+        return;
+    }
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(watched->facts.words, sizeof watched->facts.words, format, arguments);
+    va_end(arguments);
+    (void)text_clean(watched->facts.words);
+    watched->facts.result = result;
+    watched->facts.asked_ms = watched->round.began_ms;
+}
+
+static void on_requested(void *context, const struct url_finding findings[URL_FAMILY_COUNT]) {
+    struct watched *watched = context;
+    watched->round.request = NULL;
+    watched->watch->round_count--;
+    if (!is_current(watched)) {
+        return;
+    }
+    const struct spec_public_url *url = &spec_of(watched)->public_url;
+    enum url_family family = url_deciding_family(findings);
+    bool is_in_active = watched->round.leads_to_active[family];
+    /* The node's earlier requests went to the record's values, or without a record to the URL's
+     * host. They say nothing about any other address. */
+    enum url_history before =
+        is_in_active || url->record[0] == '\0'
+            ? url_watch_history(watched->watch->regions, watched->service, watched->moment.active)
+            : URL_WORKED_NOWHERE;
+    enum served_result result = url_judge_finding(&findings[family], before);
+    bool may_be_own = result == SERVED_UNKNOWN && findings[family].outcome != URL_REDIRECTED;
+    char text[URL_FINDING_SIZE];
+    conclude(watched, result, "%.80s %s%s%s%s%s", url->host,
+             url_describe_finding(&findings[family], text), is_in_active ? " in " : "",
+             is_in_active ? state_of(watched)->spec.regions[watched->moment.active].name : "",
+             family == URL_IPV6 ? " over IPv6" : "",
+             may_be_own ? ", but perhaps only for the leader" : "");
+}
+
+static void request_url(struct watched *watched) {
+    const struct spec_public_url *url = &spec_of(watched)->public_url;
+    const char *destinations[URL_FAMILY_COUNT];
+    for (unsigned family = 0; family < URL_FAMILY_COUNT; family++) {
+        const char *values = watched->round.values[family];
+        destinations[family] = values[0] != '\0' ? values : url->host;
+    }
+    watched->watch->round_count++;
+    watched->round.has_requested = true;
+    watched->round.request = url_request_start(&watched->watch->client, url, destinations,
+                                               URL_ANY_ADDRESS, on_requested, watched);
+}
+
+/* --- asking the name servers --- */
+
+static void ask_next_record(struct watched *watched);
+
+/* A public and a private zone may have the same name. As in url_destination, only the first record
+ * of each family counts. */
+static bool is_wanted(const struct watched *watched, const struct spec_record *record,
+                      enum url_family family) {
+    return !watched->round.is_asked[family] &&
+           url_record_leads_users(spec_of(watched), record, family);
+}
+
+/* Whether a request at the answer's values would show what users of the active region get. The
+ * answer for an alias may match no region, because its target has many addresses. And users do
+ * without an AAAA record. */
+static bool is_usable(const struct spec_record *record, const struct dns_answers *answers) {
+    if (answers->values[0] == '\0') {
+        return text_equal(record->type, "AAAA");
+    }
+    return answers->result == ANSWERS_RIGHT || record->kind == RECORD_ALIAS;
+}
+
+/* Whether an answer with another region is to be expected, and harms nobody. Without an outage, the
+ * old region still serves during a move, and while a resolver or secondary may repeat its old
+ * answer. */
+static bool may_lag(const struct watched *watched, const struct dns_answers *answers) {
+    const struct service *service = &state_of(watched)->services[watched->service];
+    uint64_t expiry_wall_ms =
+        service->execution.end_wall_ms + spec_longest_ttl_ms(spec_of(watched));
+    bool may_be_old = (answers->may_be_cached || answers->may_lag) &&
+                      clock_wall_ms(watched->watch->poller.options.clock) < expiry_wall_ms;
+    return service->outage.began_wall_ms == 0 &&
+           (execution_is_moving(&service->execution) || may_be_old);
+}
+
+static void on_answered(void *context, const struct dns_answers *answers) {
+    struct watched *watched = context;
+    struct round *round = &watched->round;
+    round->query = NULL;
+    watched->watch->round_count--;
+    if (!is_current(watched)) {
+        return;
+    }
+    const struct spec_record *record = &spec_of(watched)->records[round->record++];
+    if (answers->result == ANSWERS_ELSEWHERE) {
+        conclude(watched, may_lag(watched, answers) ? SERVED_UNKNOWN : SERVED_NO,
+                 "%s, but %s is active", answers->words,
+                 state_of(watched)->spec.regions[watched->moment.active].name);
+        return;
+    }
+    if (!is_usable(record, answers)) {
+        conclude(watched, answers->is_empty ? SERVED_NO : SERVED_UNKNOWN, "%s", answers->words);
+        return;
+    }
+    for (unsigned family = 0; family < URL_FAMILY_COUNT; family++) {
+        if (is_wanted(watched, record, (enum url_family)family)) {
+            (void)TEXT_COPY(round->values[family], answers->values);
+            round->is_asked[family] = true;
+            round->leads_to_active[family] = answers->result == ANSWERS_RIGHT;
+        }
+    }
+    ask_next_record(watched);
+}
+
+static void ask_next_record(struct watched *watched) {
+    const struct spec_service *spec = spec_of(watched);
+    struct round *round = &watched->round;
+    for (; round->record < spec->record_count; round->record++) {
+        const struct spec_record *record = &spec->records[round->record];
+        if (is_wanted(watched, record, URL_IPV4) || is_wanted(watched, record, URL_IPV6)) {
+            struct driver *driver =
+                watched->watch->drivers[spec_zone_kind(&spec->zones[record->zone])];
+            watched->watch->round_count++;
+            round->query =
+                zone_query_record(driver, &state_of(watched)->spec, watched->service, round->record,
+                                  watched->moment.active, on_answered, watched);
+            return;
+        }
+    }
+    request_url(watched);
+}
+
+/* --- the watch --- */
+
+static void stop_round(struct watched *watched) {
+    watched->watch->round_count -= is_in_round(watched);
+    if (watched->round.query != NULL) {
+        zone_query_cancel(watched->round.query);
+    }
+    if (watched->round.request != NULL) {
+        url_request_cancel(watched->round.request);
+    }
+}
+
+static bool is_watched(const struct state *state, uint32_t service) {
+    return spec_has_public_url(&state->spec.services[service]) &&
+           service_is_managed(&state->services[service]);
+}
+
+static struct served_facts no_result_yet(const struct service *service) {
+    return (struct served_facts){
+        .result = SERVED_NOT_YET, .epoch = service->epoch, .active = service->active};
+}
+
+/* Returns the service's entry. Its result and its round are dropped if they are out of date. */
+static struct watched *follow_service(struct served_watch *watch, uint32_t index) {
+    const struct service *service = &poller_state(&watch->poller)->services[index];
+    struct watched *watched = watch->services[index];
+    if (watched == NULL) {
+        watched = watch->services[index] = allocate_zeroed(sizeof *watched);
+    } else if (is_current(watched)) {
+        return watched;
+    } else {
+        stop_round(watched);
+    }
+    *watched = (struct watched){.watch = watch,
+                                .service = index,
+                                .moment = moment_of(service),
+                                .facts = no_result_yet(service)};
+    return watched;
+}
+
+/* Returns the due service that has waited longest, or NULL if none is due. */
+static struct watched *find_due_service(struct served_watch *watch) {
+    const struct state *state = poller_state(&watch->poller);
+    uint64_t now_ms = poller_now_ms(&watch->poller);
+    struct watched *due = NULL;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        struct watched *watched = is_watched(state, s) ? follow_service(watch, s) : NULL;
+        if (watched != NULL && !is_in_round(watched) && watched->due_ms <= now_ms &&
+            (due == NULL || watched->due_ms < due->due_ms)) {
+            due = watched;
+        }
+    }
+    return due;
+}
+
+static void begin_due_rounds(struct poller *poller) {
+    struct served_watch *watch = (struct served_watch *)poller;
+    struct watched *watched;
+    poller_follow_spec(poller);
+    while ((watched = find_due_service(watch)) != NULL && watch->round_count < ROUNDS_MAX) {
+        watched->round = (struct round){.began_ms = poller_now_ms(poller)};
+        ask_next_record(watched);
+    }
+}
+
+static void forget_results(struct poller *poller) {
+    struct served_watch *watch = (struct served_watch *)poller;
+    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
+        if (watch->services[s] != NULL) {
+            stop_round(watch->services[s]);
+            free(watch->services[s]);
+            watch->services[s] = NULL;
+        }
+    }
+}
+
+static void close_watch(struct poller *poller) {
+    forget_results(poller);
+    url_client_close(&((struct served_watch *)poller)->client);
+}
+
+struct served_watch *served_watch_create(const struct poller_options *options,
+                                         const struct url_client *client,
+                                         const struct url_watch *regions,
+                                         struct driver *const drivers[TARGET_KIND_COUNT]) {
+    static const struct poller_ops ops = {
+        .poll = begin_due_rounds, .reset = forget_results, .close = close_watch};
+    struct served_watch *watch = poller_create(sizeof *watch, &ops, options);
+    watch->client = *client;
+    watch->regions = regions;
+    for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
+        watch->drivers[kind] = drivers[kind];
+    }
+    return watch;
+}
+
+void served_watch_find(const struct served_watch *watch, uint32_t service,
+                       struct served_facts *ret) {
+    assert(service < SERVICE_MAX);
+    const struct state *state = poller_state(&watch->poller);
+    const struct watched *watched = watch->services[service];
+    if (!is_watched(state, service)) {
+        *ret = (struct served_facts){.result = SERVED_OFF};
+    } else if (watched != NULL && is_current(watched)) {
+        *ret = watched->facts;
+    } else {
+        *ret = no_result_yet(&state->services[service]);
+    }
+}

@@ -1,0 +1,265 @@
+/* Judges what the inspector has read of a zone, replica set or latch (see target_judge.h). */
+#include "target_judge.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "core/mongo_steer.h"
+#include "driver/latch.h"
+#include "driver/mongo.h"
+#include "driver/target_of.h"
+#include "driver/zone_records.h"
+
+/* Returns true if the fence that was read belongs to this group and this service, and its epoch is
+ * at most the service's epoch. It needn't be the last move's fence: any move, adoption or burn may
+ * have written it.
+ *
+ * For a replica set (`of_set`), the fence must also be at least as new as the last forced config,
+ * because otherwise the next move would be refused.
+ *
+ * If the fence is wrong, the function writes a description and a remedy to `finding`. */
+static bool fence_is_right(const struct state *state, const struct service *service, bool of_set,
+                           const struct driver_reading *reading, struct inspection *finding) {
+    struct fence fence;
+    bool ours = reading->fence_present && fence_parse(reading->fence, state->cluster, &fence) &&
+                text_equal(fence.service, service->name);
+    if (ours && fence.incarnation == state->incarnation && fence.epoch > service->epoch) {
+        finding->is_newer = true;
+        finding->remedy = TARGET_REMEDY_ADOPT;
+        (void)snprintf(finding->words, sizeof finding->words,
+                       "the fence is newer than the group (epoch %" PRIu64 ", here %" PRIu64
+                       "): the nodes' disks were restored from older copies",
+                       fence.epoch, service->epoch);
+        return false;
+    }
+    if (!ours || fence.incarnation > state->incarnation) {
+        (void)snprintf(finding->words, sizeof finding->words,
+                       "the fence is %.150s, not this service's",
+                       reading->fence_present ? reading->fence : "gone");
+        finding->remedy = TARGET_REMEDY_ADOPT;
+        return false;
+    }
+    if (of_set && fence_is_of_old_side(&fence, service->forced_epoch)) {
+        (void)snprintf(finding->words, sizeof finding->words,
+                       "the config is older than the forced one (%.150s): the old side is up",
+                       reading->fence);
+        /* The members that answered are those that the forced config left out (the old side). Don't
+         * advise `noctuactl adopt`, which would make Noctua accept these members as the valid
+         * replica set. All writes that the other members have acknowledged since the forced config
+         * would then be lost. */
+        finding->remedy = TARGET_REMEDY_INVESTIGATE;
+        finding->of_old_side = true;
+        return false;
+    }
+    if (state->recovery.index != 0 && fence.incarnation < state->incarnation &&
+        !execution_is_open(&service->execution)) {
+        /* The adoption has ended without this fence, for example because it was cancelled. */
+        (void)TEXT_COPY(finding->words,
+                        "the fence is still the lost group's, so that group could make changes");
+        finding->remedy = TARGET_REMEDY_ADOPT;
+        return false;
+    }
+    return true;
+}
+
+/* Writes to finding->words a text such as "records still point to us-east-1 (w.nocturnal.com A)".
+ * If finding->words already describes a problem with the fence, that description is kept at the
+ * end. `records` is a bitmask of the wrong records. The text names the first of them, unless all
+ * records are wrong. */
+static void describe_elsewhere(const struct zone_target *target, uint32_t records,
+                               struct inspection *finding) {
+    char fence[REASON_SIZE];
+    uint32_t first = 0;
+    memcpy(fence, finding->words, sizeof fence);
+    while ((records >> first & 1) == 0) {
+        first++;
+    }
+    bool all = records == UINT32_MAX >> (32 - target->record_count);
+    bool more = (records & (records - 1)) != 0;
+    (void)snprintf(finding->words, sizeof finding->words,
+                   "records still point to %s%s%.60s%s%s%s%s%.90s", finding->points_to,
+                   all ? "" : " (", all ? "" : target->records[first].name, all ? "" : " ",
+                   all ? "" : target->records[first].type,
+                   all    ? ""
+                   : more ? " and others)"
+                          : ")",
+                   fence[0] == '\0' ? "" : ", and ", fence);
+}
+
+/* Checks that a zone's records match the spec, and that a move could change them. Writes any
+ * problem to `finding`. The caller has already checked that no record points to a wrong region. */
+static void judge_records(const struct zone_view *view, uint32_t active,
+                          struct inspection *finding) {
+    struct error error = {ERROR_OK, ""};
+    char diff[REASON_SIZE - 32] = "";
+    enum error_code code = zone_compare(view, active, diff, sizeof diff, &error);
+    if (code != ERROR_OK || diff[0] != '\0') {
+        finding->result = INSPECTION_FOREIGN;
+        finding->remedy = code == ERROR_OK ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_EDIT;
+        (void)snprintf(finding->words, sizeof finding->words, "%s%.220s",
+                       code == ERROR_OK ? "is and should be: " : "",
+                       code == ERROR_OK ? diff : error.message);
+        return;
+    }
+    if (!zone_can_move(view, &error)) {
+        finding->result = INSPECTION_IMMOVABLE;
+        (void)TEXT_COPY(finding->words, error.message);
+    }
+}
+
+/* Returns the replica set's default write concern, or MONGO_CONCERN_UNNEEDED if that setting can't
+ * affect Noctua.
+ *
+ * MongoDB may derive the default write concern from the number of arbiters, and refuses a new
+ * config that would change the derived value. So the setting matters only in two cases: the set has
+ * an arbiter, or a forced config left out an arbiter that may be readmitted. */
+static enum mongo_concern relevant_write_concern(const struct service *service,
+                                                 const struct driver_reading *reading) {
+    bool counts = reading->database.has_arbiter;
+    for (uint32_t i = 0; i < service->left_out_count; i++) {
+        counts = counts || mongo_driver_is_arbiter(&service->left_out[i]);
+    }
+    return counts ? reading->database.write_concern : MONGO_CONCERN_UNNEEDED;
+}
+
+/* Fills in the finding from a successful read of a latch. If the latch's S3 object is missing, or
+ * isn't Noctua's yet, the latch simply hasn't been set up. So the result is INSPECTION_UNREADABLE,
+ * and not INSPECTION_FOREIGN (a change by somebody else). */
+static void judge_latch(const struct state *state, uint32_t s, const struct driver_target *target,
+                        const struct driver_reading *reading, struct inspection *finding) {
+    struct driver_blob desired;
+    char diff[REASON_SIZE - 64];
+    if (!reading->fence_present) {
+        finding->result = INSPECTION_UNREADABLE;
+        (void)snprintf(finding->words, sizeof finding->words, "%s",
+                       reading->state.size_bytes == 0 ? "there is no object yet"
+                                                      : "its object isn't Noctua's");
+        return;
+    }
+    latch_desired(&target->latch, &reading->state, &desired, diff, sizeof diff);
+    if (diff[0] != '\0') {
+        finding->result = INSPECTION_FOREIGN;
+        finding->remedy = TARGET_REMEDY_REPAIR;
+        (void)snprintf(finding->words, sizeof finding->words, "is and should be: %s", diff);
+        return;
+    }
+    finding->result = fence_is_right(state, &state->services[s], false, reading, finding)
+                          ? INSPECTION_RIGHT
+                          : INSPECTION_FOREIGN;
+}
+
+/* Checks whether another service or another tool keeps removing this service's fence from the
+ * replica set. Adopting the service again wouldn't help then, because the fence would be removed
+ * again. So the function changes the finding to advise a change of the spec instead. */
+static void blame_neighbour(const struct state *state, uint32_t s,
+                            const struct driver_reading *reading, struct inspection *finding) {
+    uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
+    if (keeper != NONE_INDEX) {
+        finding->remedy = TARGET_REMEDY_SPEC;
+        (void)snprintf(finding->words, sizeof finding->words, SET_IS_SHARED,
+                       state->services[keeper].name, state->services[s].name);
+    } else if (!reading->fence_present && state->services[s].set_fence_restored) {
+        finding->remedy = TARGET_REMEDY_SPEC;
+        (void)TEXT_COPY(
+            finding->words,
+            "the fence is gone again. If a person removed it, adopt the service again. If an "
+            "operator or Ops Manager writes the set's config, write `steer: primary` in `mongo`");
+    }
+}
+
+void target_judge_reading(const struct state *state, uint32_t s, uint32_t target_index,
+                          const struct driver_target *target, const struct driver_reading *reading,
+                          struct inspection *finding) {
+    const struct service *service = &state->services[s];
+    uint32_t records = 0;
+    bool of_set = finding->kind == KIND_MONGO;
+    if (finding->kind == KIND_LATCH) {
+        judge_latch(state, s, target, reading, finding);
+        return;
+    }
+    bool fenced = fence_is_right(state, service, of_set, reading, finding);
+    finding->result = fenced ? INSPECTION_RIGHT : INSPECTION_FOREIGN;
+    if (of_set) {
+        finding->write_concern = relevant_write_concern(service, reading);
+        blame_neighbour(state, s, reading, finding);
+        return;
+    }
+    if (reading->obstacle[0] != '\0') {
+        finding->result = INSPECTION_FOREIGN;
+        finding->remedy = TARGET_REMEDY_EDIT;
+        (void)TEXT_COPY(finding->words, reading->obstacle);
+        return;
+    }
+    const struct zone_view view = {state, s, target_index, &target->zone, reading};
+    zone_describe_ttl(&view, finding->ttl, sizeof finding->ttl);
+    char check_id[ZONE_CHECK_ID_SIZE];
+    zone_find_check(&reading->state, check_id);
+    (void)TEXT_COPY(finding->check_id, check_id);
+    finding->are_pairs = zone_are_pairs(&reading->state);
+    finding->is_armed = zone_is_armed(&view);
+    uint32_t elsewhere = zone_points_to(&view, &records);
+    if (elsewhere != NONE_INDEX) {
+        (void)TEXT_COPY(finding->points_to, state->spec.regions[elsewhere].name);
+        if (finding->is_newer) {
+            /* Don't advise a repair: the fence is newer than the group's state, so the records are
+             * right and the state is out of date. */
+            return;
+        }
+        describe_elsewhere(&target->zone, records, finding);
+        finding->result = fenced ? INSPECTION_ELSEWHERE : INSPECTION_FOREIGN;
+        finding->remedy = fenced ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_ADOPT;
+        uint32_t only = zone_points_only_to(&view);
+        finding->stray_to = fenced && only != NONE_INDEX ? (uint16_t)(1u << only) : 0;
+        return;
+    }
+    if (fenced) {
+        judge_records(&view, service->active, finding);
+    }
+}
+
+/* Returns true if the service's last execution should have pointed this zone to the active region,
+ * but its step for the zone didn't end as done. That happens if the step was released, was refused
+ * or has an unknown outcome, or if the move was cancelled after its switch. */
+static bool dns_step_is_unproved(const struct state *state, uint32_t s, uint32_t zone) {
+    const struct service *service = &state->services[s];
+    const struct execution *execution = &service->execution;
+    for (uint32_t i = 0; i < execution->step_count && execution->to == service->active; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step_kinds[step->kind].stage == STAGE_TRAFFIC && step->zone == zone) {
+            return step->phase != STEP_DONE;
+        }
+    }
+    return false;
+}
+
+void target_judge_failure(const struct state *state, uint32_t s, uint32_t target_index,
+                          const struct inspection *before, const struct error *error,
+                          struct inspection *finding) {
+    const struct execution *execution = &state->services[s].execution;
+    bool is_missing = (error->code == ERROR_NOT_FOUND || error->code == ERROR_CONFLICT) &&
+                      !text_equal(finding->zone, LATCH_NAME);
+    bool of_set = text_equal(finding->zone, INSPECTION_SET);
+    if (before != NULL && inspection_is_current(before, &state->services[s]) &&
+        before->points_to[0] != '\0') {
+        *finding = *before;
+        return;
+    }
+    (void)snprintf(finding->words, sizeof finding->words, "%.250s", error->message);
+    /* A missing zone means that somebody else has deleted it, so the result is INSPECTION_FOREIGN.
+     * Other errors only mean that this node can't read the target. */
+    finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_UNREADABLE;
+    finding->remedy = of_set ? TARGET_REMEDY_INVESTIGATE : TARGET_REMEDY_EDIT;
+    if (!of_set && target_index < state->spec.services[s].zone_count &&
+        dns_step_is_unproved(state, s, target_index)) {
+        bool is_known = execution->from != execution->to && execution->from != NONE_INDEX;
+        (void)TEXT_COPY(finding->points_to,
+                        is_known ? state->spec.regions[execution->from].name : "another region");
+        (void)snprintf(finding->words, sizeof finding->words,
+                       "records may still point to %s (%.150s)", finding->points_to,
+                       error->message);
+        finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_ELSEWHERE;
+        finding->remedy = is_missing ? TARGET_REMEDY_EDIT : TARGET_REMEDY_REPAIR;
+    }
+}
