@@ -234,6 +234,7 @@ DEFINE_TABLE(ruling_table, struct ruling, ruling,
     ROW_NUMBER(struct ruling, chosen, UINT64_C(1) << (REGION_MAX - 1)),
     ROW_BOOL(struct ruling, has_come_back),
     ROW_TIME(struct ruling, retry_ms),
+    ROW_TIME(struct ruling, certain_ms),
 );
 
 DEFINE_TABLE(service_table, struct service, service,

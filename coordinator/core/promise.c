@@ -34,7 +34,7 @@ struct promise_times promise_times_of_spec(const struct spec_service *spec, uint
                                            bool by_latch) {
     struct promise_times times = {.copies_early = spec->policy.prepare == PREPARE_SUSPECTED};
     /* Without anything to promote, the lease is taken only when the copies are ready. */
-    times.copies_first = !spec_promotes(&spec->mongo) && spec->before_switch[0] == '\0';
+    times.copies_first = !spec_has_promotion(spec);
     uint64_t *ms = times.ms;
     ms[PART_CONFIRM] = whole_seconds_ms(confirm_ms);
     ms[PART_DETECTION] = pace_promise_ms(spec, confirm_ms) - ms[PART_CONFIRM];

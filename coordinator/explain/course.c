@@ -353,7 +353,10 @@ static void describe_hold(const struct course_context *context) {
     if (context->reason == REASON_ERRORS) {
         concern_say(course->next, "is clearly better than %s", context->from);
     } else if (context->reason == REASON_NO_DNS) {
-        concern_say(course->next, "can get the users, or when %s has stayed down", context->from);
+        char at[CLOCK_TEXT_SIZE];
+        concern_say(course->next, "can get the users, or at %s if %s is still down",
+                    document_clock_or_date(context->facts, context->s->ruling.certain_ms, at),
+                    context->from);
     } else if (context->reason == REASON_RETURNED ||
                (context->execution->automatic && !course->has_switched)) {
         concern_say(course->next, "has been up for %s", context->confirm);

@@ -8,6 +8,7 @@
 #include "core/capacity.h"
 #include "core/debts.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "core/pace.h"
 #include "core/steady.h"
 #include "explain/dns.h"
@@ -193,6 +194,21 @@ static struct promise_times times_of_state(const struct facts *facts, uint32_t s
     return times;
 }
 
+/* Whether an automatic failover takes the lease and the primary only when the copies are ready. It
+ * does so if it has nothing to promote, or if the active region may still answer, with errors. */
+static bool cuts_over_after_copies(const struct state *state, uint32_t service) {
+    uint32_t active = state->services[service].active;
+    return !spec_has_promotion(&state->spec.services[service]) ||
+           (errors_are_seen(state, service, active) && !region_is_silent(state, active));
+}
+
+static bool still_waits_for_copies(const struct state *state, uint32_t service) {
+    const struct execution *execution = &state->services[service].execution;
+    return execution->of_errors ||
+           (execution->is_ruled && execution->automatic && !move_has_cut_over(execution) &&
+            cuts_over_after_copies(state, service));
+}
+
 struct promise promise_of_failover(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct state *state = facts->state;
     const struct suspect *suspect = &state->services[service].suspect;
@@ -203,7 +219,8 @@ struct promise promise_of_failover(const struct facts *facts, uint32_t service, 
         times.ms[PART_CONFIRM] =
             elapsed_ms(held_ms == UINT64_MAX ? 0 : held_ms, pace_window_ms(state, service));
         times.ms[PART_APPROVAL] = suspect->approved ? 0 : times.ms[PART_APPROVAL];
-        times.copies_first = errors_are_the_reason(state, service);
+        times.copies_first =
+            errors_are_the_reason(state, service) || cuts_over_after_copies(state, service);
     }
     return promise_add_up(&times);
 }
@@ -243,12 +260,17 @@ bool promise_of_plan(const struct facts *facts, const struct move_preview *previ
 /* --- during a move --- */
 
 /* Returns the time since the step could have started, or 0 while it waits for another step. */
-static uint64_t step_spent_ms(const struct facts *facts, const struct execution *execution,
+static uint64_t step_spent_ms(const struct facts *facts, uint32_t service,
                               const struct step *step) {
-    uint64_t since_wall_ms = execution->start_wall_ms;
+    const struct execution *execution = &facts->state->services[service].execution;
+    bool waits_for_copies = still_waits_for_copies(facts->state, service);
+    /* The rule may have held a step of the cut-over back until it started. */
+    bool was_ruled = execution->is_ruled && step_kinds[step->kind].move_stage == MOVE_CUTS_OVER;
+    uint64_t since_wall_ms =
+        larger(execution->start_wall_ms, was_ruled ? step->started_wall_ms : 0);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *other = &execution->steps[i];
-        bool prepares = execution->of_errors && other->kind == STEP_CAPACITY && other != step;
+        bool prepares = waits_for_copies && other->kind == STEP_CAPACITY && other != step;
         if ((step->needs >> i & 1) == 0 && !prepares) {
             continue;
         }
@@ -279,13 +301,14 @@ static uint64_t accepted_for_ms(const struct facts *facts, const struct service 
 
 /* Returns the time until the change of a step `dns` has reached all name servers. The change needs
  * `expected_ms` for that, once its target has accepted it. */
-static uint64_t change_left_ms(const struct facts *facts, const struct service *s,
-                               const struct step *step, uint64_t expected_ms) {
+static uint64_t change_left_ms(const struct facts *facts, uint32_t service, const struct step *step,
+                               uint64_t expected_ms) {
+    const struct service *s = &facts->state->services[service];
     if (step->phase == STEP_ACCEPTED) {
         return left_ms(expected_ms, accepted_for_ms(facts, s, step));
     }
     bool is_in_time =
-        step->phase < STEP_ACCEPTED && step_spent_ms(facts, &s->execution, step) <= GRACE_MS;
+        step->phase < STEP_ACCEPTED && step_spent_ms(facts, service, step) <= GRACE_MS;
     return is_in_time ? expected_ms : PROMISE_UNKNOWN;
 }
 
@@ -303,7 +326,7 @@ static void count_down_dns(const struct facts *facts, uint32_t service,
             latch_ms = elapsed_ms(facts->wall_ms, follows_wall_ms);
             followed_ms = elapsed_ms(follows_wall_ms, facts->wall_ms);
         } else if (step_is_latch(step)) {
-            latch_ms = change_left_ms(facts, s, step, LATCH_FOLLOWS_MS);
+            latch_ms = change_left_ms(facts, service, step, LATCH_FOLLOWS_MS);
         }
     }
     bool is_dead = s->execution.kind == EXECUTION_FAILOVER && !s->execution.of_errors;
@@ -318,7 +341,7 @@ static void count_down_dns(const struct facts *facts, uint32_t service,
             dns_server_dies_with(&facts->state->spec, zone, s->execution.from)) {
             times->ms[PART_SERVER] = PROMISE_UNKNOWN;
         }
-        uint64_t ms = change_left_ms(facts, s, step, promise_zone_ms(zone));
+        uint64_t ms = change_left_ms(facts, service, step, promise_zone_ms(zone));
         bool by_latch = target_kinds[spec_zone_kind(zone)].needs_sync && latch_ms < ms;
         times->ms[PART_DNS] = larger(times->ms[PART_DNS], by_latch ? latch_ms : ms);
     }
@@ -346,7 +369,7 @@ bool promise_of_move(const struct facts *facts, uint32_t service, struct promise
             return false;
         }
         kinds |= UINT32_C(1) << step->kind;
-        spent_ms[part] = larger(spent_ms[part], step_spent_ms(facts, execution, step));
+        spent_ms[part] = larger(spent_ms[part], step_spent_ms(facts, service, step));
     }
     struct promise_times times =
         times_of_steps(facts, service, execution->to, execution->kind, kinds);
@@ -358,7 +381,7 @@ bool promise_of_move(const struct facts *facts, uint32_t service, struct promise
         }
     }
     count_down_dns(facts, service, &times);
-    times.copies_first = times.copies_first || execution->of_errors;
+    times.copies_first = times.copies_first || still_waits_for_copies(facts->state, service);
     *ret = promise_add_up(&times);
     for (unsigned part = 0; part < PART_COUNT; part++) {
         if (ret->ms[part] == PROMISE_UNKNOWN && parts[part].on_top == NULL) {

@@ -186,8 +186,11 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
 static void say_cancelled(const struct service *s, struct answer *answer) {
     const struct execution *execution = &s->execution;
     uint32_t sent = 0;
+    bool has_scaled = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        sent += execution->steps[i].attempts;
+        const struct step *step = &execution->steps[i];
+        sent += step->attempts;
+        has_scaled = has_scaled || (step->kind == STEP_SCALE && step->attempts > 0);
     }
     if (execution_is_open(execution)) {
         answer_say(answer,
@@ -206,7 +209,9 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
     } else {
         bool was_sent = execution->begun_index != 0 && sent > 0;
         answer_say(answer, "epoch %" PRIu64 " of %s is cancelled. %s", execution->epoch, s->name,
-                   was_sent ? "Nothing that was sent is in effect." : "Nothing was sent.");
+                   has_scaled ? "Only the request for more replicas may stay in effect."
+                   : was_sent ? "Nothing that was sent is in effect."
+                              : "Nothing was sent.");
     }
 }
 
@@ -214,8 +219,8 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
 static void say_cooldown(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct service *s = &facts->state->services[service];
     uint64_t end_ms = policy_cooldown_end_ms(facts->state, service);
-    if (s->execution.automatic && !execution_is_open(&s->execution) && !s->half_moved &&
-        end_ms > facts->state->time_ms) {
+    if (s->execution.automatic && s->execution.result == RESULT_CANCELLED &&
+        !execution_is_open(&s->execution) && !s->half_moved && end_ms > facts->state->time_ms) {
         char until[CLOCK_TEXT_SIZE];
         (void)TEXT_APPEND(answer->message, " cooldown holds the next automatic move until %s.",
                           document_clock_or_date(facts, end_ms, until));

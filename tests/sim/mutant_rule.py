@@ -65,8 +65,8 @@ RULE_MUTANTS = {
     ),
     "dead-platform-blamed": clause(
         "a cold standby whose platform was down while its copies were due isn't raised again",
-        "notes->was_dead || region->is_platform_down ||",
-        "notes->was_dead ||",
+        "(region->is_platform_down && is->now_ms",
+        "(false && is->now_ms",
         night=166931,
     ),
     "rank-ignores-dns": clause(
@@ -189,6 +189,18 @@ RULE_MUTANTS = {
         "j->is->promotes && !may_be_alive ?",
         "j->is->promotes ?",
         night=162201,
+    ),
+    "dead-by-chance-for-ever": clause(
+        "a region that had errors keeps its parts, however long it stays dead",
+        "return at_most(j, certain_ms, CHANCE_MS);",
+        "return at_most(j, certain_ms, 100 * CHANCE_MS);",
+        night=1,
+    ),
+    "silent-by-chance": clause(
+        "a region that had errors keeps its parts although its nodes are silent",
+        "!is->had_errors || is->regions[is->users].is_silent",
+        "!is->had_errors",
+        night=1,
     ),
     "last-resort-again": clause(
         "users are sent from one region that has never answered to the next",

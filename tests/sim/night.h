@@ -91,9 +91,11 @@ struct sim_night {
     uint32_t run_to;  /* of the last program */
     uint32_t programs, failed_runs; /* so far */
     uint32_t orders;                /* moves that people have asked for */
-    uint32_t changes;     /* bits of the regions that an event has befallen since the last sample */
-    uint64_t changed_us;  /* the last event */
-    uint64_t upset_us;    /* when nodes or members last died or came back */
+    uint32_t changes;    /* bits of the regions that an event has befallen since the last sample */
+    uint64_t changed_us; /* the last event */
+    uint64_t
+        upset_us; /* when nodes or members last died or came back, or the set elected by itself */
+    uint64_t move_us;     /* when a move was last open */
     uint64_t told_events; /* of Noctua's history */
 };
 

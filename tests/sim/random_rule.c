@@ -93,7 +93,7 @@ static void draw_answer(struct sim *sim, const struct situation *is, struct rand
     ruling->is_turn_due = one_in(chance, 2);
     ruling->waived = (uint32_t)chance_next(chance);
     ruling->trial_ms = draw_time_ms(chance, is->now_ms, 2);
-    ruling->retry_ms = ruling->trial_ms;
+    ruling->retry_ms = ruling->certain_ms = ruling->trial_ms;
     ruling->has_come_back = ruling->is_lost;
     for (uint32_t r = 0; r < regions; r++) {
         struct region_notes *notes = &ruling->regions[r];

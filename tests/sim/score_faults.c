@@ -113,7 +113,7 @@ bool score_next_trip(const struct score *score, uint32_t zone, struct trip *trip
                                   .to = sample->users[zone],
                                   .is_ordered = sample->is_ordered,
                                   .is_late = sample->has_late_change,
-                                  .follows_late = trip->is_late};
+                                  .late_arrival = trip->is_late ? trip->arrived : 0};
             return true;
         }
     }
@@ -320,7 +320,8 @@ static bool is_one_move(const struct score *score, uint32_t from, uint32_t to) {
 static void judge_pauses(struct score *score, uint32_t zone) {
     struct pause pause = {0};
     uint32_t fruitless = 0;
-    uint32_t counted = 0; /* when the last fruitless pause began */
+    uint32_t counted =
+        0; /* when the last fruitless pause began, until a second one has joined it */
     uint32_t last_end = 0;
     bool was_return = false;
     while (score_next_pause(score, zone, &pause)) {
@@ -349,9 +350,10 @@ static void judge_pauses(struct score *score, uint32_t zone) {
                         "%s is paused for %u s by a move that is given up although nothing changed",
                         name, seconds(pause.end - pause.begin));
         }
-        if (pause.is_fruitless && !is_one_move(score, counted, pause.begin)) {
-            fruitless++;
-            counted = pause.begin;
+        if (pause.is_fruitless) {
+            bool is_second = counted != 0 && is_one_move(score, counted, pause.begin);
+            fruitless += !is_second;
+            counted = is_second ? 0 : pause.begin;
         }
         if (fruitless > FRUITLESS_MAX + score->sim->night.orders) {
             add_verdict(score,

@@ -166,7 +166,10 @@ enum score_limit score_limit_at_end(const struct score *score, uint32_t zone, ui
 enum score_limit score_limit_of_trip(const struct score *score, const struct trip *trip) {
     const struct region_sample *left = &score->samples[trip->sent].regions[trip->from];
     /* A late change may have sent users to a region that the service had left already. */
-    bool fetches_strays = trip->follows_late && left->is_deprived;
+    bool fetches_strays = trip->late_arrival != 0 && left->is_deprived;
+    for (uint32_t t = trip->late_arrival; fetches_strays && t < trip->sent; t++) {
+        fetches_strays = score->samples[t].regions[trip->from].is_deprived;
+    }
     if (trip->is_late || fetches_strays || was_blind(score, trip->sent)) {
         return LIMIT_LATE_REQUEST;
     }

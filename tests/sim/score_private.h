@@ -39,7 +39,7 @@ struct sample {
     uint8_t destination;  /* of the open move, or WORLD_SERVING_MAX */
     uint32_t failed_runs; /* so far */
     bool has_event;
-    bool is_upset; /* nodes or members have just died or returned, so elections pause users */
+    bool is_upset; /* elections that no move has caused may pause users */
     bool is_api_down;
     bool is_split;        /* the zones name different regions */
     bool is_ordered;      /* the last move is a person's */
@@ -54,7 +54,7 @@ struct trip {
     uint32_t sent, arrived; /* Noctua asked for it no earlier than `sent` */
     uint32_t from, to;
     bool is_ordered, is_late;
-    bool follows_late; /* the trip before this one was late */
+    uint32_t late_arrival; /* of the trip before this one, if that trip was late; else 0 */
 };
 
 /* The region of one zone's users lacks a part, from `begin` until before `end`. */

@@ -84,6 +84,7 @@ static void reindex_times(uint64_t times_ms[REGION_MAX], const struct spec *from
 static void reindex_ruling(struct ruling *ruling, const struct spec *from, const struct spec *to) {
     struct ruling kept = {.time_ms = ruling->time_ms,
                           .trial_ms = ruling->trial_ms,
+                          .certain_ms = ruling->certain_ms,
                           .has_come_back = ruling->has_come_back,
                           .retry_ms = ruling->retry_ms};
     bool is_same = from->region_count == to->region_count;

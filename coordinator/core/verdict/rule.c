@@ -11,6 +11,7 @@
 #include "core/errors.h"
 
 #define REMEMBER_MS UINT64_C(3600000) /* a failed step, and copies that didn't come */
+#define CHANCE_MS UINT64_C(30000)     /* after this time, a lost region isn't dead by chance */
 #define LONG_WAIT 4                   /* times `confirm` */
 
 /* The facts, and the ruling that is being made from them. */
@@ -137,8 +138,10 @@ static void note_copies(const struct judging *j, uint32_t r) {
         notes->due_ms = 0;
     }
     notes->has_answered = notes->due_ms != 0 && (notes->has_answered || region->is_voted_alive);
-    notes->was_dead = notes->due_ms != 0 && (notes->was_dead || region->is_platform_down ||
-                                             (is_dead && is_destination(j, r)));
+    /* The move may have ended before a reading shows that the platform is down. */
+    bool missed_request = (is_dead && is_destination(j, r)) ||
+                          (region->is_platform_down && is->now_ms < notes->due_ms + is->confirm_ms);
+    notes->was_dead = notes->due_ms != 0 && (notes->was_dead || missed_request);
 }
 
 static void note_failure(const struct judging *j, uint32_t r) {
@@ -150,6 +153,17 @@ static void note_failure(const struct judging *j, uint32_t r) {
     } else if (is_ordered_again || j->is->now_ms > notes->failed_ms + REMEMBER_MS) {
         notes->failed_ms = 0;
     }
+}
+
+/* A region with errors may be voted down for `confirm` by chance, while it still serves users.
+ * Chance doesn't silence the region's nodes. */
+static uint64_t find_certain_ms(const struct judging *j) {
+    const struct situation *is = j->is;
+    if (!j->is_lost || !is->had_errors || is->regions[is->users].is_silent) {
+        return 0;
+    }
+    uint64_t certain_ms = is->last->certain_ms != 0 ? is->last->certain_ms : RULING_UNDATED;
+    return at_most(j, certain_ms, CHANCE_MS);
 }
 
 /* --- 7. Two bounds prevent loops (state_apply has the bounds themselves) --- */
@@ -186,7 +200,8 @@ static void note_backoff(const struct judging *j) {
     j->ruling->retry_ms = j->is_lost ? retry_ms : 0;
 }
 
-/* A region that stays up for hardly longer than `confirm` would be tried again and again. */
+/* After two fruitless cut-overs, a region that has returned must stay up for longer than `confirm`.
+ * Otherwise a region that keeps dying just after that time would be tried again and again. */
 static void note_doubt(const struct judging *j, uint32_t r) {
     struct region_notes *notes = &j->ruling->regions[r];
     uint64_t until_ms = j->is->was_fruitless && j->is->regions[r].standing == STANDING_RETURNED
@@ -293,7 +308,7 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     } rows[] = {
         {region->gate, region->gate != REASON_NONE},
         {why_unsteady(j, r), !is_up},
-        {REASON_FRUITLESS, is_new_try && j->ruling->regions[r].doubted_ms != 0},
+        {REASON_RETURNED, is_new_try && j->ruling->regions[r].doubted_ms != 0},
         {REASON_FRUITLESS, is_new_try && j->move->mover != MOVER_NONE && is->is_bounded},
         {REASON_NO_DNS, !region->can_get_users && is_new_try && is->was_fruitless},
         /* Users who are served lose nothing to a region that can't serve them better. */
@@ -353,7 +368,8 @@ static void allow_from_answering(const struct judging *j) {
     bool is_unread = j->is->is_set_unread || (needs_dns && j->is->is_dns_unread) ||
                      !j->is->regions[to].is_voted_alive;
     /* A cold standby has had too few probes for its standing to show errors. */
-    bool may_be_sick = is_starting(j, to) && j->is->had_errors && !is_clearly_better(j->is, to);
+    bool may_be_sick = j->move->mover == MOVER_NOCTUA && is_starting(j, to) && j->is->had_errors &&
+                       !is_clearly_better(j->is, to);
     if (!is_steady(j, to) && (j->ruling->waived & REASON_BIT(why_unsteady(j, to))) == 0) {
         allow(j, ALLOW_PREPARING, why_unsteady(j, to));
     } else if (!j->move->has_all_copies) {
@@ -373,7 +389,8 @@ static void allow_from_answering(const struct judging *j) {
  * in case that region recovers. So do all parts of a region that may look dead only by chance. */
 static void allow_from_lost(const struct judging *j) {
     uint32_t to = j->move->to;
-    bool may_be_alive = j->is->had_errors && j->is->has_parts && !j->is->is_deprived;
+    bool may_be_alive =
+        j->is->now_ms < j->ruling->certain_ms && j->is->has_parts && !j->is->is_deprived;
     enum allowance meanwhile = j->is->promotes && !may_be_alive ? ALLOW_CUT_OVER : ALLOW_PREPARING;
     if (is_voted_down(j, to) && !is_last_resort(j, to)) {
         allow(j, meanwhile,
@@ -557,6 +574,7 @@ static struct judging begin_judging(const struct situation *is, struct ruling *r
         note_failure(&j, is->order[i]);
         note_doubt(&j, is->order[i]);
     }
+    ruling->certain_ms = find_certain_ms(&j);
     ruling->trial_ms = find_trial_ms(&j);
     note_backoff(&j);
     return j;

@@ -47,7 +47,7 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
                      s->ruling.suspect_index != 0 || s->ruling.retry_ms != 0 ||
-                     s->ruling.has_come_back;
+                     s->ruling.has_come_back || s->ruling.certain_ms != 0;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const struct region_notes *notes = &s->ruling.regions[r];
         has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||
@@ -303,7 +303,7 @@ static void read_spec(const struct reading *r, struct situation *is) {
     const struct spec_service *spec = r->spec;
     is->confirm_ms = spec->policy.confirm_ms;
     is->notice_ms = pace_fall_ms(spec) + REPORT_INTERVAL_MS;
-    is->promotes = spec_promotes(&spec->mongo) || spec->before_switch[0] != '\0';
+    is->promotes = spec_has_promotion(spec);
     is->has_parts = is->promotes || spec->policy.lease_ms > 0;
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         uint64_t within_ms = spec->capacity[c].ready_within_ms;

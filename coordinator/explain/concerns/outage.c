@@ -228,7 +228,7 @@ bool concern_suspect(const struct facts *facts, uint32_t service, struct concern
         !find_pageable_outage(facts, service, &outage) || outage_is_declined(facts, &outage)) {
         return false;
     }
-    concern->hidden = outage.stage != OUTAGE_CONFIRMING;
+    concern->hidden = outage.stage != OUTAGE_CONFIRMING || is_blocked_again(facts, service);
     /* If a region fails a part of its probes, several probes will often fail in a row by chance.
      * Each time, the region looks down and a confirm window opens. Don't raise an alarm for such a
      * window, because the alarm `errors` already pages people about that region. */

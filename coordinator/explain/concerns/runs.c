@@ -8,11 +8,13 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
+#include "core/move.h"
 #include "core/clocks.h"
 #include "core/run_nodes.h"
 #include "core/schedule.h"
 #include "explain/backups.h"
 #include "explain/document_parts.h"
+#include "explain/ending.h"
 #include "explain/open_facts.h"
 
 /* A run must have waited for a person this long before the alarm is sent. The person who has just
@@ -34,6 +36,18 @@ static const char *number_text(uint64_t number, char text[NUMBER_SIZE]) {
     return text;
 }
 
+/* Whether the move of a failed `before_switch` has continued. The rule gives an automatic failover
+ * up instead if the users' region answers. */
+static bool has_move_gone_on(const struct state *state, const struct run *run) {
+    uint32_t service = state_find_service(state, run->service);
+    const struct service *s = service == NONE_INDEX ? NULL : &state->services[service];
+    bool will_be_given_up = s != NULL && s->ruling.epoch == run->epoch && s->execution.automatic &&
+                            !run->of_undo && !s->ruling.is_lost &&
+                            !move_has_switched(&s->execution);
+    return run->of_failover && !will_be_given_up &&
+           ending_of_epoch(state, run->service, run->epoch).kind == ENDING_NONE;
+}
+
 /* Appends the runbook's name and the run's current step to the concern's text, for example
  * "restore, step 2 (approve): " or "restore, step 3 (run on n2): ". If the run has finished all
  * steps, the last step is used. Returns that step. */
@@ -44,9 +58,9 @@ static const struct run_step *say_run_step(const struct state *state, const stru
     if (run_is_before_switch(run)) {
         concern_say(concern->text, "the %s to %s %s ", run->of_failover ? "failover" : "switchover",
                     run->to,
-                    run_is_open(run)   ? "waits for"
-                    : run->of_failover ? "went on without"
-                                       : "stopped at");
+                    run_is_open(run)               ? "waits for"
+                    : has_move_gone_on(state, run) ? "went on without"
+                                                   : "stopped at");
     }
     concern_say(concern->text, "%s, step %" PRIu32 " (%s%s%s): ", run->runbook, index + 1,
                 run_step_kind_text(run->steps[index].what.kind), node == NULL ? "" : " on ",

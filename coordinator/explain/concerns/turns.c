@@ -150,9 +150,17 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
         /* Say which region the users are sent to only if the service isn't half-moved. For a
          * half-moved service, Noctua could only guess where the DNS records point, and the concern
          * HALF MOVED already pages people about that. */
+        bool has_ended = !execution_is_open(&s->execution);
+        uint64_t last_epoch =
+            ending.move->epoch + (kind != ENDING_ENDED); /* with its replacement */
+        if (has_ended && s->execution.epoch > last_epoch) {
+            concern_say(concern->text, ". Later, epoch %" PRIu64 " to %s has ended (%s)",
+                        s->execution.epoch, document_region_name(state, s->execution.to),
+                        execution_result_text(s->execution.result));
+        }
         concern_say(concern->text, ". ");
         course_say_users(state, service, concern->text);
-        if (!execution_is_open(&s->execution) && s->execution.epoch > ending.move->epoch) {
+        if (has_ended && kind != ENDING_ENDED && s->execution.epoch == last_epoch) {
             concern_say(concern->text, ". Epoch %" PRIu64 " is over (%s)", s->execution.epoch,
                         execution_result_text(s->execution.result));
         }

@@ -192,6 +192,11 @@ static json_t *window_headline(const struct story *story) {
         countdown_say(story->facts->state, &countdown, words);
         return document_format("NOT MOVED YET: the service %s", words);
     }
+    /* Without a destination, the gate target_healthy fails, whatever the standbys lack. */
+    if (story->is_down && story->automatic.to == NONE_INDEX &&
+        !outage_is_everywhere(story->facts, &story->outage)) {
+        return document_text("NOT MOVED: no region can take over");
+    }
     return story->failing != 0 ? gates_headline(story, "NOT MOVED")
                                : document_text("NOT MOVED: the outage isn't confirmed");
 }
@@ -354,6 +359,19 @@ static void offer_failovers(const struct story *story, json_t *choices) {
     }
 }
 
+/* Adds a switchover to each region to which one is possible. A region that answers isn't left by a
+ * person's failover, because that move goes on even if its runbook fails or DNS can't follow. */
+static void offer_switchovers(const struct story *story, json_t *choices) {
+    const struct spec *spec = &story->facts->state->spec;
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        char command[CONCERN_TEXT_SIZE];
+        if (r != story->outage.region && spec_may_serve(spec, story->service, r) &&
+            outage_find_switchover(story->facts, story->service, r, command)) {
+            document_offer(choices, "", command);
+        }
+    }
+}
+
 static void choices_of_half_moved(const struct story *story, json_t *choices) {
     const struct service *s = &story->facts->state->services[story->service];
     /* The last execution is usually the move that left the service half-moved. But if its `from`
@@ -473,7 +491,12 @@ static json_t *choices_of(const struct story *story) {
     bool has_set_choices =
         (wants_move || story->asked == NULL) && execution_kind_moves(story->move->kind) &&
         document_append_set_choices(story->facts, story->move, !wants_move, choices);
-    if (wants_move && !has_set_choices) {
+    if (!wants_move || has_set_choices) {
+        return choices;
+    }
+    if (story->asked == NULL && story->is_down && story->outage.of_errors) {
+        offer_switchovers(story, choices);
+    } else {
         offer_failovers(story, choices);
     }
     return choices;

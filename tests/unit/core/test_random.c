@@ -232,7 +232,7 @@ static void any_ruling(struct world *w, struct command *c) {
     ruling->suspect_index = near(w, service->suspect.index);
     ruling->chosen = near32(w, (uint32_t)below(w, 8));
     ruling->trial_ms = any_time_ms(w);
-    ruling->retry_ms = any_time_ms(w);
+    ruling->retry_ms = ruling->certain_ms = any_time_ms(w);
     for (uint32_t r = 0; r < REGION_MAX; r++) {
         struct region_notes *notes = &ruling->regions[r];
         notes->lack = near32(w, (uint32_t)below(w, REASON_COUNT + 1));

@@ -191,6 +191,11 @@ TEST(test_the_first_probes_of_a_cold_standby_must_be_clearly_better) {
     EXPECT(WEST, PREPARING, ERRORS);
     is.regions[WEST].errors_percent = 10;
     EXPECT(WEST, ALL, NONE);
+
+    begin(MOVER_ORDER, STANDING_SICK);
+    is.had_errors = is.regions[WEST].is_cold = true;
+    is.regions[WEST].errors_percent = is.regions[EAST].errors_percent = 30;
+    EXPECT(WEST, ALL, NONE);
 }
 
 TEST(test_a_region_that_may_only_look_dead_keeps_its_parts_until_its_users_can_follow) {
@@ -201,6 +206,27 @@ TEST(test_a_region_that_may_only_look_dead_keeps_its_parts_until_its_users_can_f
     EXPECT(WEST, PREPARING, NO_DNS);
     is.is_deprived = true; /* by an earlier move */
     EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_a_region_that_had_errors_is_certainly_dead_after_30_s) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    is.had_errors = true;
+    is.move.has_all_copies = is.move.has_waited = is.regions[WEST].can_get_users = false;
+    EXPECT(WEST, PREPARING, COPIES);
+    pass(29999);
+    EXPECT(WEST, PREPARING, COPIES);
+    pass(1);
+    EXPECT(WEST, CUT_OVER, COPIES);
+    is.move.has_waited = true;
+    pass(HOUR_MS);
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_a_region_whose_nodes_are_silent_is_not_dead_by_chance) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    is.had_errors = is.regions[EAST].is_silent = true;
+    is.move.has_all_copies = is.move.has_waited = false;
+    EXPECT(WEST, CUT_OVER, COPIES);
 }
 
 TEST(test_from_a_lost_region_only_a_promotion_begins_at_once) {
@@ -505,6 +531,9 @@ TEST(test_after_two_fruitless_cut_overs_a_destination_must_stay_up_for_longer) {
     EXPECT(EAST, PREPARING, DOWN);
     set_standing(NORTH, STANDING_WELL);
     EXPECT(EAST, PREPARING, DOWN);
+    is.suspect_index = 1;
+    judge();
+    assert_int_equal(ruling.regions[NORTH].lack, REASON_RETURNED);
     pass(is.notice_ms);
     EXPECT(NORTH, PREPARING, DOWN);
 }
@@ -570,6 +599,20 @@ TEST(test_a_standby_whose_platform_was_down_is_raised_anew) {
     assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
     is.regions[WEST].is_platform_down = false;
     assert_int_equal(rule_choose(&is, lacks), WEST);
+}
+
+TEST(test_a_later_failure_of_the_platform_does_not_excuse_missing_copies) {
+    enum reason lacks[REGION_MAX];
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    make_cold(WEST);
+    is.is_suspected_of_errors = true;
+    judge();
+    is.move = (struct move_facts){.mover = MOVER_NONE};
+    pass(2 * READY_WITHIN_MS);
+    is.regions[WEST].is_platform_down = true;
+    judge();
+    is.regions[WEST].is_platform_down = false;
+    assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
 }
 
 TEST(test_a_cold_standby_that_has_answered_an_earlier_move_is_raised_anew) {

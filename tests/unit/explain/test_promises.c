@@ -252,6 +252,19 @@ TEST(test_the_plan, PROMISED) {
     expect_null("served_after_outage");
 }
 
+TEST(test_a_lease_that_waits_for_the_copies_counts_on_top_of_them, PROMISED) {
+    spec()->policy.lease_ms = group_service(&group)->longest_lease_ms = 15000;
+    (void)spec_add_capacity(&group.state->spec, "app");
+    drill(25);
+    let_east_die(12000);
+    expect_promise("about 131s");
+    assert_true(group_run(&group, WITHOUT_EAST, east_down, 60, 1000, is_moving));
+    expect_promise("about 113s");
+    carry_on_until(STEP_SCALE, STEP_ATTEMPTED);
+    (void)group_run(&group, WITHOUT_EAST, east_down, 24, 1000, NULL);
+    expect_promise("about 89s");
+}
+
 TEST(test_a_move_counts_down, PROMISED) {
     (void)spec_add_capacity(&group.state->spec, "app");
     drill(25);

@@ -1,6 +1,7 @@
 /* What people are told of each reason that the leader's rule gives. The tests commit the rulings
  * themselves, so they don't depend on when the rule gives which reason. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "explain/course.h"
 #include "explain/ending.h"
@@ -186,7 +187,8 @@ TEST(test_each_wait_is_named, TOLD) {
 TEST(test_a_region_that_may_only_look_dead_waits_for_dns, TOLD) {
     open_failover(0);
     rule(WEST, ALLOW_PREPARING, REASON_NO_DNS, 0);
-    expect_course("goes on when us-west-2 can get the users, or when us-east-1 has stayed down.");
+    group_service(played)->ruling.certain_ms = played->wall_ms + 30000;
+    expect_course("when us-west-2 can get the users, or at 22:14:56Z if us-east-1 is still down.");
 }
 
 static json_t *explanation_of_service(const struct facts *facts) {
@@ -240,6 +242,42 @@ TEST(test_each_objection_is_the_cause_of_each_ending, TOLD) {
     }
 }
 
+TEST(test_a_later_move_is_told_apart_from_the_one_that_was_ended, TOLD) {
+    open_failover(0);
+    play_vote(played, EAST, OPINION_UP);
+    rule(EAST, ALLOW_PREPARING, REASON_ERRORS, played->wall_ms);
+    assert_int_equal(play_turn(played, EAST), CORE_OK);
+    play_revive(played, EAST);
+    play_order(played, EXECUTION_SWITCHOVER, WEST);
+    play_assert_arrives(played, WEST);
+    expect_status("MOVE ENDED",
+                  "nothing was promoted. Later, epoch 3 to us-west-2 has ended (done). "
+                  "Users are in us-west-2");
+}
+
+static void expect_failed_run(const char *part) {
+    struct facts facts;
+    scene_facts(played, FOLLOWER_PLACE, &facts);
+    keep(document_status(&facts));
+    char *concerns = json_dumps(at("concerns"), 0);
+    assert_non_null(strstr(concerns, part));
+    free(concerns);
+}
+
+TEST(test_a_failed_runbook_says_whether_its_failover_goes_on, TOLD) {
+    played = play_open(WITH_RUNBOOK);
+    play_failover(played);
+    play_program(played, play_begin_run(played), RUN_STEP_FAILED);
+    expect_failed_run("to us-west-2 went on without prepare");
+
+    played = play_open(WITH_RUNBOOK);
+    play_failover_for_errors(played);
+    play_program(played, play_begin_run(played), RUN_STEP_FAILED);
+    expect_failed_run("to us-west-2 stopped at prepare");
+    assert_true(play_lead(played, 5));
+    expect_failed_run("to us-west-2 stopped at prepare");
+}
+
 /* --- a failover without a destination --- */
 
 TEST(test_a_follower_knows_why_the_leader_has_no_destination, TOLD) {
@@ -261,6 +299,31 @@ TEST(test_a_follower_knows_why_the_leader_has_no_destination, TOLD) {
         group_service(played)->ruling.regions[WEST].lack = lacks[i].lack;
         expect_said(document_status, "summary", lacks[i].text);
     }
+}
+
+static bool has_choice(const char *part) {
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(at("choices")); i++) {
+        has = has || strstr(json_string_value(json_array_get(at("choices"), i)), part) != NULL;
+    }
+    return has;
+}
+
+/* A person's failover goes on if its runbook fails, and would leave these users without service. */
+TEST(test_no_failover_is_advised_from_a_region_that_answers, TOLD) {
+    played = play_open(WITH_RUNBOOK);
+    play_errors(played, EAST, ERRORS_TOO_MANY, false);
+    play_errors(played, WEST, ERRORS_FEW, true);
+    assert_false(play_lead(played, 5));
+    group_service(played)->ruling.regions[WEST].failed_ms = played->state->time_ms;
+    assert_false(play_lead(played, 2 * CONFIRM_S));
+    expect_said(explanation_of_service, "headline", "NOT MOVED: no region can take over");
+    assert_true(has_choice("noctuactl switchover nocturnal --to us-west-2"));
+    assert_false(has_choice("noctuactl failover"));
+
+    play_vote(played, WEST, OPINION_DOWN);
+    expect_said(explanation_of_service, "headline", "NOT MOVED");
+    assert_false(has_choice("every region"));
 }
 
 TEST(test_fruitless_cut_overs_are_named, TOLD) {
@@ -310,4 +373,8 @@ TEST(test_an_outage_stays_blocked_when_its_confirm_window_begins_anew, TOLD) {
     assert_false(play_lead(played, 5));
     assert_true(group_service(played)->suspect.index > window);
     expect_status("BLOCKED", "maintenance");
+    for (size_t i = 1; i < json_array_size(at("concerns")); i++) {
+        const json_t *word = json_object_get(json_array_get(at("concerns"), i), "word");
+        assert_string_not_equal(json_string_value(word), "SUSPECT");
+    }
 }

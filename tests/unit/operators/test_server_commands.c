@@ -413,10 +413,13 @@ TEST(test_a_cancelled_automatic_failover_names_the_cooldown, set_up, tear_down) 
     (void)spec_add_capacity(&node.group.state->spec, "app");
     assert_true(group_run(&node.group, WITHOUT_EAST, east_down, 60, 1000, is_moving_by_itself));
     group_rule(&node.group, 0);
-    assert_int_equal(group_do(&node.group, group_next_step(&node.group, 0)), CORE_OK);
+    while (execution_find_step(group_execution(&node.group), STEP_SCALE)->phase != STEP_DONE) {
+        assert_int_equal(group_do(&node.group, group_next_step(&node.group, 0)), CORE_OK);
+    }
     const Noctua__Reply *reply = ask_choice(&tester, NOCTUA__CHOICE_REQUEST__KIND__CANCEL, "");
     expect(reply, 0, "");
-    assert_non_null(strstr(reply->message, " cooldown holds the next automatic move until "));
+    assert_non_null(strstr(reply->message, "more replicas may stay in effect. cooldown holds the "
+                                           "next automatic move until "));
     leave(&tester);
 }
 

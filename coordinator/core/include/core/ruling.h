@@ -70,6 +70,9 @@ struct ruling {
     /* Not 0 if the users have arrived in a region that hasn't answered since. The region has
      * answered if it is voted alive after this time. */
     uint64_t trial_ms;
+    /* A lost region that had errors may only look dead by chance. If it stays lost until this time,
+     * its death is certain. The time is 0 if there is no such doubt. */
+    uint64_t certain_ms;
     /* After two fruitless cut-overs: when another may begin if the users' region stays lost, or 0;
      * and whether that region has once come back after such a time. */
     uint64_t retry_ms;

@@ -215,6 +215,11 @@ static inline bool spec_has_latch(const struct spec_service *service) {
     return service->latch.bucket.id[0] != '\0';
 }
 
+/* Whether a move promotes something: a replica set's primary, or the store of `before_switch`. */
+static inline bool spec_has_promotion(const struct spec_service *spec) {
+    return spec_promotes(&spec->mongo) || spec->before_switch[0] != '\0';
+}
+
 /* Returns the kind of the service's target with this number, or TARGET_KIND_COUNT if there is no
  * such target. The numbers cover, in this order, the service's DNS zones, its replica set, its
  * capacities and its latch. */
