@@ -284,6 +284,7 @@ DEFINE_TABLE(service_table, struct service, service,
     ROW_BOOL(struct service, was_exempt),
     ROW_NUMBER(struct service, unfenced, (UINT64_C(1) << REGION_MAX) - 1),
     ROW_NUMBER(struct service, unfenced_back, (UINT64_C(1) << REGION_MAX) - 1),
+    ROW_NUMBER(struct service, unfenced_silent, (UINT64_C(1) << REGION_MAX) - 1),
 );
 
 DEFINE_TABLE(override_table, struct override, override,

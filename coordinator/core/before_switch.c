@@ -95,6 +95,7 @@ static void update_writable_regions(struct state *state, uint32_t service, const
         s->unfenced_back &= s->unfenced & ~from;
     } else {
         set_writable(s, writable_regions(s) | from | to, s->active);
+        s->unfenced_silent &= ~from;
     }
 }
 
@@ -110,11 +111,19 @@ static void note_old_store(struct state *state, uint32_t service, const struct r
     }
 }
 
-/* A region that fails its checks again may still take writes, so its alarm must not end. */
+/* A region that fails its checks may still take writes. So its alarm must not end when it is down
+ * again, and must not wait for the checks if the region has come back with its nodes. */
 static void note_returns(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     for (uint32_t r = 0; s->unfenced >> r != 0; r++) {
-        s->unfenced_back |= votes_say_alive(state, service, r) ? region_bit(r) : 0;
+        uint32_t bit = s->unfenced & region_bit(r);
+        if (region_is_silent(state, r)) {
+            s->unfenced_silent |= bit;
+        } else {
+            s->unfenced_back |= s->unfenced_silent & bit;
+            s->unfenced_silent &= ~bit;
+        }
+        s->unfenced_back |= votes_say_alive(state, service, r) ? bit : 0;
     }
     s->unfenced_back &= s->unfenced;
 }
@@ -136,6 +145,8 @@ void before_switch_note_health(struct apply *a) {
         bool is_failing_over = run_is_open(run) && run->of_failover;
         run->doubts_from = run->doubts_from || region_is_silent(state, from) ||
                            (is_failing_over && steady_is_voted_down(state, service, from));
+        state->services[service].unfenced_silent |=
+            region_is_silent(state, from) ? region_bit(from) : 0;
         if (!run_is_open(run)) {
             note_old_store(state, service, run, from);
         }
@@ -310,6 +321,7 @@ void before_switch_note_run(struct apply *a, const struct run *run) {
     bool is_done = run->phase == RUN_DONE;
     if (is_done && before_switch_service_of(a->state, run) != NONE_INDEX) {
         update_writable_regions(a->state, service, run);
+        note_returns(a->state, service);
     }
     struct step *step =
         run_is_before_switch(run) ? find_open_step(&a->state->services[service].execution) : NULL;

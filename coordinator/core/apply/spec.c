@@ -122,6 +122,7 @@ static void reindex_regions(struct service *service, const struct spec *from,
     service->writable = has_runbook && has_stray ? writable : 0;
     service->unfenced = has_runbook ? new_region_bits(from, to, service->unfenced) : 0;
     service->unfenced_back = new_region_bits(from, to, service->unfenced_back) & service->unfenced;
+    service->unfenced_silent = new_region_bits(from, to, service->unfenced_silent);
     service->users_behind = new_region_bits(from, to, service->users_behind);
     reindex_ruling(&service->ruling, from, to);
     if (service->execution.approved_by[0] != '\0') {

@@ -78,6 +78,23 @@ TEST(test_a_persons_run_fences_it_only_once_it_answers, PLAY) {
     assert_int_equal(group_service(group)->unfenced, 0);
 }
 
+/* The application may take writes although a check keeps failing, such as one of a lagging member.
+ */
+TEST(test_a_region_has_returned_when_its_silent_nodes_report_again, PLAY) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    play_failover(group);
+    const struct run *run = play_begin_run(group);
+    silence_the_east(group);
+    play_finish_run(group, run);
+    assert_int_equal(group_service(group)->unfenced_back, 0);
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_int_equal(group_service(group)->unfenced_back, BIT(EAST));
+    play_assert_arrives(group, WEST);
+    play_finish_run(group, group_start_run(group, "prepare"));
+    play_vote(group, WEST, OPINION_DEGRADED);
+    assert_int_equal(group_service(group)->unfenced_back, 0);
+}
+
 TEST(test_its_return_is_remembered_until_the_next_run, PLAY) {
     struct group *group = open_failed_over();
     assert_int_equal(group_service(group)->unfenced_back, 0);

@@ -273,6 +273,9 @@ struct service {
     /* A bitmask of the regions that `before_switch` has reported as read-only, although they were
      * down or silent during its run; and of those among them that have answered since. */
     uint32_t unfenced, unfenced_back;
+    /* The regions whose nodes fell silent during or after such a run, until their return is noted.
+     */
+    uint32_t unfenced_silent;
 };
 
 enum override_kind {
