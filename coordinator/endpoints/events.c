@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/allocate.h"
-#include "explain/documents.h"
 #include "explain/document_memory.h"
 #include "explain/page.h"
+#include "explain/past.h"
 #include "endpoints_private.h"
 
 /* Returns the event in the format of the stream, or NULL if memory ran out for its JSON. */
@@ -46,7 +46,7 @@ void http_endpoints_publish_events(struct http_endpoints *endpoints, const struc
     }
     endpoints->published_event = newest;
     for (uint64_t number = first; number <= newest; number++) {
-        const struct event *event = document_find_event(state, number);
+        const struct event *event = past_find_event(state, number);
         if (event == NULL || atomic_load(&endpoints->pending_events) >= HTTP_EVENT_PENDING_MAX) {
             continue; /* the thread doesn't keep up; its clients see the gap in the ids */
         }

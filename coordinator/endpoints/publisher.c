@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "explain/document_memory.h"
-#include "explain/document_parts.h"
+#include "explain/group.h"
 #include "explain/page.h"
 
 #define RENEW_EVERY_MS 500
@@ -50,7 +50,7 @@ void publisher_renew_document(struct publisher *publisher, const struct facts *f
     if (!is_wrong && facts->now_ms - document->renewed_ms < RENEW_EVERY_MS) {
         return;
     }
-    bool follows = !facts->leads && facts->was_caught_up && !document_lacks_quorum(facts);
+    bool follows = !facts->leads && facts->was_caught_up && !facts_lacks_quorum(facts);
     document->renewed_ms = facts->now_ms;
     if (!follows || is_wrong || document->unanswered_count == UNANSWERED_MAX) {
         char *text = document_render(document_page(facts, service, facts->node), JSON_COMPACT);

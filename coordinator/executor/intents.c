@@ -164,7 +164,7 @@ static const char *target_fence_name(const struct driver_target *target) {
  * *ret_cause.
  *
  * Take care when rewording the error messages. Below feature level 4, the log doesn't store the
- * cause. cause_of_refusal (explain/concerns/target_advice.c) then derives the cause by searching
+ * cause. cause_of_refusal (explain/judge/target_advice.c) then derives the cause by searching
  * the message for "there is no fence " and "fence". */
 static enum error_code prepare_intent(struct task *task, uint32_t service,
                                       const struct driver_target *target,

@@ -3,7 +3,7 @@
 #include "handover/handover.h"
 
 #include "base/log.h"
-#include "explain/documents.h"
+#include "explain/group.h"
 
 static void on_transferred(void *context, enum error_code error) {
     struct handover *handover = context;

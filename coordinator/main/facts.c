@@ -12,7 +12,10 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/rule.h"
+#include "explain/check_doubt.h"
 #include "explain/dns.h"
+#include "explain/facts.h"
+#include "explain/waiting_steps.h"
 
 /* --- what only the leader knows --- */
 

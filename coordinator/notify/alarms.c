@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "explain/concern.h"
 #include "explain/concerns.h"
 
 #define READINESS_EVERY_MS 5000 /* judging `not_ready` rehearses a move of every service */

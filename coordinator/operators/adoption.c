@@ -2,7 +2,9 @@
  * a single service that awaits adoption after a recovery. */
 #include "base/text.h"
 #include "explain/adoption.h"
-#include "explain/document_parts.h"
+#include "explain/concern.h"
+#include "explain/preview.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 #define STILL_READING "the leader is still reading the services' targets"

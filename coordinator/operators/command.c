@@ -9,7 +9,8 @@
 #include "base/text.h"
 #include "core/clocks.h"
 #include "explain/course.h"
-#include "explain/document_parts.h"
+#include "explain/documents.h"
+#include "explain/preview.h"
 #include "server_private.h"
 
 bool request_take_text(struct operator_request *request, const char *what, const char *text,

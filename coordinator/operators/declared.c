@@ -7,7 +7,8 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
-#include "explain/document_mongo.h"
+#include "explain/group.h"
+#include "explain/replica_set.h"
 #include "server_private.h"
 
 #define WORD_MAX (REGION_MAX + MONGO_MEMBER_MAX)
@@ -199,7 +200,7 @@ bool declared_take(struct operator_request *request, const struct facts *facts, 
     struct declared d = {request, state, service, to, ret};
     bool readmits = kind == EXECUTION_READMIT;
     struct policy_input nothing;
-    policy_merge_set_view(state, document_policy_input(facts, &nothing), service, ret);
+    policy_merge_set_view(state, facts_policy_input(facts, &nothing), service, ret);
     if ((move->member[0] != '\0') != readmits) {
         return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
                             readmits ? "name the member to readmit"
@@ -211,7 +212,7 @@ bool declared_take(struct operator_request *request, const struct facts *facts, 
                             state->spec.services[service].name);
     }
     char why[REASON_SIZE];
-    if (kind == EXECUTION_ADOPT && document_uri_names_no_member(facts, service, why, sizeof why)) {
+    if (kind == EXECUTION_ADOPT && facts_uri_names_no_member(facts, service, why, sizeof why)) {
         return request_fail(request, EXIT_CODE_REFUSED, "NO_MEMBER", "%s", why);
     }
     return (move->n_dead == 0 || take_dead(&d, kind)) && (!readmits || take_member(&d));

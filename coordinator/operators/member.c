@@ -9,7 +9,8 @@
 #include "base/guess.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "explain/document_parts.h"
+#include "explain/documents.h"
+#include "explain/group.h"
 #include "explain/node_file.h"
 #include "server_private.h"
 
@@ -44,7 +45,7 @@ static const char *guess_stranger(const struct facts *facts, const char *wrong) 
 static bool may_add(struct operator_request *request, const struct facts *facts, const char *name) {
     const char *near = guess_stranger(facts, name);
     const struct stranger_facts *stranger = find_stranger(facts, name);
-    struct quorum now = document_quorum(facts, NONE_INDEX);
+    struct quorum now = facts_quorum(facts, NONE_INDEX);
     uint32_t seen = now.seen + 1;
     uint32_t need = (now.total + 1) / 2 + 1;
     if (state_find_node_name(facts->state, name) != NONE_INDEX) {
@@ -80,7 +81,7 @@ static bool may_remove(struct operator_request *request, const struct facts *fac
     const struct stranger_facts *stranger = find_stranger(facts, name);
     uint32_t n = state_find_node_name(facts->state, name);
     bool has_vote = n != NONE_INDEX && !facts->links[n].joining;
-    struct quorum left = document_quorum(facts, n);
+    struct quorum left = facts_quorum(facts, n);
     if (n == NONE_INDEX && (stranger == NULL || !stranger->joining)) {
         request_fail_node(request, facts, name);
     } else if (has_vote && facts->state->nodes[n].id == facts->leader_id) {

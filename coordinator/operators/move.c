@@ -2,8 +2,12 @@
  * move is refused. A move that passes is proposed to the log, where state_apply checks it again. */
 #include "base/advice.h"
 #include "base/text.h"
-#include "explain/document_parts.h"
+#include "explain/concern.h"
+#include "explain/documents.h"
+#include "explain/group.h"
 #include "explain/operation.h"
+#include "explain/preview.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 /* What the request says about a move. The rest comes from the plan. */
@@ -86,7 +90,7 @@ static void say_no_target(const struct facts *facts, uint32_t service, struct an
     const struct spec *spec = &facts->state->spec;
     struct policy_input nothing;
     enum gate why_not[REGION_MAX];
-    (void)policy_choose_destination(facts->state, document_policy_input(facts, &nothing), service,
+    (void)policy_choose_destination(facts->state, facts_policy_input(facts, &nothing), service,
                                     why_not);
     answer_say(answer, "no region can take %s", spec->services[service].name);
     const char *before = ": ";

@@ -1,6 +1,6 @@
 /* `notify --test`: a message to each receiver of the spec, and what each of them answers. */
 #include "base/log.h"
-#include "explain/document_parts.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 static void on_tried(void *context, const struct receiver_answer *answers, uint32_t count) {

@@ -4,7 +4,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "explain/document_parts.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 static void fail_without_output(struct operator_request *request, const char *why) {

@@ -5,7 +5,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "explain/document_parts.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 /* Checks that the service's state allows `dns prepare`. */

@@ -9,7 +9,12 @@
 #include "base/guess.h"
 #include "base/text.h"
 #include "explain/adoption.h"
-#include "explain/document_parts.h"
+#include "explain/documents.h"
+#include "explain/group.h"
+#include "explain/past.h"
+#include "explain/preview.h"
+#include "explain/ready.h"
+#include "explain/words.h"
 #include "explain/report.h"
 #include "server_private.h"
 
@@ -97,7 +102,7 @@ static void note_age(struct operator_request *request, const struct facts *facts
     char age[DURATION_TEXT_SIZE] = "";
     uint64_t age_ms = facts_age_ms(facts);
     bool is_known = age_ms != UINT64_MAX;
-    request->lacks_quorum = document_lacks_quorum(facts);
+    request->lacks_quorum = facts_lacks_quorum(facts);
     (void)document_duration(age_ms, age);
     (void)snprintf(request->age, sizeof request->age, "%s: this is what %s %s %s%s",
                    request->lacks_quorum ? "no quorum" : "no leader answered", facts->node,
@@ -224,7 +229,7 @@ static void answer_post_mortem(struct operator_request *request, const struct fa
         return;
     }
     const struct service *s = &facts->state->services[service];
-    const struct move *move = document_find_move(facts->state, s->name, query->epoch);
+    const struct move *move = past_find_move(facts->state, s->name, query->epoch);
     char epoch[24];
     (void)snprintf(epoch, sizeof epoch, "%" PRIu64, query->epoch);
     if (move != NULL) {

@@ -9,9 +9,12 @@
 #include "config/control.h"
 #include "core/lease.h"
 #include "core/policy.h"
+#include "explain/concern.h"
 #include "explain/course.h"
-#include "explain/document_parts.h"
+#include "explain/documents.h"
 #include "explain/outage.h"
+#include "explain/preview.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 /* Returns the service that a request is about, or NONE_INDEX if it is about none or all. */

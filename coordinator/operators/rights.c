@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
-#include "explain/document_parts.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 static bool has_role(const struct operator_client *client, enum role role, const char *action,

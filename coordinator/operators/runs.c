@@ -7,7 +7,9 @@
 #include "base/text.h"
 #include "config/input_pattern.h"
 #include "core/run_nodes.h"
-#include "explain/document_parts.h"
+#include "explain/documents.h"
+#include "explain/programs.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 static uint32_t find_runbook(struct operator_request *request, const struct spec_service *service,
@@ -205,7 +207,7 @@ static bool take_dead_node(struct operator_request *request, const struct facts 
     const struct node *silent = run_silent_node(facts->state, run);
     bool can_declare = state_has(facts->state, FEATURE_PROGRAM_NODES);
     if (wanted->dead_node[0] == '\0') {
-        if (!can_declare || document_unsure_node(facts, run) == NULL) {
+        if (!can_declare || facts_unsure_node(facts, run) == NULL) {
             return true;
         }
         return request_fail(

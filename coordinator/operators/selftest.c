@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "config/name_findings.h"
-#include "explain/document_parts.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 #define DOMAIN_LENGTH_MAX 200 /* leaves room for the test's two labels */

@@ -7,7 +7,9 @@
 #include "core/capacity.h"
 #include "explain/course.h"
 #include "explain/document_memory.h"
-#include "explain/document_parts.h"
+#include "explain/documents.h"
+#include "explain/past.h"
+#include "explain/words.h"
 #include "server_private.h"
 
 #define WATCH_BUFFERED_MAX_BYTES (1024 * 1024) /* unread by the client: hold events back */
@@ -35,7 +37,7 @@ static json_t *take_events(struct operator_watch *watch, const struct state *sta
     json_t *events = json_array();
     while (watch->next_number <= state->event_count &&
            json_array_size(events) < OPERATOR_WATCH_BATCH_MAX) {
-        const struct event *event = document_find_event(state, watch->next_number);
+        const struct event *event = past_find_event(state, watch->next_number);
         if (event != NULL && event_fits(watch, event)) {
             (void)json_array_append_new(events, document_timed_event(state, watch->next_number));
         }
@@ -171,7 +173,7 @@ void watch_feed(struct operator_client *client, const struct facts *facts, bool 
 static uint64_t first_behind(const struct state *state, uint64_t index) {
     uint64_t number = state->event_count + 1;
     while (number > 1) {
-        const struct event *event = document_find_event(state, number - 1);
+        const struct event *event = past_find_event(state, number - 1);
         if (event == NULL || event->index <= index) {
             break;
         }

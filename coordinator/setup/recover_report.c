@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
-#include "explain/document_parts.h"
+#include "explain/words.h"
 
 #define NAMES_SIZE ((size_t)2 * NODE_MAX * (NAME_SIZE + 2))
 

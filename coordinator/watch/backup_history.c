@@ -14,7 +14,7 @@
 #include "base/text.h"
 #include "core/schedule.h"
 #include "explain/backups.h"
-#include "explain/document_parts.h"
+#include "explain/words.h"
 
 #define SAMPLE_MAX (S3_CLASS_COUNT * S3_NEWEST_MAX)
 #define LARGER_MAX (S3_NEWEST_MAX - 1) /* as many objects as make up the usual size */

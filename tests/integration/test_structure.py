@@ -41,7 +41,7 @@ def shown_modules(command):
     """Modules whose headers an include path of this compile command shows."""
     found = set()
     for word in shlex.split(command):
-        match = re.search(r"-I.*coordinator/(\w+)/include$", word)
+        match = re.search(r"-I.*coordinator/(\w+)(?:/\w+)?/include$", word)
         if match:
             found.add(match.group(1))
     return found
@@ -59,6 +59,26 @@ def test_include_path_shows_only_what_is_left(module):
         extra = shown_modules(entry["command"]) - LEFT[module] - {module}
         assert not extra, f"{path.name} could include {sorted(extra)}"
     assert seen > 0
+
+
+FLOORS = ["words", "judge", "ready", "concerns", "documents"]  # of explain/, from the bottom
+
+
+@pytest.mark.parametrize("floor", FLOORS)
+def test_no_floor_of_explain_calls_upwards(floor):
+    def symbols(name, option):
+        library = noctua.BUILD / f"coordinator/explain/libexplain_{name}.a"
+        listed = subprocess.run(["nm", "-g", "-j", option, library], capture_output=True, text=True, check=True)
+        return set(listed.stdout.split())
+
+    above = set().union(*(symbols(name, "--defined-only") for name in FLOORS[FLOORS.index(floor) + 1:]))
+    used = symbols(floor, "--undefined-only")
+    assert used and not used & above
+
+
+def test_only_the_command_line_calls_setup():
+    including = {str(path) for path, text in product_code().items() if '#include "setup/' in text}
+    assert {path for path in including if "/setup/" not in path} == {"coordinator/main/main.c"}
 
 
 def test_the_next_version_has_every_file_that_names_its_level():
@@ -182,7 +202,7 @@ def test_stored_messages_are_read_through_the_ports_filter():
     filter, and the port shows nothing that the others make of a message. ending.c reads a move's `cause`,
     which is a number of core/reasons.def."""
     allowed = {"open_facts.c": 4, "withheld.c": 6, "history.c": 9, "explain.c": 2, "outage_news.c": 5,
-               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "runs.c": 1, "group.c": 1, "ending.c": 1}
+               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "programs.c": 1, "group.c": 1, "ending.c": 1}
     found = collections.Counter()
     for path in (p for module in ("explain", "endpoints") for p in (noctua.ROOT / "coordinator" / module).rglob("*.c")):
         code = re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
@@ -209,7 +229,7 @@ def test_the_product_still_writes_the_phrases_that_the_port_shows():
         return all(words in source for words in others) and re.search(start + re.escape(first), source, re.M)
 
     source = "\n".join(s for path in (noctua.ROOT / "coordinator").rglob("*.[ch]") for s in strings(path.read_text()))
-    table = (noctua.ROOT / "coordinator/explain/documents/own_words.def").read_text()
+    table = (noctua.ROOT / "coordinator/explain/words/own_words.def").read_text()
     phrases = strings(table.split("/* How libcurl")[0])
     assert len(phrases) > 100 and [phrase for phrase in phrases if not is_written(phrase)] == []
 

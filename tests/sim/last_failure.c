@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "explain/past.h"
 #include "explain/report.h"
 #include "core/debts.h"
 #include "core/pending.h"
@@ -138,7 +139,7 @@ static bool is_through(const struct sim *sim, const struct state *state, uint32_
 }
 
 static bool is_done_in_history(const struct state *state, const char *service, uint64_t epoch) {
-    const struct move *move = document_find_move(state, service, epoch);
+    const struct move *move = past_find_move(state, service, epoch);
     return move != NULL && move->result == RESULT_DONE;
 }
 

@@ -5,7 +5,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "explain/document_parts.h"
+#include "explain/group.h"
+#include "explain/words.h"
 #include "parts.h"
 #include "world.h"
 
@@ -30,11 +31,11 @@ static void on_answer(void *context, enum error_code error) {
 
 /* A majority of those that are left is seen, and one of them can be lost. */
 static bool keeps_quorum(const struct facts *facts, uint32_t without) {
-    struct quorum left = document_quorum(facts, without);
+    struct quorum left = facts_quorum(facts, without);
     /* These people are bolder than noctuactl: they also count a node whose link has just broken. */
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        left.seen += n != without && !facts->links[n].joining && document_node_is_seen(facts, n) &&
-                     !document_node_is_present(facts, n);
+        left.seen += n != without && !facts->links[n].joining && facts_node_is_seen(facts, n) &&
+                     !facts_node_is_present(facts, n);
     }
     return facts->links[without].joining || (left.seen >= left.need && left.total >= NODE_LEAST);
 }

@@ -64,7 +64,7 @@ RECOVERY_MUTANTS = {
     "adoption-ignores-dns": Mutant(
         "`adopt --all` takes the region that the copy remembers, wherever DNS points",
         ["an adoption follows the users"],
-        [("coordinator/explain/adoption.c", "        regions = fitting != 0 ? fitting : regions;\n",
+        [("coordinator/explain/judge/adoption.c", "        regions = fitting != 0 ? fitting : regions;\n",
           "        (void)fitting;\n")],
         world=(13, 150),
         options=LOSS,
@@ -72,7 +72,7 @@ RECOVERY_MUTANTS = {
     "adoption-guesses": Mutant(
         "`adopt --all` takes the region that the copy remembers if it can't read DNS",
         ["an adoption follows the users"],
-        [("coordinator/explain/adoption.c", "!users_are_found(clues) && !is_confirmed", "false && !is_confirmed")],
+        [("coordinator/explain/judge/adoption.c", "!users_are_found(clues) && !is_confirmed", "false && !is_confirmed")],
         world=(7, 150),
         options=LOSS,
     ),

@@ -213,7 +213,7 @@ STEP_MUTANTS = {
     "any-answer-serves": Mutant(
         "an answer of a name server ends the outage, although it names the region that has failed",
         ["no outage ends before users are served (45)"],
-        [("coordinator/explain/outage_news.c", "        return see_unserved(answers.words, answers.asked_ms);",
+        [("coordinator/explain/judge/outage_news.c", "        return see_unserved(answers.words, answers.asked_ms);",
           "        return see_served(facts, memory, OUTAGE_PROOF_NAME_SERVERS, answers.asked_ms);")],
         world=(1, 60),
         options=("--staged", "stuck-records"),
@@ -229,7 +229,7 @@ STEP_MUTANTS = {
     "doubt-stays": Mutant(
         "an outage never ends once the leader has seen that users aren't served",
         ["an outage ends when users are served (45)"],
-        [("coordinator/explain/outage_news.c", "    if (sight.result == SIGHT_SERVED) {",
+        [("coordinator/explain/judge/outage_news.c", "    if (sight.result == SIGHT_SERVED) {",
           "    if (sight.result == SIGHT_SERVED && outage->notes.unserved[0] == '\\0') {")],
         world=(4, 60),
         options=("--staged", "stuck-records"),

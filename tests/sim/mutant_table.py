@@ -32,7 +32,7 @@ MUTANTS |= {
     "dead-votes-rehearsed": Mutant(
         "`ready` rehearses with the votes of the region that is to die",
         ["ready keeps its word (31)"],
-        [("coordinator/explain/rehearsal.c", "    ret->absent_nodes = ~heard;\n", "    ret->absent_nodes = 0;\n")],
+        [("coordinator/explain/judge/rehearsal.c", "    ret->absent_nodes = ~heard;\n", "    ret->absent_nodes = 0;\n")],
         world=(21, 150),
         options=("--ready",),
     ),

@@ -5,6 +5,7 @@
 
 #include "explain/documents.h"
 #include "base/text.h"
+#include "explain/ready.h"
 #include "parts.h"
 #include "set.h"
 #include "world.h"

@@ -9,6 +9,8 @@
 #include "base/allocate.h"
 #include "explain/documents.h"
 #include "base/text.h"
+#include "explain/past.h"
+#include "explain/preview.h"
 #include "metrics_private.h"
 
 #define BUCKET_MAX 10
@@ -129,7 +131,7 @@ void metrics_count_events(struct metrics *metrics, const struct state *state) {
         return;
     }
     for (uint64_t number = metrics->event_count + 1; number <= state->event_count; number++) {
-        const struct event *event = document_find_event(state, number);
+        const struct event *event = past_find_event(state, number);
         if (event == NULL) {
             continue; /* a snapshot brought more events than the state keeps */
         }

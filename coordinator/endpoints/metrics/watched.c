@@ -4,7 +4,8 @@
 
 #include "core/clocks.h"
 #include "explain/backups.h"
-#include "explain/document_mongo.h"
+#include "explain/replica_set.h"
+#include "explain/words.h"
 #include "metrics_private.h"
 
 /* --- the other nodes: their links, logs and clocks --- */
@@ -148,7 +149,7 @@ static void sample_set(const struct facts *facts, uint32_t s, enum set_gauge gau
  * could take any number of values over time. */
 static void render_lags(const struct facts *facts, uint32_t s, struct buffer *out) {
     struct mongo_view view;
-    document_view_set(facts, s, &view);
+    facts_view_set(facts, s, &view);
     for (uint32_t i = 0; i < view.facts.member_count; i++) {
         const struct mongo_member *member = &view.facts.members[i];
         uint64_t lag_ms = mongo_lag_ms(&view.head, &member->optime);

@@ -1,19 +1,20 @@
 /* The table of all kinds of concerns, and the search that evaluates the table against the facts
- * (see explain/concerns.h). The other files of this folder have the functions that the rows name;
- * the helpers with which those functions write their texts are at the end of this file.
+ * (see explain/concerns.h). The other files of this folder have the functions that the rows name.
  *
  * To add a kind of concern, add one row here, and declare the row's function in rows.h. */
 #include "explain/concerns.h"
 
 #include <assert.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
+#include "explain/concern.h"
+#include "explain/adoption.h"
 #include "explain/dns.h"
+#include "explain/served.h"
 #include "explain/backups.h"
-#include "explain/document_parts.h"
+#include "explain/group.h"
 #include "rows.h"
 
 /* What a row of the table of concerns is about: the group, a service, a run of a runbook, an
@@ -261,7 +262,7 @@ static void evaluate_row(const struct search *search, uint32_t kind, uint32_t in
         facts->is_paged(facts->paged_context, concern.alarm, service_name(facts, &concern))) {
         concern.level = CONCERN_NOW;
     }
-    if (document_is_cut_off(facts)) {
+    if (facts_is_cut_off(facts)) {
         withdraw_advice(&concern);
     }
     search->visit(search->context, &concern);
@@ -344,36 +345,6 @@ bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t ser
         return false;
     }
     return service == NONE_INDEX || !lacks_facts_for_alarm(facts, alarm, service);
-}
-
-void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...) {
-    size_t used = strlen(text);
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(text + used, CONCERN_TEXT_SIZE - used, format, arguments);
-    va_end(arguments);
-    (void)text_clean(text_make_line(text));
-}
-
-void concern_advise(struct concern *concern, const char *command) {
-    (void)TEXT_COPY(concern->command, command);
-}
-
-void concern_offer(struct concern *concern, const char *purpose, const char *command) {
-    concern->statement_length = strlen(concern->sentence);
-    concern->purpose = purpose;
-    concern_say(concern->sentence, "%s%s: ", purpose[0] == '\0' ? "" : ". ", purpose);
-    concern->command_offset = strlen(concern->sentence);
-    concern_say(concern->sentence, "%s", command);
-}
-
-void concern_end_sentence(struct concern *concern, const char *words, const char *purpose) {
-    /* If the sentence would be too long, shorten `words` so that the whole command still fits. A
-     * truncated command would be useless. */
-    size_t taken = strlen(concern->sentence) + strlen(purpose) + strlen(concern->command) + 5;
-    concern_say(concern->sentence, "%.*s",
-                taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words);
-    concern_offer(concern, purpose, concern->command);
 }
 
 void concern_line(const struct facts *facts, const struct concern *concern, char *line,

@@ -1,7 +1,10 @@
 /* The concern about a standby that Noctua has scaled up because of a suspicion
  * (core/early_raise.h). It pages nobody. rows.h describes how its function is called. */
 #include "core/early_raise.h"
-#include "documents/sections.h"
+#include "explain/concern.h"
+#include "explain/copies.h"
+#include "explain/preview.h"
+#include "explain/words.h"
 #include "rows.h"
 
 /* Whether the leader's last readings show no more copies in the region than the spec's `standby`.
@@ -10,7 +13,7 @@ static bool looks_lowered(const struct facts *facts, uint32_t service, uint32_t 
     const struct spec_service *spec = &facts->state->spec.services[service];
     bool is_low = true;
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
-        struct copies_facts copies = document_read_copies(facts, service, c, region);
+        struct copies_facts copies = facts_read_copies(facts, service, c, region);
         is_low = is_low && copies.known && copies.asked <= spec->capacity[c].standby;
     }
     return is_low;
@@ -52,7 +55,7 @@ static void say_rising(const struct facts *facts, uint32_t service, uint32_t reg
     concern_say(concern->text, "%s is being scaled up ahead of a failover",
                 document_region_name(facts->state, region));
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
-        struct copies_facts copies = document_read_copies(facts, service, c, region);
+        struct copies_facts copies = facts_read_copies(facts, service, c, region);
         if (copies.read_ms != 0 && copies.words[0] != '\0') {
             concern_say(concern->text, ", but %s has trouble: %s", spec->capacity[c].name,
                         copies.words);

@@ -6,8 +6,11 @@
 #include "rows.h"
 #include "core/capacity.h"
 #include "core/errors.h"
-#include "documents/sections.h"
-#include "explain/document_parts.h"
+#include "explain/checks.h"
+#include "explain/concern.h"
+#include "explain/concerns.h"
+#include "explain/preview.h"
+#include "explain/words.h"
 #include "explain/outage.h"
 
 /* How long the alarm `errors` waits before it is sent. The alarm's text says whether a standby is

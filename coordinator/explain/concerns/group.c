@@ -7,7 +7,10 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
-#include "explain/document_parts.h"
+#include "explain/concern.h"
+#include "explain/group.h"
+#include "explain/past.h"
+#include "explain/words.h"
 #include "explain/node_file.h"
 #include "explain/outage.h"
 
@@ -21,7 +24,7 @@
  * `before` in front of the list. Appends nothing if this node hears from all nodes. */
 static void say_silent_nodes(const struct facts *facts, const char *before, char *text) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        if (!document_node_is_present(facts, n)) {
+        if (!facts_node_is_present(facts, n)) {
             concern_say(text, "%s%s", before, facts->state->nodes[n].name);
             before = ", ";
         }
@@ -52,12 +55,12 @@ static void offer_script(const struct facts *facts, struct concern *concern) {
 
 bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
-    struct quorum quorum = document_quorum(facts, NONE_INDEX);
+    struct quorum quorum = facts_quorum(facts, NONE_INDEX);
     uint64_t age_ms = facts_age_ms(facts);
     uint32_t after_ms = facts->page_after.no_quorum_ms;
     char age[DURATION_TEXT_SIZE];
     bool is_due = age_ms != UINT64_MAX && age_ms >= after_ms;
-    if (!is_due && !document_lacks_quorum(facts)) {
+    if (!is_due && !facts_lacks_quorum(facts)) {
         return false;
     }
     concern->page_after_ms = is_due ? 0 : after_ms;
@@ -98,7 +101,7 @@ bool concern_halted(const struct facts *facts, uint32_t group, struct concern *c
                                    "silent nodes; when they agree");
     } else {
         concern_say(concern->text, "nodes' states have differed: see %s%s", ADVICE(history),
-                    document_is_cut_off(facts) ? ". First start the silent nodes" : ", then");
+                    facts_is_cut_off(facts) ? ". First start the silent nodes" : ", then");
     }
     concern_advise(concern, ADVICE(resume_automation));
     concern_say(concern->sentence, "Nothing moves by itself: nodes hold different states.");
@@ -137,7 +140,7 @@ bool concern_state_damaged(const struct facts *facts, uint32_t group, struct con
                     facts->node);
         return true;
     }
-    const struct event *newest = document_damaged_nodes(facts, DAMAGE_TOLD_MS, names, sizeof names);
+    const struct event *newest = facts_damaged_nodes(facts, DAMAGE_TOLD_MS, names, sizeof names);
     if (newest == NULL) {
         return false;
     }
@@ -174,7 +177,7 @@ bool concern_clock_wrong(const struct facts *facts, uint32_t group, struct conce
  * every node, but each node sends the alarm only for its own certificate. */
 bool concern_certificate(const struct facts *facts, uint32_t node, struct concern *concern) {
     const char *name = facts->state->nodes[node].name;
-    const struct report *report = document_node_report(facts, node);
+    const struct report *report = facts_node_report(facts, node);
     if (report == NULL || report->certificate_days >= CERTIFICATE_DAYS) {
         return false;
     }
@@ -193,7 +196,7 @@ bool concern_misconfigured(const struct facts *facts, uint32_t node, struct conc
         return false;
     }
     bool must_wait =
-        document_is_cut_off(facts) && text_equal(trouble.command, ADVICE(nodes_accept_regions));
+        facts_is_cut_off(facts) && text_equal(trouble.command, ADVICE(nodes_accept_regions));
     concern_say(concern->text, "%s. %s", trouble.what,
                 must_wait ? "First start the silent nodes" : trouble.cure);
     concern_advise(concern, trouble.command);
@@ -206,7 +209,7 @@ bool concern_misconfigured(const struct facts *facts, uint32_t node, struct conc
  * so the HTTP port doesn't show it. */
 bool concern_certificate_files(const struct facts *facts, uint32_t node, struct concern *concern) {
     const char *name = facts->state->nodes[node].name;
-    const struct report *report = document_node_report(facts, node);
+    const struct report *report = facts_node_report(facts, node);
     if (report == NULL || report->certificate_trouble[0] == '\0') {
         return false;
     }
@@ -220,7 +223,7 @@ bool concern_certificate_files(const struct facts *facts, uint32_t node, struct 
  * region. If that region died, the votes wouldn't be enough to start an automatic failover. */
 bool concern_few_observers(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
-    if (document_lacks_quorum(facts) || outage_least_spare_observers(facts, true) >= 0) {
+    if (facts_lacks_quorum(facts) || outage_least_spare_observers(facts, true) >= 0) {
         return false;
     }
     char scope[CONCERN_TEXT_SIZE];

@@ -1,4 +1,4 @@
-/* Declares the functions that detect concerns, and the helpers that they share. Each row of the
+/* Declares the functions that detect concerns. Each row of the
  * table in concerns.c names one of these functions.
  *
  * Each such function has the type concern_test, and examines one subject: a service, a run, an
@@ -11,13 +11,8 @@
 #define EXPLAIN_CONCERNS_ROWS_H
 
 #include "base/advice.h"
-#include "explain/concerns.h"
-
-_Static_assert(ADVICE_SIZE <= CONCERN_TEXT_SIZE, "a concern has room for every command");
-
-/* How long a step of an operation may wait for its target to accept a request. After that, a
- * concern reports the step as late. */
-#define STEP_LATE_MS 30000
+#include "explain/concern.h"
+#include "explain/facts.h"
 
 typedef bool concern_test(const struct facts *facts, uint32_t index, struct concern *concern);
 
@@ -26,7 +21,7 @@ concern_test concern_blocked, concern_down, concern_approval, concern_suspect, c
 /* early_raise.c */
 concern_test concern_standby_raised;
 /* errors.c */
-concern_test concern_errors, concern_standby_errors;
+concern_test concern_standby_errors;
 /* group.c */
 concern_test concern_no_quorum, concern_halted, concern_recovered, concern_state_damaged,
     concern_clocks_differ, concern_clock_wrong, concern_certificate, concern_misconfigured,
@@ -49,37 +44,8 @@ concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_ru
 /* These two are also in runs.c. concern_backup_bad detects both a late backup and one that is too
  * small. It learns from `concern->alarm` which of the two problems to look for. */
 concern_test concern_backup_bad, concern_backup_unread;
-/* ../adoption.c */
-concern_test concern_not_adopted;
-/* ../served.c */
-concern_test concern_not_served;
 /* writes.c */
 concern_test concern_no_primary, concern_writes_fail;
-
-/* Appends to one of a concern's texts, and keeps that text on one line. Whatever doesn't fit is cut
- * off. */
-void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-/* Sets the concern's command. Make `command` with the macro ADVICE (base/advice.h). */
-void concern_advise(struct concern *concern, const char *command);
-/* Appends a suggested command to concern->sentence, in the form ". PURPOSE: COMMAND", as in ". To
- * stop it: noctuactl cancel shop". If `purpose` is "", the form is ": COMMAND". The function also
- * stores the positions of these parts in the concern, so that other code needn't parse the
- * sentence. `purpose` must be a string constant. */
-void concern_offer(struct concern *concern, const char *purpose, const char *command);
-/* Appends `words` to concern->sentence. Then it appends ". PURPOSE: COMMAND" as concern_offer does,
- * where COMMAND is concern->command, which the caller must have set before. */
-void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
-
-/* Whether a person's move to region `to` would be accepted now, without skipping a gate. */
-bool concern_move_would_pass(const struct facts *facts, uint32_t service, enum execution_kind kind,
-                             uint32_t to);
-
-/* Writes the concern's text, sentence and command for an outage of the active region. All concerns
- * about outages call this function, and so does `noctuactl explain`. */
-struct outage;
-void concern_describe_outage(const struct facts *facts, const struct outage *outage,
-                             struct concern *concern);
 
 /* Whether the leader has read each of the service's DNS zones, and its replica set if that has a
  * fence, during the service's current epoch. */

@@ -13,7 +13,8 @@
 #include "core/run_nodes.h"
 #include "core/schedule.h"
 #include "explain/backups.h"
-#include "explain/document_parts.h"
+#include "explain/concern.h"
+#include "explain/words.h"
 #include "explain/ending.h"
 #include "explain/open_facts.h"
 

@@ -8,10 +8,13 @@
 #include "base/text.h"
 #include "core/repair.h"
 #include "rows.h"
-#include "target_advice.h"
+#include "explain/checks.h"
+#include "explain/concern.h"
+#include "explain/group.h"
+#include "explain/ready.h"
+#include "explain/target_advice.h"
 #include "explain/dns.h"
-#include "documents/sections.h"
-#include "explain/document_parts.h"
+#include "explain/words.h"
 #include "explain/open_facts.h"
 
 /* A zone's name servers must answer with the wrong region for this long before the alarm is sent.
@@ -97,7 +100,7 @@ static bool has_skipped_record(const struct facts *facts, uint32_t service,
     for (uint32_t i = 0; i < execution->step_count && facts->target != NULL; i++) {
         const struct step *step = &execution->steps[i];
         if (step->cause == STEP_CAUSE_SKIPPED && step->zone < spec->zone_count &&
-            document_read_target(facts, service, spec->zones[step->zone].id).result ==
+            facts_read_target(facts, service, spec->zones[step->zone].id).result ==
                 TARGET_NOT_READ) {
             concern_say(concern->text, "step %s: %s. See the primary server's log", step->name,
                         DETAIL_OF(facts, service, step));
@@ -256,11 +259,11 @@ bool concern_unwatched(const struct facts *facts, uint32_t service, struct conce
     }
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (s->opinions[s->active][n].value != OPINION_UNKNOWN ||
-            document_node_is_probing(facts, n, service, s->active)) {
+            facts_node_is_probing(facts, n, service, s->active)) {
             return false;
         }
     }
-    const struct report_opinion *worst = document_worst_opinion(facts, service, s->active);
+    const struct report_opinion *worst = facts_worst_opinion(facts, service, s->active);
     concern->page_after_ms = UNWATCHED_PAGE_AFTER_MS;
     concern_say(concern->text, "no node can tell whether %s is up",
                 document_region_name(state, s->active));

@@ -10,8 +10,12 @@
 #include "core/before_switch.h"
 #include "core/capacity.h"
 #include "core/move.h"
+#include "explain/concern.h"
 #include "explain/course.h"
-#include "explain/document_parts.h"
+#include "explain/past.h"
+#include "explain/target_advice.h"
+#include "explain/waiting_steps.h"
+#include "explain/words.h"
 #include "explain/ending.h"
 #include "explain/outage.h"
 
@@ -105,7 +109,7 @@ bool concern_records_wait(const struct facts *facts, uint32_t service, struct co
  * 0, the function uses the time of the event that recorded the move's end. */
 static uint64_t ended_wall_ms(const struct state *state, const struct move *move) {
     for (uint64_t number = state->event_count; move->took_ms == 0; number--) {
-        const struct event *event = document_find_event(state, number);
+        const struct event *event = past_find_event(state, number);
         if (event == NULL || event->index < move->index) {
             break;
         }

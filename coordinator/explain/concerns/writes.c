@@ -4,8 +4,11 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
-#include "explain/document_mongo.h"
-#include "explain/document_parts.h"
+#include "explain/concern.h"
+#include "explain/preview.h"
+#include "explain/replica_set.h"
+#include "explain/target_advice.h"
+#include "explain/words.h"
 
 /* The alarms of this file are only sent once the problem has lasted this long. That leaves time for
  * an election in the replica set to end, and for each node to try the new primary. */
@@ -43,7 +46,7 @@ bool concern_no_primary(const struct facts *facts, uint32_t service, struct conc
         !some_node_sees_check_fail(facts, service)) {
         return false;
     }
-    document_view_set(facts, service, &view);
+    facts_view_set(facts, service, &view);
     if (view.primary != NONE_INDEX) {
         return false;
     }
@@ -90,8 +93,8 @@ bool concern_writes_fail(const struct facts *facts, uint32_t service, struct con
         execution_is_moving(&s->execution)) {
         return false;
     }
-    document_view_set(facts, service, &view);
-    struct failing_writes failing = document_failing_writes(facts, service, &view);
+    facts_view_set(facts, service, &view);
+    struct failing_writes failing = facts_failing_writes(facts, service, &view);
     if (failing.node_count < (state->node_count > 1 ? 2U : 1U)) {
         return false;
     }

@@ -13,7 +13,12 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "core/move.h"
-#include "countdown.h"
+#include "explain/concern.h"
+#include "explain/countdown.h"
+#include "explain/group.h"
+#include "explain/outage.h"
+#include "explain/replica_set.h"
+#include "explain/words.h"
 
 #define MANY_MIN 3          /* with so many services in one outage, the summary counts them */
 #define REGIONS_NAMED_MAX 3 /* in the summary */
@@ -36,7 +41,7 @@ static bool waits_for_approval(const struct facts *facts, uint32_t service, uint
         outage.stage != OUTAGE_ASKS || outage_is_declined(facts, &outage) ||
         move_turn_destination(facts->state, service) != NONE_INDEX ||
         !countdown_of_outage(facts, &outage, &countdown) || countdown.event != COUNTDOWN_WAITS ||
-        countdown.to == NONE_INDEX || document_is_cut_off(facts)) {
+        countdown.to == NONE_INDEX || facts_is_cut_off(facts)) {
         return false;
     }
     *ret_from = outage.region;
@@ -73,7 +78,7 @@ static json_t *find_approvals(const struct facts *facts, struct approvals *ret) 
         document_set(row, "name", document_text(state->services[s].name));
         document_set(row, "to", document_region(state, to));
         document_set(row, "epoch", document_number(state->services[s].epoch + 1));
-        document_set(row, "lag_ms", document_known(document_set_lag_ms(facts, s, to)));
+        document_set(row, "lag_ms", document_known(facts_set_lag_ms(facts, s, to)));
         document_append(ret->rows[r], row);
     }
     return regions;
@@ -416,7 +421,7 @@ void document_group_by_region(const struct facts *facts, json_t *status) {
     mark_concerns(facts, &approvals, status);
     count_services(facts, &approvals, status, &tally);
     /* Without a quorum, all services stay for the same reason, which the usual summary names. */
-    if (!document_lacks_quorum(facts) && needs_counting(&tally, status)) {
+    if (!facts_lacks_quorum(facts) && needs_counting(&tally, status)) {
         count_finished_failovers(facts, &tally);
         summarize(facts, &tally, status);
     }

@@ -7,9 +7,11 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "concerns/rows.h"
+#include "explain/concern.h"
+#include "explain/group.h"
 #include "explain/operation.h"
 #include "explain/outage.h"
+#include "explain/words.h"
 
 /* One service, and what `status` has already found out about it. */
 struct subject {
@@ -51,12 +53,12 @@ static bool node_is_silent(const struct subject *subject, struct concern *calm) 
     const struct state *state = subject->facts->state;
     uint32_t count = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
-        if (!document_node_is_present(subject->facts, n)) {
+        if (!facts_node_is_present(subject->facts, n)) {
             concern_say(calm->sentence, "%s%s", count++ == 0 ? "" : ", ", state->nodes[n].name);
         }
     }
     if (count > 0) {
-        struct quorum quorum = document_quorum(subject->facts, NONE_INDEX);
+        struct quorum quorum = facts_quorum(subject->facts, NONE_INDEX);
         char scope[CONCERN_TEXT_SIZE];
         concern_say(calm->sentence, " %s silent, ", count == 1 ? "is" : "are");
         if (quorum.seen < quorum.need) {

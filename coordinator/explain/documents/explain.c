@@ -10,15 +10,23 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "concerns/rows.h"
 #include "core/errors.h"
 #include "core/pending.h"
-#include "countdown.h"
+#include "explain/checks.h"
+#include "explain/concern.h"
+#include "explain/concerns.h"
+#include "explain/countdown.h"
 #include "sections.h"
 #include "explain/course.h"
+#include "explain/documents.h"
 #include "explain/ending.h"
+#include "explain/group.h"
 #include "explain/operation.h"
 #include "explain/outage.h"
+#include "explain/past.h"
+#include "explain/preview.h"
+#include "explain/set_choices.h"
+#include "explain/words.h"
 
 #define EVIDENCE_MAX 16
 
@@ -57,7 +65,7 @@ struct story {
  * event is kept. */
 static const struct event *find_last_ending(const struct state *state, const char *service) {
     for (uint64_t number = state->event_count; number > 0; number--) {
-        const struct event *event = document_find_event(state, number);
+        const struct event *event = past_find_event(state, number);
         if (event == NULL) {
             return NULL;
         }
@@ -108,8 +116,8 @@ static void init_story(struct story *story, const struct facts *facts, uint32_t 
     bool has_errors = service_is_managed(s) && errors_are_seen(facts->state, service, s->active);
     bool is_calm = !s->suspect.open && ((!story->is_down && !has_errors) || has_lapsed);
     story->of_execution =
-        asked == NULL &&
-        (document_is_moving(s) || (is_calm && ended_last && s->execution.phase != EXECUTION_NONE));
+        asked == NULL && (service_is_shown_moving(s) ||
+                          (is_calm && ended_last && s->execution.phase != EXECUTION_NONE));
     bool idle = asked == NULL && !story->of_execution && is_calm;
     story->would_have = idle ? find_last_would_have(facts->state, s->name) : NULL;
     story->gates = story->of_execution         ? s->execution.gates
@@ -208,7 +216,7 @@ static json_t *headline(const struct story *story) {
         return story->asked->failing != 0 ? gates_headline(story, "REFUSED")
                                           : document_text("READY: every gate passes");
     }
-    if (document_is_moving(s)) {
+    if (service_is_shown_moving(s)) {
         return open_headline(story);
     }
     if (!s->adopted) {
@@ -450,11 +458,11 @@ static json_t *choices_of(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
     json_t *choices = json_array();
-    if (document_is_cut_off(story->facts)) {
+    if (facts_is_cut_off(story->facts)) {
         document_append_choices_without_quorum(story->facts, story->service, choices);
         return choices;
     }
-    if (document_is_moving(s)) {
+    if (service_is_shown_moving(s)) {
         choices_of_open(story, choices);
         return choices;
     }
@@ -530,7 +538,7 @@ static json_t *evidence_of(const struct story *story) {
     uint64_t from = s->suspect.open ? s->suspect.index : UINT64_MAX;
     uint64_t first = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX + 1 : 1;
     for (uint64_t number = first; number <= state->event_count; number++) {
-        const struct event *event = document_find_event(state, number);
+        const struct event *event = past_find_event(state, number);
         bool about = event != NULL && text_equal(event->service, s->name);
         bool opinion = about && event->kind == EVENT_OPINION && event->value == OPINION_DOWN &&
                        text_equal(event->region, region) && s->suspect.open;

@@ -6,9 +6,9 @@
 #include <inttypes.h>
 
 #include "base/text.h"
-#include "concerns/rows.h"
 #include "explain/ending.h"
 #include "explain/outage.h"
+#include "explain/words.h"
 
 /* A failover is told for this long, and beyond that while the region that it left is down. */
 #define FAILOVER_TOLD_MS (UINT64_C(12) * 3600 * 1000)

@@ -1,23 +1,20 @@
 /* The JSON output of `noctuactl history`, and the JSON for single events, which `noctuactl watch`
- * and the HTTP port stream. The state keeps the newest moves and events in two ring buffers; this
- * file finds them there, and gives each event a sentence. */
+ * and the HTTP port stream. Each event gets a sentence. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/text.h"
 #include "core/capacity.h"
-#include "explain/document_mongo.h"
+#include "explain/concern.h"
+#include "explain/documents.h"
 #include "explain/ending.h"
+#include "explain/past.h"
+#include "explain/words.h"
+#include "sections.h"
 #include "withheld.h"
 
 #define DAMAGE_SHOWN_MAX 10
-
-const struct event *document_find_event(const struct state *state, uint64_t number) {
-    bool kept =
-        number > 0 && number <= state->event_count && state->event_count - number < EVENT_MAX;
-    return kept ? &state->events[(number - 1) % EVENT_MAX] : NULL;
-}
 
 /* What it means that a gate fails. An event keeps no values, so these words must fit every cause.
  */
@@ -213,7 +210,7 @@ static uint64_t event_took_ms(const struct state *state, const struct event *eve
     bool of_step = event->kind == EVENT_ACCEPTED || event->kind == EVENT_STEP_DONE ||
                    event->kind == EVENT_STEP_REFUSED;
     for (uint64_t n = number - 1; (of_move || of_step) && n > 0; n--) {
-        const struct event *before = document_find_event(state, n);
+        const struct event *before = past_find_event(state, n);
         if (before == NULL) {
             break;
         }
@@ -248,7 +245,7 @@ static void add_ending(const struct state *state, const struct event *event, jso
 }
 
 json_t *document_timed_event(const struct state *state, uint64_t number) {
-    return document_timed_event_as(state, document_find_event(state, number), number);
+    return document_timed_event_as(state, past_find_event(state, number), number);
 }
 
 json_t *document_timed_event_as(const struct state *state, const struct event *event,
@@ -362,7 +359,7 @@ static json_t *history_events(const struct state *state, const struct history_qu
     uint64_t first = state->event_count + 1;
     uint32_t count = 0;
     while (first > 1 && count < HISTORY_EVENT_MAX) {
-        const struct event *event = document_find_event(state, first - 1);
+        const struct event *event = past_find_event(state, first - 1);
         if (event == NULL) {
             break;
         }
@@ -371,7 +368,7 @@ static json_t *history_events(const struct state *state, const struct history_qu
     }
     json_t *rows = json_array();
     for (uint64_t number = first; number <= state->event_count; number++) {
-        const struct event *event = document_find_event(state, number);
+        const struct event *event = past_find_event(state, number);
         if (event != NULL && event_fits(query, event)) {
             document_append(rows, document_timed_event(state, number));
         }
@@ -383,9 +380,8 @@ static json_t *history_events(const struct state *state, const struct history_qu
 static json_t *history_damage(const struct state *state) {
     json_t *rows = json_array();
     const struct event *event;
-    for (uint64_t number = state->event_count;
-         (event = document_find_event(state, number)) != NULL &&
-         json_array_size(rows) < DAMAGE_SHOWN_MAX;
+    for (uint64_t number = state->event_count; (event = past_find_event(state, number)) != NULL &&
+                                               json_array_size(rows) < DAMAGE_SHOWN_MAX;
          number--) {
         if (event->kind == EVENT_DAMAGED ||
             (event->kind == EVENT_HALT && event->detail[0] == '\0')) {
@@ -393,29 +389,6 @@ static json_t *history_damage(const struct state *state) {
         }
     }
     return rows;
-}
-
-const struct event *document_damaged_nodes(const struct facts *facts, uint64_t within_ms,
-                                           char *names, size_t size) {
-    const struct state *state = facts->state;
-    const struct event *event, *newest = NULL;
-    uint32_t named = 0;
-    (void)text_copy(names, size, "");
-    for (uint64_t number = state->event_count; (event = document_find_event(state, number)) != NULL;
-         number--) {
-        if (event->kind != EVENT_DAMAGED || event->wall_ms + within_ms <= facts->wall_ms ||
-            facts->wall_ms + within_ms <= event->wall_ms) {
-            continue;
-        }
-        for (uint32_t n = 0; n < state->node_count; n++) {
-            if ((named >> n & 1) == 0 && text_equal(state->nodes[n].name, event->subject)) {
-                (void)text_append(names, size, "%s%s", named == 0 ? "" : ", ", event->subject);
-                named |= UINT32_C(1) << n;
-                newest = newest != NULL ? newest : event;
-            }
-        }
-    }
-    return newest;
 }
 
 json_t *document_history(const struct facts *facts, const struct history_query *query) {

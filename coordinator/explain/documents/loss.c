@@ -1,10 +1,14 @@
 /* Says which of a replica set's writes a move may lose: in `plan` and `explain` before a person
  * approves the move, and in `history` afterwards. mongo_loss in core/ computes the figures; the
- * functions are declared in explain/document_mongo.h. */
+ * functions are declared in sections.h. */
+#include "sections.h"
+
 #include <inttypes.h>
 
 #include "base/text.h"
-#include "explain/document_mongo.h"
+#include "explain/group.h"
+#include "explain/preview.h"
+#include "explain/words.h"
 
 #define LOSS_TEXT_SIZE 160
 #define WRITES_TEXT_SIZE (TEXT_ABOUT_SIZE + 16)
@@ -76,7 +80,7 @@ static json_t *loss_text(enum mongo_case kind, const struct mongo_loss *loss, bo
  * the other members return, they would roll back everything written since the forced
  * reconfiguration. */
 static json_t *loss_of_adoption(const struct facts *facts, uint32_t service) {
-    if (!document_read_target(facts, service, NULL).of_old_side) {
+    if (!facts_read_target(facts, service, NULL).of_old_side) {
         return NULL;
     }
     json_t *text = document_format("writes acknowledged since the forced config of epoch %" PRIu64

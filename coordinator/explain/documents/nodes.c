@@ -1,86 +1,27 @@
 /* The JSON output about the group itself: its nodes and quorum (`noctuactl nodes`), its version,
- * and the revisions of its spec. explain/documents.h lists the JSON keys. This file also says in
- * words which nodes' clocks are wrong. */
+ * and the revisions of its spec. explain/documents.h lists the JSON keys. */
 #include <inttypes.h>
 
 #include "base/text.h"
-#include "core/clocks.h"
 #include "sections.h"
+#include "explain/concern.h"
+#include "explain/documents.h"
+#include "explain/group.h"
 #include "explain/node_file.h"
 #include "explain/outage.h"
+#include "explain/past.h"
 #include "explain/reach.h"
+#include "explain/words.h"
 
 #define DAMAGE_SHOWN_MS (UINT64_C(24) * 3600 * 1000)
-
-/* --- the nodes' clocks, which only the leader can compare --- */
-
-/* Formats how far a node's clock is off, such as "12s", "90m", "1h" or "3h25m". The offset isn't
- * exact, because the report that carries the node's time may arrive late. So it is rounded to
- * seconds, or to minutes if it is 10 minutes or more. */
-static const char *offset_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
-    uint64_t unit_ms = off_ms >= 600000 ? 60000 : 1000;
-    uint64_t rounded_ms = (off_ms + unit_ms / 2) / unit_ms * unit_ms;
-    char whole[TEXT_DURATION_SIZE];
-    if (rounded_ms % 3600000 != 0) {
-        return document_duration(rounded_ms, text);
-    }
-    (void)text_copy(text, DURATION_TEXT_SIZE, text_from_duration_ms(rounded_ms, whole));
-    return text;
-}
-
-/* Appends a phrase for each node whose clock is off, and returns how many there are. If a majority
- * of the clocks agrees, a clock is compared with that majority. Otherwise no clock is known to be
- * right, so each clock is compared with the leader's. */
-static uint32_t append_wrong_clocks(const struct facts *facts, const struct clocks *clocks,
-                                    char *text, size_t size) {
-    char reference[NAME_SIZE + sizeof "'s"] = "the others'";
-    if (!clocks->agree) {
-        (void)snprintf(reference, sizeof reference, "%s's", facts->node);
-    }
-    uint32_t count = 0;
-    for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct clock_reading *clock = &clocks->nodes[n];
-        char off[DURATION_TEXT_SIZE];
-        if (clocks->agree ? clocks_is_wrong(clocks, n)
-                          : clock->heard && clock->off_ms > CLOCK_SPREAD_MAX_MS) {
-            (void)text_append(text, size, "%s%s's clock is %s %s %s", count++ == 0 ? "" : ", ",
-                              facts->state->nodes[n].name, offset_text(clock->off_ms, off),
-                              clock->ahead ? "ahead of" : "behind", reference);
-        }
-    }
-    return count;
-}
-
-enum clock_trouble document_clock_line(const struct facts *facts, char *text, size_t size) {
-    struct clocks clocks;
-    (void)text_copy(text, size, "");
-    if (facts->policy == NULL) {
-        return CLOCKS_FINE;
-    }
-    clocks_read(facts->state, facts->policy, &clocks);
-    if (!clocks.agree && clocks.spread_ms != UINT64_MAX) {
-        (void)text_append(text, size, "no majority of the clocks agrees: ");
-        (void)append_wrong_clocks(facts, &clocks, text, size);
-        (void)text_append(text, size, ": fix their NTP");
-        return CLOCKS_DIFFER;
-    }
-    uint32_t wrong = clocks.agree ? append_wrong_clocks(facts, &clocks, text, size) : 0;
-    if (wrong == 0) {
-        return CLOCKS_FINE;
-    }
-    (void)text_append(text, size, ": fix %s NTP", wrong > 1 ? "their" : "its");
-    return CLOCKS_WRONG;
-}
-
-/* --- the JSON output --- */
 
 static const char *node_role(const struct facts *facts, uint32_t node) {
     if (facts->state->nodes[node].id == facts->leader_id) {
         return "leader";
     }
-    return !document_node_is_present(facts, node) ? "silent"
-           : facts->links[node].joining           ? "joining"
-                                                  : "follower";
+    return !facts_node_is_present(facts, node) ? "silent"
+           : facts->links[node].joining        ? "joining"
+                                               : "follower";
 }
 
 /* Returns, in milliseconds, how out of date the information in the row of `node` is:
@@ -103,7 +44,7 @@ static json_t *behind_ms(const struct facts *facts, uint32_t node, const struct 
 
 static json_t *node_row(const struct facts *facts, uint32_t node) {
     const struct state *state = facts->state;
-    const struct report *report = document_node_report(facts, node);
+    const struct report *report = facts_node_report(facts, node);
     const struct policy_input *policy = facts->policy;
     /* `report` is NULL if the node has fallen silent. The leader still has that node's last report,
      * and shows some values from it, such as the version. */
@@ -217,7 +158,7 @@ static json_t *node_warnings(const struct facts *facts) {
     char names[NODE_MAX * (NAME_SIZE + 2)];
     if (facts->is_damaged) {
         document_append(warnings, document_format("the state of %s is damaged", facts->node));
-    } else if (document_damaged_nodes(facts, DAMAGE_SHOWN_MS, names, sizeof names) != NULL) {
+    } else if (facts_damaged_nodes(facts, DAMAGE_SHOWN_MS, names, sizeof names) != NULL) {
         document_append(
             warnings,
             document_format(
@@ -232,7 +173,7 @@ static json_t *node_warnings(const struct facts *facts) {
                                                       trouble.command[0] == '\0' ? "" : ": ",
                                                       trouble.command));
         }
-        const struct report *report = document_node_report(facts, n);
+        const struct report *report = facts_node_report(facts, n);
         if (report != NULL && report->disk_is_full) {
             document_append(warnings,
                             document_format("The disk of %s is full: make room in its data "
@@ -254,7 +195,7 @@ static json_t *node_warnings(const struct facts *facts) {
 }
 
 json_t *document_nodes(const struct facts *facts) {
-    struct quorum votes = document_quorum(facts, NONE_INDEX);
+    struct quorum votes = facts_quorum(facts, NONE_INDEX);
     json_t *rows = json_array();
     for (uint32_t i = 0; i < facts->state->node_count; i++) {
         document_append(rows, node_row(facts, i));

@@ -7,8 +7,15 @@
 #include "base/text.h"
 #include "core/pace.h"
 #include "core/steady.h"
+#include "explain/copies.h"
 #include "explain/dns.h"
+#include "explain/documents.h"
+#include "explain/group.h"
+#include "explain/preview.h"
 #include "explain/promises.h"
+#include "explain/replica_set.h"
+#include "explain/set_choices.h"
+#include "explain/words.h"
 #include "sections.h"
 
 /* Returns a short text for the state of the target of step `i` before the step runs, such as the
@@ -55,7 +62,7 @@ static json_t *text_after_step(const struct facts *facts, const struct move_prev
     const struct state *state = facts->state;
     char fence[EID_SIZE];
     enum step_kind kind = preview->plan.steps[i].kind;
-    if (kind == STEP_WRITE && document_writes_alone(facts, preview)) {
+    if (kind == STEP_WRITE && facts_writes_alone(facts, preview)) {
         return document_text("w:1");
     }
     if (step_kinds[kind].then != NULL) {
@@ -162,7 +169,7 @@ static void set_served(json_t *object, const struct facts *facts,
     struct promise promise;
     bool moves = promise_of_plan(facts, preview, &promise);
     document_set(object, "served", moves ? promise_document(&promise) : NULL);
-    bool is_at_rest = !s->suspect.open && !document_is_moving(s) && !s->half_moved;
+    bool is_at_rest = !s->suspect.open && !service_is_shown_moving(s) && !s->half_moved;
     bool may_fail_over =
         moves && is_at_rest && document_would_fail_over(facts, preview->service, preview->to);
     if (may_fail_over) {
@@ -201,4 +208,82 @@ json_t *document_plan(const struct facts *facts, const struct move_preview *prev
     document_set(object, "warnings", warnings);
     document_set(object, "forced", document_forced(facts, preview));
     return object;
+}
+
+/* Returns the name that people see as the target of a step that works on the replica set. */
+static json_t *replica_set_target(const struct spec_service *spec, enum step_kind kind,
+                                  const struct mongo_view *view, uint32_t to) {
+    struct mongo_verdict verdict;
+    mongo_judge(&spec->mongo, view, to, &verdict);
+    const char *name = view->facts.set_name[0] != '\0' ? view->facts.set_name : "replica set";
+    switch (kind) {
+    case STEP_FORCE:
+    case STEP_PROMOTE:
+        return verdict.member == NONE_INDEX
+                   ? document_text(name)
+                   : document_format("%s %s", name, view->facts.members[verdict.member].host);
+    case STEP_READMIT:
+        return document_format("%s %s", name, view->readmit);
+    case STEP_PREFER:
+        return document_format("%s (reconfig)", name);
+    case STEP_WRITE:
+        return document_text(spec->mongo.write_check[0] != '\0' ? spec->mongo.write_check : name);
+    case STEP_SETTLE:
+    case STEP_ADOPT:
+    case STEP_SWITCH:
+    case STEP_DNS:
+    case STEP_LEASE:
+    case STEP_UNMARK:
+    case STEP_SCALE:
+    case STEP_CAPACITY:
+    case STEP_LOWER:
+    case STEP_BEFORE_SWITCH:
+    case STEP_KIND_COUNT:
+        break;
+    }
+    return document_format("%s (tags)", name);
+}
+
+json_t *document_step_target(const struct state *state, uint32_t service, enum step_kind kind,
+                             uint32_t zone, uint32_t debt, const struct mongo_view *view,
+                             uint32_t to) {
+    const struct spec_service *spec = &state->spec.services[service];
+    if (zone == TARGET_NUMBER_OF_LATCH) {
+        return document_format("latch %s", spec->latch.bucket.id);
+    }
+    switch (step_kinds[kind].target) {
+    case TARGET_NONE:
+        return document_text(kind == STEP_BEFORE_SWITCH ? spec->before_switch : spec->name);
+    case TARGET_DEBT:
+        if (debt >= state->services[service].debt_count) {
+            return json_null();
+        }
+        return state->services[service].debts[debt].of_set
+                   ? replica_set_target(spec, kind, view, to)
+                   : document_text(state->services[service].debts[debt].zone.fence_name);
+    case TARGET_SET:
+        return replica_set_target(spec, kind, view, to);
+    case TARGET_EACH:
+        if (zone == TARGET_NUMBER_OF_SET) {
+            return replica_set_target(spec, kind, view, to);
+        }
+        return zone < spec->zone_count ? document_text(spec->zones[zone].fence_name) : json_null();
+    case TARGET_COPIES:
+        return document_text(spec->capacity[zone - TARGET_NUMBER_OF_CAPACITY].name);
+    case TARGET_ZONE:
+        break;
+    }
+    const char *first = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < spec->record_count; i++) {
+        if (spec->records[i].zone == zone) {
+            first = first == NULL ? spec->records[i].name : first;
+            count++;
+        }
+    }
+    if (first == NULL) {
+        return json_null();
+    }
+    return count == 1 ? document_text(first)
+                      : document_format("%s and %" PRIu32 " more", first, count - 1);
 }

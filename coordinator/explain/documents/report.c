@@ -10,7 +10,9 @@
 #include "base/text.h"
 #include "core/schedule.h"
 #include "explain/backups.h"
-#include "explain/document_parts.h"
+#include "explain/documents.h"
+#include "explain/past.h"
+#include "explain/words.h"
 
 #define UNKNOWN UINT64_MAX
 /* The list of events in a post-mortem begins this long before the outage or the move. */
@@ -304,16 +306,6 @@ json_t *document_report_since(const struct facts *facts, const char *service, ui
 
 /* --- the post-mortem --- */
 
-const struct move *document_find_move(const struct state *state, const char *service,
-                                      uint64_t epoch) {
-    for (uint64_t i = 0; i < state->move_count && i < MOVE_MAX; i++) {
-        if (state->moves[i].epoch == epoch && text_equal(state->moves[i].service, service)) {
-            return &state->moves[i];
-        }
-    }
-    return NULL;
-}
-
 /* Returns the outage to which `move` put an end. If there is none, returns the service's newest
  * outage that overlaps the move in time. Returns NULL if there is neither. */
 static const struct outage_record *find_outage(const struct facts *facts, const struct move *move) {
@@ -337,10 +329,10 @@ static const struct outage_record *find_outage(const struct facts *facts, const 
 static void fill_timeline(const struct state *state, const struct move *move, uint64_t from_ms,
                           uint64_t to_ms, json_t *document) {
     uint64_t first = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX + 1 : 1;
-    bool is_cut = first > 1 && document_find_event(state, first)->wall_ms > from_ms;
+    bool is_cut = first > 1 && past_find_event(state, first)->wall_ms > from_ms;
     json_t *rows = json_array();
     for (uint64_t n = first; n <= state->event_count; n++) {
-        const struct event *event = document_find_event(state, n);
+        const struct event *event = past_find_event(state, n);
         bool is_own = text_equal(event->service, move->service);
         bool is_of_move = is_own && event->epoch == move->epoch && event->index <= move->index;
         bool is_in_time = event->wall_ms >= from_ms && event->wall_ms <= to_ms;
@@ -377,7 +369,7 @@ json_t *document_post_mortem(const struct facts *facts, uint32_t service, const 
     }
     uint64_t mended_epoch = outage == NULL ? 0 : outage->mended_epoch;
     const struct move *mend =
-        mended_epoch == 0 ? NULL : document_find_move(facts->state, move->service, mended_epoch);
+        mended_epoch == 0 ? NULL : past_find_move(facts->state, move->service, mended_epoch);
     if (mend != NULL) {
         /* A repair is proved done only after name servers have shown its records. */
         to_ms = later_of(to_ms, mend->wall_ms + mend->took_ms);

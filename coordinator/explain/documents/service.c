@@ -8,19 +8,27 @@
 #include "base/advice.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "explain/checks.h"
+#include "explain/concern.h"
+#include "explain/copies.h"
 #include "explain/dns.h"
 #include "explain/backups.h"
-#include "concerns/rows.h"
-#include "countdown.h"
+#include "explain/countdown.h"
 #include "core/standing.h"
 #include "core/steady.h"
 #include "sections.h"
-#include "served.h"
+#include "explain/documents.h"
+#include "explain/group.h"
+#include "explain/outage.h"
+#include "explain/preview.h"
+#include "explain/served.h"
 #include "core/capacity.h"
 #include "explain/course.h"
 #include "explain/ending.h"
 #include "explain/open_facts.h"
 #include "explain/operation.h"
+#include "explain/set_choices.h"
+#include "explain/words.h"
 
 static json_t *opinions_row(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct state *state = facts->state;
@@ -28,7 +36,7 @@ static json_t *opinions_row(const struct facts *facts, uint32_t service, uint32_
     for (uint32_t n = 0; n < state->node_count; n++) {
         enum opinion_value opinion = outage_opinion_of(facts, service, region, n);
         bool silent = state->nodes[n].expired || state->nodes[n].boot == 0 ||
-                      !document_node_is_present(facts, n);
+                      !facts_node_is_present(facts, n);
         document_append(row, document_text(silent ? "silent" : opinion_text(opinion)));
     }
     return row;
@@ -92,7 +100,7 @@ static uint64_t moves_at_ms(const struct facts *facts, uint32_t service) {
     struct countdown countdown;
     bool moves = countdown_of_service(facts, service, &countdown) &&
                  countdown.event == COUNTDOWN_MOVES &&
-                 document_confirming_ms(facts, service) != UINT64_MAX;
+                 facts_confirming_ms(facts, service) != UINT64_MAX;
     return moves ? facts->wall_ms + countdown.soonest_ms : 0;
 }
 
@@ -112,7 +120,7 @@ static json_t *suspect_object(const struct facts *facts, uint32_t service,
     document_set(object, "region", document_region(state, suspect->region));
     document_set(object, "index", document_number(suspect->index));
     document_set(object, "since_at", document_time(suspect->since_wall_ms));
-    document_set(object, "confirming_ms", document_known(document_confirming_ms(facts, service)));
+    document_set(object, "confirming_ms", document_known(facts_confirming_ms(facts, service)));
     uint64_t confirm_ms = steady_confirm_ms(state, service);
     document_set(object, "confirm_ms", document_number(confirm_ms));
     document_set(object, "moves_to", document_region(state, preview->to));
@@ -170,21 +178,21 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     char words[CONCERN_TEXT_SIZE] = "";
-    if (document_is_cut_off(facts)) {
+    if (facts_is_cut_off(facts)) {
         return json_null(); /* nothing goes on, and the commands below would be refused */
     }
-    if (execution_is_preparing(execution) && document_is_moving(s)) {
+    if (execution_is_preparing(execution) && service_is_shown_moving(s)) {
         return document_format("Preparing %s: epoch %" PRIu64 " begins when it has enough ready. "
                                "%s",
                                document_region_name(state, execution->to), execution->epoch,
                                ADVICE(watch, s->name));
     }
     if ((execution_is_moving(execution) && !execution_kind_moves(execution->kind)) ||
-        (execution_is_repairing(execution) && document_is_moving(s))) {
+        (execution_is_repairing(execution) && service_is_shown_moving(s))) {
         operation_say_under_way(facts, service, words);
         return document_format("The %s. To follow it: %s", words, ADVICE(watch, s->name));
     }
-    if (execution_is_moving(execution) && document_is_moving(s)) {
+    if (execution_is_moving(execution) && service_is_shown_moving(s)) {
         return document_format("Moving to %s: epoch %" PRIu64 ", %s. %s",
                                document_region_name(state, execution->to), execution->epoch,
                                execution_phase_text(execution->phase), ADVICE(watch, s->name));
@@ -363,9 +371,9 @@ static json_t *node_names(const struct state *state) {
 static json_t *urgent_choices(const struct facts *facts, const struct move_preview *preview) {
     const struct service *s = &facts->state->services[preview->service];
     json_t *choices = json_array();
-    if (document_is_cut_off(facts)) {
+    if (facts_is_cut_off(facts)) {
         document_append_choices_without_quorum(facts, preview->service, choices);
-    } else if (service_is_managed(s) && !document_is_moving(s) &&
+    } else if (service_is_managed(s) && !service_is_shown_moving(s) &&
                !document_append_choices_after_force(facts, preview->service, choices)) {
         (void)document_append_set_choices(facts, preview, true, choices);
     }

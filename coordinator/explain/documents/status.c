@@ -4,18 +4,25 @@
 #include <inttypes.h>
 #include <limits.h>
 
+#include "explain/checks.h"
+#include "explain/concern.h"
+#include "explain/documents.h"
+#include "explain/group.h"
+#include "explain/preview.h"
 #include "explain/rehearsal.h"
 #include "base/text.h"
 #include "core/errors.h"
 #include "core/pace.h"
 #include "core/steady.h"
-#include "concerns/target_advice.h"
-#include "countdown.h"
+#include "explain/replica_set.h"
+#include "explain/target_advice.h"
+#include "explain/countdown.h"
 #include "sections.h"
 #include "explain/course.h"
 #include "explain/ending.h"
 #include "explain/outage.h"
 #include "explain/promises.h"
+#include "explain/words.h"
 
 static const struct override *find_override(const struct facts *facts, enum override_kind kind,
                                             uint32_t service, uint32_t region) {
@@ -40,7 +47,7 @@ static const char *suspect_state(const struct facts *facts, uint32_t service) {
 /* Whether `status` shows the service as moving. An operation that only scales a standby down
  * (EXECUTION_STANDBY) doesn't count: it moves nothing, and any failover may interrupt it. */
 static bool is_moving(const struct service *service) {
-    return document_is_moving(service) && service->execution.kind != EXECUTION_STANDBY;
+    return service_is_shown_moving(service) && service->execution.kind != EXECUTION_STANDBY;
 }
 
 const char *document_service_state(const struct facts *facts, uint32_t service) {
@@ -81,7 +88,7 @@ const char *document_service_state(const struct facts *facts, uint32_t service) 
     if (find_override(facts, OVERRIDE_MAINTENANCE, service, s->active) != NULL) {
         return "maintenance";
     }
-    return document_lacks_quorum(facts) ? "unknown" : "ok";
+    return facts_lacks_quorum(facts) ? "unknown" : "ok";
 }
 
 /* What would happen to a service if its active region died now. */
@@ -153,7 +160,7 @@ static struct next if_active_died(const struct facts *facts, uint32_t service, u
     if (is_moving(s)) {
         return (struct next){.in_ms = UINT64_MAX};
     }
-    if (document_lacks_quorum(facts)) {
+    if (facts_lacks_quorum(facts)) {
         return stays("no_quorum", "nothing: no quorum");
     }
     if (spec->mode == MODE_OBSERVE) {
@@ -356,13 +363,13 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     document_set(row, "mode", document_text(mode_text(spec->mode)));
     document_set(row, "state", document_text(document_service_state(facts, service)));
     document_set(row, "target", document_region(state, to));
-    document_set(row, "lag_ms", document_known(document_set_lag_ms(facts, service, to)));
+    document_set(row, "lag_ms", document_known(facts_set_lag_ms(facts, service, to)));
     struct next next = if_active_died(facts, service, to);
     set_next(row, next);
     document_set(row, "served", time_until_served(facts, service, to, &next));
     document_set(row, "suspect_region",
                  s->suspect.open ? document_region(state, s->suspect.region) : NULL);
-    document_set(row, "confirming_ms", document_known(document_confirming_ms(facts, service)));
+    document_set(row, "confirming_ms", document_known(facts_confirming_ms(facts, service)));
     document_set(row, "confirm_ms", document_number(steady_confirm_ms(facts->state, service)));
     document_set(row, "verdict", verdict_of_active(facts, service));
     document_set(row, "errors", document_errors(facts, service));
@@ -393,7 +400,7 @@ static const char *automation_word(const struct facts *facts) {
     if (state->halted) {
         return "halted";
     }
-    if (document_lacks_quorum(facts)) {
+    if (facts_lacks_quorum(facts)) {
         return "off";
     }
     for (uint32_t i = 0; i < state->override_count; i++) {
@@ -410,7 +417,7 @@ static const char *automation_word(const struct facts *facts) {
 static json_t *nodes_seen(const struct facts *facts) {
     uint32_t seen = 0;
     for (uint32_t i = 0; i < facts->state->node_count; i++) {
-        seen += document_node_is_present(facts, i);
+        seen += facts_node_is_present(facts, i);
     }
     return json_pack("{s:o, s:o}", "seen", document_number(seen), "total",
                      document_number(facts->state->node_count));

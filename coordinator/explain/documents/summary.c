@@ -8,8 +8,11 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "concerns/rows.h"
+#include "explain/concern.h"
+#include "explain/concerns.h"
+#include "explain/group.h"
 #include "explain/outage.h"
+#include "explain/words.h"
 
 /* The summary at the top of `status` names at most this many services that need attention. */
 #define NAMED_MAX 3
@@ -31,7 +34,7 @@ struct summary {
  * that can wait. If ranks are equal, the concern that comes first in the table in concerns.c
  * wins. */
 static int concern_rank(const struct facts *facts, const struct concern *concern) {
-    if (concern->alarm == ALARM_NO_QUORUM && document_is_cut_off(facts)) {
+    if (concern->alarm == ALARM_NO_QUORUM && facts_is_cut_off(facts)) {
         return 5;
     }
     if (concern->alarm == ALARM_RECOVERED) {
@@ -178,7 +181,7 @@ static json_t *summary_level(const struct summary *summary) {
 
 json_t *document_outlook(const struct facts *facts) {
     int spare = outage_least_spare_observers(facts, false);
-    if (spare == INT_MAX || document_lacks_quorum(facts)) {
+    if (spare == INT_MAX || facts_lacks_quorum(facts)) {
         return NULL;
     }
     if (spare < 0) {

@@ -11,8 +11,16 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "sections.h"
+#include "explain/checks.h"
+#include "explain/copies.h"
+#include "explain/documents.h"
+#include "explain/group.h"
 #include "explain/outage.h"
 #include "explain/open_facts.h"
+#include "explain/past.h"
+#include "explain/preview.h"
+#include "explain/replica_set.h"
+#include "explain/words.h"
 #include "withheld.h"
 
 #define REDUCED_KEY "own_words_only"
@@ -63,7 +71,7 @@ static bool time_earlier_steps(const struct state *state, const struct execution
     for (uint32_t i = 0; i < STEP_MAX; i++) {
         ret_ms[i] = UINT64_MAX;
     }
-    for (uint64_t n = state->event_count; (event = document_find_event(state, n)) != NULL; n--) {
+    for (uint64_t n = state->event_count; (event = past_find_event(state, n)) != NULL; n--) {
         if (event->epoch != move->epoch || !text_equal(event->service, move->service)) {
             continue;
         }
@@ -117,7 +125,7 @@ static json_t *operation_of(const struct facts *facts, uint32_t service) {
         document_set(json_array_get(steps, i), "usual_ms", ms == 0 ? NULL : document_known(ms));
     }
     bool may_cancel = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING &&
-                      !document_is_cut_off(facts);
+                      !facts_is_cut_off(facts);
     document_set(operation, "steps", steps);
     document_set(operation, "usual_at", is_measured ? document_time(earlier->wall_ms) : NULL);
     document_set(operation, "cancel", may_cancel ? document_text(ADVICE(cancel, s->name)) : NULL);
@@ -144,7 +152,7 @@ static json_t *ready_copies_in(const struct facts *facts, uint32_t service, uint
     uint32_t count = facts->state->spec.services[service].capacity_count;
     uint64_t ready = 0;
     for (uint32_t c = 0; c < count; c++) {
-        struct copies_facts copies = document_read_copies(facts, service, c, region);
+        struct copies_facts copies = facts_read_copies(facts, service, c, region);
         if (!copies.known || reading_is_outdated(facts, service, region, &copies)) {
             return NULL;
         }
@@ -176,7 +184,7 @@ static json_t *service_region_rows(const struct facts *facts, uint32_t service) 
         document_set(row, "worst", document_worst_check(facts, service, r));
         document_set(row, "copies", ready_copies_in(facts, service, r));
         document_set(row, "takes_writes", document_bool(takes_writes));
-        document_set(row, "lag_ms", document_known(document_set_lag_ms(facts, service, r)));
+        document_set(row, "lag_ms", document_known(facts_set_lag_ms(facts, service, r)));
         document_append(rows, row);
     }
     return rows;
@@ -231,7 +239,7 @@ static json_t *timeline_of(const struct state *state, const char *service) {
     const struct event *event;
     uint32_t count = 0;
     for (uint64_t n = state->event_count;
-         count < PAGE_EVENT_MAX && (event = document_find_event(state, n)) != NULL; n--) {
+         count < PAGE_EVENT_MAX && (event = past_find_event(state, n)) != NULL; n--) {
         if (!is_in_timeline(event, service)) {
             continue;
         }
@@ -271,7 +279,7 @@ static json_t *web_page_of_group(const struct facts *facts) {
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         document_append(regions, document_region(state, r));
     }
-    document_set(page, "has_quorum", document_bool(!document_lacks_quorum(facts)));
+    document_set(page, "has_quorum", document_bool(!facts_lacks_quorum(facts)));
     document_set(page, "services", services);
     document_set(page, "regions", regions);
     document_set(page, "nodes",
@@ -291,7 +299,7 @@ static json_t *explanation_of(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     json_t *explanation = pick_keys(document_explain(facts, service, NULL),
                                     "to gates loss choices choice_parts unmade_checks");
-    if (document_is_moving(s) || s->suspect.open) {
+    if (service_is_shown_moving(s) || s->suspect.open) {
         return explanation;
     }
     struct move_preview next;

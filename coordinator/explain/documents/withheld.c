@@ -9,8 +9,11 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "explain/documents.h"
 #include "explain/page.h"
 #include "explain/open_facts.h"
+#include "explain/past.h"
+#include "explain/words.h"
 
 json_t *document_status_for_http(const struct facts *facts) {
     struct open_facts open;
@@ -76,7 +79,7 @@ static const char *shown_detail(const struct state *state, const struct event *e
 }
 
 json_t *document_event_for_http(const struct state *state, uint64_t number) {
-    const struct event *event = document_find_event(state, number);
+    const struct event *event = past_find_event(state, number);
     struct event shown = *event;
     char room[REASON_SIZE];
     (void)TEXT_COPY(shown.detail, shown_detail(state, event, room));

@@ -4,7 +4,9 @@
 #ifndef EXPLAIN_DOCUMENTS_WITHHELD_H
 #define EXPLAIN_DOCUMENTS_WITHHELD_H
 
-#include "explain/document_parts.h"
+#include <jansson.h>
+
+#include "explain/facts.h"
 
 /* Returns a new object with only these keys of `from`. The keys are separated by single spaces. */
 json_t *document_pick(const json_t *from, const char *keys);

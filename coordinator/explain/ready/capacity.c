@@ -1,5 +1,5 @@
 /* Adds the rows about capacity to the output of `noctuactl ready`. They say how many copies users
- * would find in the standby, according to the leader's last readings (documents/sections.h). A move
+ * would find in the standby, according to the leader's last readings (explain/copies.h). A move
  * goes on even if copies are missing, so these rows normally only warn. A row fails only if a cold
  * standby couldn't be scaled up, because it would then serve nobody. */
 #include <inttypes.h>
@@ -9,8 +9,9 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/policy.h"
-#include "documents/sections.h"
-#include "ready.h"
+#include "explain/copies.h"
+#include "explain/words.h"
+#include "rows.h"
 
 /* With `replicas: match` in the spec, the number of copies that a move starts depends on the
  * "peak". That is the highest number of copies that were lately ready in the active region. Adds a
@@ -21,7 +22,7 @@ static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
     const char *active = document_region_name(state, ready->rehearsal->lost);
     uint32_t peak = state->services[ready->service].peaks[capacity];
     struct copies_facts copies =
-        document_read_copies(ready->facts, ready->service, capacity, ready->rehearsal->lost);
+        facts_read_copies(ready->facts, ready->service, capacity, ready->rehearsal->lost);
     if (state->spec.services[ready->service].capacity[capacity].replicas != 0 ||
         (copies.known && (peak != 0 || copies.ready == 0 || copies.asked == 0))) {
         return;
@@ -44,7 +45,7 @@ static bool has_any_copies(const struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         struct copies_facts copies =
-            document_read_copies(ready->facts, ready->service, c, ready->rehearsal->lost);
+            facts_read_copies(ready->facts, ready->service, c, ready->rehearsal->lost);
         if (!copies.known || copies.lacks_ready || copies.ready > 0) {
             return true;
         }
@@ -62,8 +63,7 @@ static void add_empty_origin(struct ready *ready, uint32_t capacity, const char 
     const struct state *state = ready->facts->state;
     const struct service *service = &state->services[ready->service];
     uint32_t active = ready->rehearsal->lost;
-    struct copies_facts copies =
-        document_read_copies(ready->facts, ready->service, capacity, active);
+    struct copies_facts copies = facts_read_copies(ready->facts, ready->service, capacity, active);
     bool is_current = copies.known && !copies.lacks_ready &&
                       copies.epoch >= capacity_last_raise(state, ready->service).epoch;
     const struct spec_capacity *spec = &state->spec.services[ready->service].capacity[capacity];
@@ -89,7 +89,7 @@ static void add_low_number(struct ready *ready, uint32_t capacity, const char *w
     uint32_t busiest = peak - peak / 11; /* the peak is 10 % above what was counted */
     uint32_t wanted = capacity_wanted(state, ready->service, capacity);
     struct copies_facts standby =
-        document_read_copies(ready->facts, ready->service, capacity, ready->rehearsal->to);
+        facts_read_copies(ready->facts, ready->service, capacity, ready->rehearsal->to);
     if (2 * wanted < busiest && 2 * standby.asked < busiest) {
         ready_warn(ready, what, "what serves",
                    "a move would ask for %" PRIu32 ", but %s has lately run %" PRIu32
@@ -105,7 +105,7 @@ static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
     const struct state *state = ready->facts->state;
     uint32_t to = ready->rehearsal->to;
     const struct spec_capacity *spec = &state->spec.services[ready->service].capacity[capacity];
-    struct copies_facts copies = document_read_copies(ready->facts, ready->service, capacity, to);
+    struct copies_facts copies = facts_read_copies(ready->facts, ready->service, capacity, to);
     return capacity_is_cold(state, ready->service, to) && spec->has_standby && spec->standby == 0 &&
            copies.read_ms != 0 && copies.ready == 0 && copies.words[0] != '\0';
 }
@@ -115,7 +115,7 @@ static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
  * work. */
 static void add_cautions(struct ready *ready, uint32_t capacity, const char *what) {
     uint32_t to = ready->rehearsal->to;
-    struct copies_facts copies = document_read_copies(ready->facts, ready->service, capacity, to);
+    struct copies_facts copies = facts_read_copies(ready->facts, ready->service, capacity, to);
     for (const char *line = copies.caution; line != NULL && *line != '\0'; line += *line == '\n') {
         int length = (int)strcspn(line, "\n");
         ready_warn(ready, what, "no obstacle", "in %s, %.*s",
@@ -128,8 +128,8 @@ static void add_cautions(struct ready *ready, uint32_t capacity, const char *wha
 static void add_vcpu_quota(struct ready *ready, uint32_t capacity, const char *what) {
     const struct state *state = ready->facts->state;
     uint32_t from = ready->rehearsal->lost, to = ready->rehearsal->to;
-    struct copies_facts active = document_read_copies(ready->facts, ready->service, capacity, from);
-    struct copies_facts standby = document_read_copies(ready->facts, ready->service, capacity, to);
+    struct copies_facts active = facts_read_copies(ready->facts, ready->service, capacity, from);
+    struct copies_facts standby = facts_read_copies(ready->facts, ready->service, capacity, to);
     if (active.vcpu_quota_name != NULL && standby.vcpu_quota_name != NULL &&
         text_equal(active.vcpu_quota_name, standby.vcpu_quota_name) &&
         standby.vcpu_quota < active.vcpu_quota) {

@@ -1,6 +1,7 @@
 /* Warns in the output of `noctuactl ready` of CloudWatch alarms whose state may not mean what their
  * check takes it to mean. The facts come from the leader's own readings (config/sources.h). */
-#include "ready.h"
+#include "rows.h"
+#include "explain/words.h"
 
 #define ROW "check alarm"
 #define LIMIT "a state to rely on"

@@ -1,6 +1,8 @@
 /* Warns in the output of `noctuactl ready` of critical checks that pass, but would also pass while
  * the application is dead. The facts come from the leader's own probes (explain/check_doubt.h). */
-#include "ready.h"
+#include "rows.h"
+#include "explain/check_doubt.h"
+#include "explain/words.h"
 
 #include <inttypes.h>
 

@@ -3,7 +3,9 @@
  * soon, and checks that use the same URL for two regions. None of these stops a move now. The facts
  * come from the nodes' reports and the spec. */
 #include "config/spec.h"
-#include "ready.h"
+#include "explain/group.h"
+#include "explain/words.h"
+#include "rows.h"
 
 /* The reasons why a node may leave a Prometheus or CloudWatch check out of its opinion. Each reason
  * has one wording for Prometheus and one for CloudWatch. */
@@ -37,7 +39,7 @@ static const struct {
  * reported under the current spec. */
 static const struct report_checks *reported_checks(const struct ready *ready, uint32_t node,
                                                    uint32_t region) {
-    const struct report *report = document_current_report(ready->facts, node);
+    const struct report *report = facts_current_report(ready->facts, node);
     return report == NULL ? NULL : &report->opinions[ready->service][region].checks;
 }
 

@@ -6,10 +6,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "explain/group.h"
+#include "explain/preview.h"
 #include "explain/reach.h"
 #include "base/text.h"
-#include "ready.h"
+#include "rows.h"
 #include "config/control.h"
+#include "explain/rehearsal.h"
+#include "explain/words.h"
 
 /* Returns a failing gate's value, followed by the time `end_ms` at which the gate will pass again:
  * "14s, until 03:37:20Z (in 29m46s)". */
@@ -59,7 +63,7 @@ static void append_dissent(const struct ready *ready, uint32_t region, bool must
         buffer_append_format(
             line, value == OPINION_DOWN ? "; %s sees %s down" : "; %s can't tell whether %s is up",
             state->nodes[n].name, document_region_name(state, region));
-        const struct report *report = document_current_report(ready->facts, n);
+        const struct report *report = facts_current_report(ready->facts, n);
         if (report != NULL) {
             append_cause(report, &report->opinions[ready->service][region], line);
         }

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "ready.h"
+#include "explain/group.h"
+#include "explain/words.h"
+#include "rows.h"
 
 #define WHAT "public url"
 #define LIMIT "every region"
@@ -31,7 +33,7 @@ static const struct spec_service *spec_of(const struct ready *ready) {
 
 static struct url_finding finding_of(const struct ready *ready, uint32_t node, uint32_t region,
                                      enum url_family family) {
-    const struct report *report = document_current_report(ready->facts, node);
+    const struct report *report = facts_current_report(ready->facts, node);
     return report == NULL ? (struct url_finding){.outcome = URL_NOT_TRIED}
                           : report->opinions[ready->service][region].public_url[family];
 }

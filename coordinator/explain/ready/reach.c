@@ -4,10 +4,12 @@
  * surviving node could carry out the move; otherwise it warns. */
 #include <stdio.h>
 
-#include "explain/document_mongo.h"
+#include "explain/rehearsal.h"
+#include "explain/replica_set.h"
 #include "explain/reach.h"
 #include "base/text.h"
-#include "ready.h"
+#include "explain/words.h"
+#include "rows.h"
 
 /* Adds a row to the output of `noctuactl ready`, such as "n2, n3 can't use zone Z1: no AWS
  * credentials". */
@@ -135,7 +137,7 @@ void ready_add_reach(struct ready *ready) {
     size_t rows_before = json_array_size(ready->rows);
     uint32_t reporting = 0;
     struct mongo_view view;
-    document_view_set(facts, ready->service, &view);
+    facts_view_set(facts, ready->service, &view);
     add_cut_links(ready);
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         reporting |= reach_report(facts, n) != NULL ? 1U << n : 0;

@@ -6,7 +6,7 @@
  * (a simulated death of the region) show whether the move would be decided. The other rows show
  * whether it could be carried out. This file adds the rows about nodes, runbooks and backups, and
  * the summary. */
-#include "ready.h"
+#include "rows.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -15,9 +15,17 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "documents/sections.h"
 #include "explain/backups.h"
+#include "explain/checks.h"
+#include "explain/concern.h"
+#include "explain/copies.h"
+#include "explain/group.h"
+#include "explain/preview.h"
+#include "explain/programs.h"
 #include "explain/promises.h"
+#include "explain/ready.h"
+#include "explain/rehearsal.h"
+#include "explain/words.h"
 
 #define CERTIFICATE_DAYS_MIN 7
 
@@ -53,7 +61,7 @@ static void add_certificates(struct ready *ready) {
     uint32_t least = UINT32_MAX;
     const char *node_name = "";
     for (uint32_t n = 0; n < state->node_count; n++) {
-        const struct report *report = document_node_report(facts, n);
+        const struct report *report = facts_node_report(facts, n);
         if (report != NULL && report->certificate_days < least) {
             least = report->certificate_days;
             node_name = state->nodes[n].name;
@@ -71,7 +79,7 @@ static void add_certificates(struct ready *ready) {
 static void add_secrets(struct ready *ready) {
     const struct facts *facts = ready->facts;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report *report = document_node_report(facts, n);
+        const struct report *report = facts_node_report(facts, n);
         if (report != NULL && report->unread_secret[0] != '\0') {
             ready_warn(ready, "secrets", "every node",
                        "%s can't use the secret of %s: `noctuad --check-config` there says why",
@@ -105,7 +113,7 @@ static void add_survivor(struct ready *ready, uint32_t node, const struct report
 
 static void add_survivors(struct ready *ready) {
     for (uint32_t n = 0; n < ready->facts->state->node_count; n++) {
-        const struct report *report = document_node_report(ready->facts, n);
+        const struct report *report = facts_node_report(ready->facts, n);
         if ((ready->rehearsal->survivors >> n & 1) != 0 && report != NULL) {
             add_survivor(ready, n, report);
         }
@@ -282,8 +290,8 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
     rehearse(facts, preview->service, preview->to, &rehearsal);
     struct ready ready = {
         .facts = facts, .service = preview->service, .rehearsal = &rehearsal, .rows = json_array()};
-    ready.is_probing = document_awaits_probes(facts, preview->service, rehearsal.lost) ||
-                       document_awaits_probes(facts, preview->service, rehearsal.to);
+    ready.is_probing = facts_awaits_probes(facts, preview->service, rehearsal.lost) ||
+                       facts_awaits_probes(facts, preview->service, rehearsal.to);
     ready_add_rehearsal(&ready, preview);
     failures.rehearsal = ready.failures;
     ready_add_latch(&ready);

@@ -6,8 +6,10 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "core/mongo_steer.h"
-#include "explain/document_mongo.h"
-#include "ready.h"
+#include "explain/group.h"
+#include "explain/replica_set.h"
+#include "explain/words.h"
+#include "rows.h"
 
 /* A voter has fallen behind if it lags by more than this. A healthy member can seem to lag by the
  * time between two writes. That is at most 10 s while the nodes' test writes succeed, and otherwise
@@ -57,11 +59,11 @@ static void add_member_layout(struct ready *ready, const struct mongo_facts *set
         }
     }
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        if (document_set_depends_on(set, r)) {
+        if (set_depends_on(set, r)) {
             ready_warn(ready, "mongo majority", "any region may go",
                        "without %s the replica set has no majority, and %s. Use 2+2+1",
                        document_region_name(state, r), describe_majority_loss(&spec->mongo));
-        } else if (document_set_stalls_without(set, r)) {
+        } else if (set_stalls_without(set, r)) {
             ready_warn(ready, "mongo majority", "any region may go",
                        "without %s too few members with data are left for majority "
                        "writes, and a person must approve the move. %s",
@@ -78,13 +80,13 @@ static void add_kept_out(struct ready *ready, const struct mongo_view *view) {
     const struct mongo_facts *set = &view->facts;
     const char *service = s->name;
     for (uint32_t i = 0; i < s->left_out_count; i++) {
-        bool is_out = document_is_left_out(set, s->left_out[i].host);
+        bool is_out = set_has_left_out(set, s->left_out[i].host);
         if (is_out) {
             ready_warn(ready, "mongo members", "every member",
                        "%s is out since a forced reconfiguration: %s", s->left_out[i].host,
                        ADVICE(mongo_readmit, service, s->left_out[i].host));
         }
-        if (is_out && document_would_impose(&s->left_out[i], view)) {
+        if (is_out && set_would_impose(&s->left_out[i], view)) {
             ready_warn(ready, "mongo old side", "no newer term",
                        "%s knew of term %" PRIu64 ", newer than the set's: its config "
                        "would win. Start it only with an empty data directory",
@@ -110,8 +112,8 @@ static void add_write_concern(struct ready *ready, const struct mongo_facts *set
     const struct spec_mongo *mongo = &facts->state->spec.services[ready->service].mongo;
     struct mongo_count count = mongo_count(set, (struct mongo_premise){0});
     bool would_force =
-        mongo->on_majority_lost != MONGO_LOST_NEVER && document_set_depends_on(set, s->active);
-    switch (document_read_target(facts, ready->service, NULL).write_concern) {
+        mongo->on_majority_lost != MONGO_LOST_NEVER && set_depends_on(set, s->active);
+    switch (facts_read_target(facts, ready->service, NULL).write_concern) {
     case MONGO_CONCERN_UNNEEDED:
         break;
     case MONGO_CONCERN_SET:
@@ -145,7 +147,7 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
     bool warned = false;
     for (uint32_t i = 0; i <= state->spec.region_count && !warned; i++) {
         uint32_t lost = i == 0 ? state->services[ready->service].active : i - 1;
-        struct mongo_count count = document_count_without(set, lost);
+        struct mongo_count count = set_count_without(set, lost);
         struct buffer text = {0};
         buffer_append_format(&text, "without %s ", document_region_name(state, lost));
         warned = count.copies > 0 && document_append_unmet_concern(set, &count, &text);
@@ -272,7 +274,7 @@ static void add_set_config(struct ready *ready, const struct mongo_facts *set) {
     char why[REASON_SIZE];
     json_t *value = set->member_total > 0 ? document_format("%s, %" PRIu32 " members",
                                                             set->set_name, set->member_total)
-                    : document_uri_names_no_member(ready->facts, ready->service, why, sizeof why)
+                    : facts_uri_names_no_member(ready->facts, ready->service, why, sizeof why)
                         ? document_text(why)
                         : document_text("never read");
     ready_add(ready, "mongo config", value, "read", ready_pass_if(set->member_total > 0));
@@ -296,7 +298,7 @@ void ready_add_set(struct ready *ready) {
     if (!mongo->used) {
         return;
     }
-    document_view_set(facts, ready->service, &view);
+    facts_view_set(facts, ready->service, &view);
     add_set_config(ready, &view.facts);
     add_logins(ready);
     if (view.facts.member_total > 0) {

@@ -8,7 +8,10 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "explain/dns.h"
-#include "ready.h"
+#include "explain/group.h"
+#include "explain/target_advice.h"
+#include "explain/words.h"
+#include "rows.h"
 
 #define TTL_MAX_S 60
 
@@ -16,7 +19,7 @@
  * `zone` is NULL, the latch if `zone` is LATCH_NAME, and otherwise the zone with this ID. */
 static void add_target(struct ready *ready, const char *zone, const char *limit) {
     const struct facts *facts = ready->facts;
-    struct target_facts target = document_read_target(facts, ready->service, zone);
+    struct target_facts target = facts_read_target(facts, ready->service, zone);
     char wrong[TARGET_LINE_SIZE];
     char what[DNS_NAME_SIZE + 8] = "mongo fence";
     char age[DURATION_TEXT_SIZE];
@@ -98,7 +101,7 @@ static void add_latch_rights(struct ready *ready, const struct latch_facts *latc
     const struct state *state = ready->facts->state;
     uint32_t n = 0;
     for (; n < state->node_count; n++) {
-        const struct report *report = document_current_report(ready->facts, n);
+        const struct report *report = facts_current_report(ready->facts, n);
         if (report != NULL && (report->unwritable_latches >> ready->service & 1) != 0) {
             break;
         }
@@ -186,7 +189,7 @@ static bool add_ttl_of_zones(struct ready *ready) {
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
     bool any = false;
     for (uint32_t z = 0; z < spec->zone_count; z++) {
-        struct target_facts target = document_read_target(facts, ready->service, spec->zones[z].id);
+        struct target_facts target = facts_read_target(facts, ready->service, spec->zones[z].id);
         if (target.ttl != NULL && target.ttl[0] != '\0') {
             ready_add(ready, "ttl", document_text(target.ttl), "60s", READY_WARNING);
             any = true;

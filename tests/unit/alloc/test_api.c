@@ -14,6 +14,7 @@
 #include "endpoints/view.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
+#include "explain/ready.h"
 #include "failing.h"
 #include "request.h"
 #include "set_scene.h"

@@ -5,6 +5,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "explain/ready.h"
 #include "shown.h"
 
 static const struct check_doubt sound = {DOUBT_NONE, 200}, redirect = {DOUBT_REDIRECT, 301};

@@ -4,6 +4,8 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "explain/copies.h"
+#include "explain/ready.h"
 #include "shown.h"
 
 /* The leader's; `expected` are rows of word, service ("": the group), text, command ("": none). */

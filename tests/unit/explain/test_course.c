@@ -8,6 +8,7 @@
 #include "core/message.h"
 #include "core/move.h"
 #include "core/steady.h"
+#include "explain/concerns.h"
 #include "explain/course.h"
 #include "explain/ending.h"
 #include "shown.h"

@@ -4,6 +4,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "explain/concerns.h"
+#include "explain/ready.h"
 #include "shown.h"
 
 static struct facts facts;

@@ -5,7 +5,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "explain/document_parts.h"
+#include "explain/words.h"
 #include "shown.h"
 
 /* --- explain --- */

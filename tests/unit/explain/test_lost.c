@@ -6,8 +6,9 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "documents/sections.h"
 #include "explain/operation.h"
+#include "explain/ready.h"
+#include "explain/set_choices.h"
 #include "shown.h"
 
 static void behind(uint32_t i, uint32_t seconds) {

@@ -5,6 +5,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "explain/outage_news.h"
+#include "explain/past.h"
 #include "explain/report.h"
 #include "shown.h"
 
@@ -322,7 +323,7 @@ TEST(test_a_released_step_leaves_the_outage_open_until_the_repair, SHOWN) {
     struct facts facts;
     uint64_t repair = group_service(&group)->epoch;
     scene_facts(&group, LEADER_PLACE, &facts);
-    keep(document_post_mortem(&facts, 0, document_find_move(group.state, "nocturnal", repair - 1)));
+    keep(document_post_mortem(&facts, 0, past_find_move(group.state, "nocturnal", repair - 1)));
     expect_text("outage.held_step", "dns");
     expect_text("outage.held_error", "AccessDenied");
     expect_text("outage.unserved", ELSEWHERE);

@@ -5,6 +5,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "explain/ready.h"
 #include "shown.h"
 
 #define COPIES_ON_TOP ", plus the time for copies to start"

@@ -4,6 +4,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "explain/ready.h"
 #include "shown.h"
 
 #define N1 1u

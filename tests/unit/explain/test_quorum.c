@@ -6,7 +6,8 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "explain/document_parts.h"
+#include "explain/group.h"
+#include "explain/words.h"
 #include "shown.h"
 
 #define NEWCOMER 3
@@ -24,7 +25,7 @@ static void open_four(bool joining) {
 }
 
 static void expect_quorum(uint32_t without, uint32_t total, uint32_t need) {
-    struct quorum quorum = document_quorum(&facts, without);
+    struct quorum quorum = facts_quorum(&facts, without);
     assert_int_equal(quorum.total, total);
     assert_int_equal(quorum.need, need);
 }

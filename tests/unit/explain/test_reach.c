@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "explain/ready.h"
 #include "handover/heir.h"
 #include "explain/reach.h"
 #include "base/text.h"

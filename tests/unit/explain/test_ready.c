@@ -3,6 +3,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "explain/ready.h"
 #include "shown.h"
 
 #define HOUR_MS 3600000

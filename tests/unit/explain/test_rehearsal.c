@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "explain/ready.h"
 #include "explain/rehearsal.h"
 #include "base/text.h"
 #include "shown.h"

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "core/schedule.h"
 #include "explain/outage_news.h"
+#include "explain/past.h"
 #include "explain/report.h"
 #include "shown.h"
 
@@ -149,9 +150,9 @@ TEST(test_post_mortem, SHOWN) {
     struct facts facts;
     live_through_two_outages();
     scene_facts(&group, LEADER_PLACE, &facts);
-    assert_null(document_find_move(group.state, "nocturnal", 99));
+    assert_null(past_find_move(group.state, "nocturnal", 99));
     keep(document_post_mortem(
-        &facts, 0, document_find_move(group.state, "nocturnal", group_service(&group)->epoch)));
+        &facts, 0, past_find_move(group.state, "nocturnal", group_service(&group)->epoch)));
     expect_text("move.by", "alice");
     expect_number("outage.lasted_ms", 17 * SECOND);
     expect_text("timeline.0.text", "n1 sees us-east-1 down");

@@ -7,6 +7,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "core/mongo_login.h"
+#include "explain/ready.h"
 #include "shown.h"
 
 /* --- service --- */

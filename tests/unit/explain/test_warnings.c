@@ -5,6 +5,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "explain/concerns.h"
+#include "explain/ready.h"
 #include "shown.h"
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)

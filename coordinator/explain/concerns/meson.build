@@ -1,0 +1,12 @@
+explain_concerns_sources = files(
+  'concerns.c',
+  'early_raise.c',
+  'errors.c',
+  'group.c',
+  'moves.c',
+  'outage.c',
+  'runs.c',
+  'targets.c',
+  'turns.c',
+  'writes.c',
+)

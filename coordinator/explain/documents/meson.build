@@ -1,0 +1,18 @@
+explain_documents_sources = files(
+  'by_region.c',
+  'calm.c',
+  'explain.c',
+  'failed_over.c',
+  'history.c',
+  'loss.c',
+  'members.c',
+  'nodes.c',
+  'plan.c',
+  'report.c',
+  'runs.c',
+  'service.c',
+  'status.c',
+  'summary.c',
+  'web_page.c',
+  'withheld.c',
+)

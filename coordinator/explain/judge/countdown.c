@@ -1,0 +1,80 @@
+/* The countdown of an outage, from its confirm window (see countdown.h). */
+#include "explain/countdown.h"
+
+#include "core/pace.h"
+#include "core/steady.h"
+#include "explain/concern.h"
+#include "explain/group.h"
+#include "explain/outage.h"
+#include "explain/preview.h"
+#include "explain/words.h"
+
+bool countdown_of_outage(const struct facts *facts, const struct outage *outage,
+                         struct countdown *ret) {
+    const struct state *state = facts->state;
+    const struct suspect *suspect = &state->services[outage->service].suspect;
+    char why[CONCERN_TEXT_SIZE] = "";
+    if (outage_say_why(facts, outage, why)) {
+        return false;
+    }
+    bool asks = state->spec.services[outage->service].mode == MODE_ADVISE &&
+                !(suspect->open && suspect->approved);
+    uint64_t held_ms = suspect->open ? facts_confirming_ms(facts, outage->service) : 0;
+    uint64_t end_ms = steady_confirm_ms(state, outage->service);
+    bool is_confirmed =
+        outage->stage == OUTAGE_ASKS || (held_ms != UINT64_MAX && held_ms >= end_ms);
+    *ret = (struct countdown){.event = !asks          ? COUNTDOWN_MOVES
+                                       : is_confirmed ? COUNTDOWN_WAITS
+                                                      : COUNTDOWN_ASKS,
+                              .to = preview_choose_destination(facts, outage->service),
+                              .soonest_ms = elapsed_ms(held_ms, end_ms),
+                              .latest_ms =
+                                  elapsed_ms(held_ms, pace_window_ms(state, outage->service))};
+    return true;
+}
+
+bool countdown_of_service(const struct facts *facts, uint32_t service, struct countdown *ret) {
+    struct outage outage;
+    return outage_judge(facts, service, &outage) && countdown_of_outage(facts, &outage, ret);
+}
+
+static uint64_t rounded_up_ms(uint64_t ms) {
+    return (ms + 999) / 1000 * 1000;
+}
+
+uint64_t countdown_shown_ms(const struct countdown *countdown) {
+    if (countdown->event == COUNTDOWN_WAITS || countdown->latest_ms == 0) {
+        return UINT64_MAX;
+    }
+    return rounded_up_ms(countdown->soonest_ms > 0 ? countdown->soonest_ms : countdown->latest_ms);
+}
+
+void countdown_say_when(const struct countdown *countdown, char text[CONCERN_TEXT_SIZE]) {
+    uint64_t soonest_ms = rounded_up_ms(countdown->soonest_ms);
+    uint64_t latest_ms = rounded_up_ms(countdown->latest_ms);
+    char soonest[DURATION_TEXT_SIZE];
+    char latest[DURATION_TEXT_SIZE];
+    (void)document_whole_duration(soonest_ms, soonest);
+    (void)document_whole_duration(latest_ms, latest);
+    if (latest_ms == 0) {
+        concern_say(text, "once that is confirmed");
+    } else if (soonest_ms == 0) {
+        concern_say(text, "within %s", latest);
+    } else if (soonest_ms < latest_ms) {
+        concern_say(text, "in %s to %s", soonest, latest);
+    } else {
+        concern_say(text, "in %s", latest);
+    }
+}
+
+void countdown_say(const struct state *state, const struct countdown *countdown,
+                   char text[CONCERN_TEXT_SIZE]) {
+    const char *to = document_region_name(state, countdown->to);
+    if (countdown->event == COUNTDOWN_WAITS) {
+        concern_say(text, "moves to %s when you approve", to);
+        return;
+    }
+    concern_say(text, "%s to %s ",
+                countdown->event == COUNTDOWN_ASKS ? "asks for approval to move" : "moves", to);
+    countdown_say_when(countdown, text);
+}

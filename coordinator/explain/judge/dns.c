@@ -1,0 +1,186 @@
+/* Tells whether DNS would follow a move, and describes the name servers' answers (see dns.h). All
+ * readings come from the leader's callbacks in struct facts. */
+#include "explain/dns.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "core/capacity.h"
+#include "explain/group.h"
+#include "explain/preview.h"
+#include "explain/words.h"
+
+struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service) {
+    struct dns_facts dns = {.answers.result = ANSWERS_OFF};
+    if (facts->dns != NULL) {
+        facts->dns(facts->readings_context, service, &dns);
+    }
+    return dns;
+}
+
+const struct set_check *dns_find_failing_check(const struct facts *facts, uint32_t service,
+                                               uint32_t region) {
+    const struct set_checks *checks = dns_find_facts(facts, service).checks;
+    bool fails = checks != NULL && region < REGION_MAX &&
+                 checks->regions[region].result == SET_CHECK_FAILS &&
+                 !capacity_is_cold(facts->state, service, region);
+    return fails ? &checks->regions[region] : NULL;
+}
+
+bool dns_server_dies_with(const struct spec *spec, const struct spec_zone *zone, uint32_t lost) {
+    uint32_t region = spec_find_region(spec, zone->server_region);
+    if (region == NONE_INDEX || lost >= spec->region_count) {
+        return false;
+    }
+    const char *risk_group = spec->regions[region].risk_group;
+    return region == lost ||
+           (risk_group[0] != '\0' && text_equal(risk_group, spec->regions[lost].risk_group));
+}
+
+json_t *dns_describe_answers(const struct facts *facts, uint32_t service) {
+    const struct dns_answers answers = dns_find_facts(facts, service).answers;
+    const struct state *state = facts->state;
+    switch (answers.result) {
+    case ANSWERS_OFF:
+        return NULL;
+    case ANSWERS_NOT_YET:
+        return document_text("not verified yet");
+    case ANSWERS_RIGHT:
+        return document_text(answers.words);
+    case ANSWERS_ELSEWHERE:
+        return document_format("%s, but %s is active", answers.words,
+                               document_region_name(state, state->services[service].active));
+    default:
+        return document_format("not verified: %s", answers.words);
+    }
+}
+
+json_t *dns_document_answers(const struct facts *facts, uint32_t service) {
+    static const char *const words[] = {[ANSWERS_RIGHT] = "right",
+                                        [ANSWERS_PRIVATE] = "not-verified",
+                                        [ANSWERS_NOT_YET] = "pending",
+                                        [ANSWERS_UNVERIFIED] = "not-verified",
+                                        [ANSWERS_ELSEWHERE] = "elsewhere"};
+    const struct dns_answers answers = dns_find_facts(facts, service).answers;
+    if (answers.result == ANSWERS_OFF) {
+        return NULL;
+    }
+    json_t *object = json_object();
+    document_set(object, "result", document_text(words[answers.result]));
+    document_set(object, "text", dns_describe_answers(facts, service));
+    document_set(object, "age_ms",
+                 answers.asked_ms == 0 ? NULL : document_number(facts->now_ms - answers.asked_ms));
+    return object;
+}
+
+/* Returns true if the leader's last reading of a zone shows that a move couldn't change its records
+ * now. A record whose value somebody else has changed is no obstacle, because a move overwrites it.
+ * But a move can't write if the zone doesn't answer, or if the fence or a record is missing. */
+static bool zone_is_unchangeable(const struct target_facts *zone) {
+    bool needs_person = zone->result == TARGET_FOREIGN && zone->remedy != TARGET_REMEDY_NONE &&
+                        zone->remedy != TARGET_REMEDY_REPAIR;
+    return needs_person || zone->result == TARGET_UNREADABLE || zone->result == TARGET_IMMOVABLE;
+}
+
+/* Returns whether the latch could send the users to region `to` without a change of the DNS
+ * records. A latch can only choose between two regions: the service's home, and the standby for
+ * which the latch was set up. */
+static bool latch_moves_users(const struct facts *facts, uint32_t service, uint32_t to) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    struct latch_facts latch;
+    if (!spec_has_latch(spec) || (to != spec->latch.region && to != spec->home) ||
+        facts->latch == NULL) {
+        return false;
+    }
+    facts->latch(facts->readings_context, service, &latch);
+    struct target_facts object = facts_read_target(facts, service, LATCH_NAME);
+    return dns_latch_is_armed(&facts->state->services[service], &latch) &&
+           object.result == TARGET_RIGHT && latch.write_error[0] == '\0' &&
+           latch.checks_problem[0] == '\0';
+}
+
+bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {
+    assert(service < facts->state->spec.service_count);
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    for (uint32_t z = 0; z < spec->zone_count; z++) {
+        struct target_facts target = facts_read_target(facts, service, spec->zones[z].id);
+        if (zone_is_unchangeable(&target)) {
+            return latch_moves_users(facts, service, to);
+        }
+    }
+    return dns_find_failing_check(facts, service, to) == NULL;
+}
+
+bool dns_find_name_findings(const struct facts *facts, uint32_t service,
+                            struct name_findings *ret) {
+    const struct spec *spec = &facts->state->spec;
+    ret->count = ret->left_out = 0;
+    for (uint32_t i = 0; i < spec->services[service].record_count; i++) {
+        spec_judge_record(spec, service, i, ret);
+    }
+    return facts->names == NULL || facts->names(facts->readings_context, service, ret);
+}
+
+static void append_name_warnings(const struct facts *facts, uint32_t service, json_t *warnings) {
+    struct name_findings findings;
+    bool is_complete = dns_find_name_findings(facts, service, &findings);
+    for (uint32_t i = 0; i < findings.count; i++) {
+        document_append(warnings, document_format("%s.", findings.items[i].words));
+    }
+    if (findings.left_out > 0) {
+        document_append(warnings, document_format(DNS_MORE_FINDINGS ".", findings.left_out));
+    }
+    if (!is_complete) {
+        document_append(
+            warnings,
+            document_format("The zone's other records couldn't be checked now. Afterwards: %s",
+                            ADVICE(ready, facts->state->services[service].name)));
+    }
+}
+
+void dns_append_warnings(const struct facts *facts, const struct move_preview *preview,
+                         json_t *warnings) {
+    const struct spec_service *spec = &facts->state->spec.services[preview->service];
+    if (preview->kind == EXECUTION_ADOPT) {
+        append_name_warnings(facts, preview->service, warnings);
+    }
+    if (preview->overrules) {
+        document_append(warnings,
+                        document_format("Noctua takes your word that %s serves %s, and changes no "
+                                        "record and no primary. Afterwards: %s",
+                                        document_region_name(facts->state, preview->to), spec->name,
+                                        ADVICE(status, spec->name)));
+    }
+    if (!execution_kind_moves(preview->kind)) {
+        return;
+    }
+    const struct set_check *check = dns_find_failing_check(facts, preview->service, preview->to);
+    if (check != NULL) {
+        document_append(warnings,
+                        document_format("Route 53 sends no users to %s while another region's "
+                                        "record set is healthy. %s.",
+                                        document_region_name(facts->state, preview->to),
+                                        check->words));
+    }
+    for (uint32_t z = 0; z < spec->zone_count; z++) {
+        struct target_facts target = facts_read_target(facts, preview->service, spec->zones[z].id);
+        if (zone_is_unchangeable(&target)) {
+            char effect[REASON_SIZE] = "The latch moves the users, and the records follow later.";
+            if (!latch_moves_users(facts, preview->service, preview->to)) {
+                (void)snprintf(
+                    effect, sizeof effect,
+                    "The service moves, but users who come by DNS stay behind%s until %s "
+                    "takes the change.",
+                    spec->policy.lease_ms > 0 || spec->before_switch[0] != '\0'
+                        ? ", without service,"
+                        : "",
+                    target_kinds[spec_zone_kind(&spec->zones[z])].provider);
+            }
+            document_append(warnings,
+                            document_format("The records in zone %s can't be changed now (%s). %s",
+                                            spec->zones[z].id, target.words, effect));
+        }
+    }
+}

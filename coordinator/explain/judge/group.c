@@ -1,0 +1,112 @@
+/* Says which nodes and reports this node sees, and whether the group has a quorum. See
+ * explain/group.h. */
+#include "explain/group.h"
+
+#include <assert.h>
+
+#include "base/text.h"
+#include "core/move.h"
+
+const struct policy_input *facts_policy_input(const struct facts *facts,
+                                              struct policy_input *own_input) {
+    if (facts->policy != NULL) {
+        return facts->policy;
+    }
+    *own_input = (struct policy_input){
+        .now_ms = facts->now_ms, .wall_ms = facts->wall_ms, .term = facts->term};
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        if (text_equal(facts->state->nodes[n].name, facts->node)) {
+            own_input->reports[n] = facts->own_report;
+            own_input->received_ms[n] = facts->now_ms;
+        }
+    }
+    return own_input;
+}
+
+const struct report *facts_node_report(const struct facts *facts, uint32_t node) {
+    assert(node < NODE_MAX);
+    const struct policy_input *policy = facts->policy;
+    if (policy != NULL && policy->reports[node] != NULL &&
+        policy->now_ms - policy->received_ms[node] <= REPORT_EXPIRE_MS) {
+        return policy->reports[node];
+    }
+    return text_equal(facts->state->nodes[node].name, facts->node) ? facts->own_report : NULL;
+}
+
+const struct report *facts_current_report(const struct facts *facts, uint32_t node) {
+    const struct report *report = facts_node_report(facts, node);
+    return report != NULL && report->spec_index == facts->state->spec_index ? report : NULL;
+}
+
+struct target_facts facts_read_target(const struct facts *facts, uint32_t service,
+                                      const char *zone) {
+    struct target_facts target = {.result = TARGET_NOT_READ, .words = "only the leader reads it"};
+    if (facts->target != NULL) {
+        facts->target(facts->readings_context, facts->state->spec.services[service].name, zone,
+                      &target);
+    }
+    return target;
+}
+
+bool facts_node_is_seen(const struct facts *facts, uint32_t node) {
+    if (text_equal(facts->state->nodes[node].name, facts->node)) {
+        return true;
+    }
+    return facts->policy != NULL ? facts_node_report(facts, node) != NULL : facts->links[node].up;
+}
+
+bool facts_node_is_present(const struct facts *facts, uint32_t node) {
+    return text_equal(facts->state->nodes[node].name, facts->node) ||
+           (facts->links[node].up && facts_node_is_seen(facts, node));
+}
+
+static struct quorum count_voters(const struct facts *facts, uint32_t without,
+                                  bool (*counts)(const struct facts *, uint32_t)) {
+    struct quorum quorum = {0};
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        if (n != without && !facts->links[n].joining) {
+            quorum.total++;
+            quorum.seen += counts(facts, n);
+        }
+    }
+    quorum.need = quorum.total / 2 + 1;
+    return quorum;
+}
+
+struct quorum facts_quorum(const struct facts *facts, uint32_t without) {
+    return count_voters(facts, without, facts_node_is_present);
+}
+
+/* A leader whose links are only reconnecting still has its quorum, so recent reports count here. */
+bool facts_is_cut_off(const struct facts *facts) {
+    struct quorum quorum = count_voters(facts, NONE_INDEX, facts_node_is_seen);
+    return quorum.seen < quorum.need || facts_age_ms(facts) > QUORUM_RECENT_MS;
+}
+
+bool facts_lacks_quorum(const struct facts *facts) {
+    bool electing = !facts->leads && facts->leader_id == 0;
+    return electing || facts_is_cut_off(facts);
+}
+
+uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    if (!state->services[service].suspect.open) {
+        return UINT64_MAX;
+    }
+    if (facts->policy != NULL) {
+        struct gate_reading gates[GATE_COUNT];
+        (void)policy_read_gates(state, facts->policy, service, NONE_INDEX, true, 0, NULL, gates);
+        return gates[GATE_CONFIRMED].value;
+    }
+    const struct report *own = facts->own_report;
+    bool knows = own != NULL &&
+                 own->windows[service].suspect_index == state->services[service].suspect.index;
+    return knows ? own->windows[service].age_ms : UINT64_MAX;
+}
+
+bool service_is_shown_moving(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    return move_holds_failover(service, true) ||
+           (execution_is_open(execution) && !service->suspect.open &&
+            !execution_owes_fences(execution));
+}

@@ -1,0 +1,104 @@
+/* Describes the course of a service's open move: where the users are, why the move waits, and what
+ * happens next. `status`, `explain`, the web page and the alarms all take their words from here.
+ * The reasons are those of the committed ruling (core/ruling.h). */
+#ifndef EXPLAIN_COURSE_H
+#define EXPLAIN_COURSE_H
+
+#include <jansson.h>
+
+#include "explain/concern.h"
+#include "explain/facts.h"
+
+/* If a move makes no progress for this long, an alarm calls a person. */
+#define COURSE_STALLED_MS 60000
+
+/* The reasons for which an open move may be waiting. */
+enum course_wait {
+    COURSE_STEP,    /* a step is being carried out */
+    COURSE_LEASE,   /* the last lease of the region being left hasn't expired yet */
+    COURSE_COPIES,  /* too few of the destination's replicas are ready */
+    COURSE_RUNBOOK, /* the runbook `before_switch` is not finished yet */
+    /* Noctua has asked a program of the runbook `before_switch` to stop, but the program may still
+     * be running. */
+    COURSE_PROGRAM,
+    COURSE_PAUSE,
+    /* All values from here on mean that the move's destination is unhealthy. COURSE_SICK means that
+     * many of its probes fail. COURSE_RETURNED means that it has only just come back up.
+     * COURSE_DOWN means that it is down. */
+    COURSE_SICK,
+    COURSE_RETURNED,
+    COURSE_DOWN,
+    COURSE_UNFIT,   /* the rule has another reason against the destination */
+    COURSE_GATE,    /* a failing gate keeps Noctua from undoing or redirecting the move */
+    COURSE_APPROVAL /* Noctua needs a person's approval to undo or redirect the move */
+};
+
+struct course {
+    enum course_wait wait;
+    enum reason reason; /* why the rule doesn't let the move go further */
+    /* True while the move is only preparing the destination, for example by scaling it up. Users
+     * are still served by the old region, as before. */
+    bool only_prepares;
+    /* True if the destination has become the active region, but the move isn't finished: the DNS
+     * records still have to be changed. */
+    bool has_switched;
+    /* If Noctua now wants to undo or redirect the move, this is the region to which the service
+     * would go instead. Otherwise it is NONE_INDEX. */
+    uint32_t turn_to;
+    /* The gate that blocks the undo or redirection to `turn_to`; GATE_COUNT if no gate does. */
+    enum gate turn_gate;
+    /* A text that says why the move waits, for example "us-west-2 is down". Like the next two
+     * texts, it doesn't end with a full stop. */
+    char why[CONCERN_TEXT_SIZE];
+    /* Says where the users are, for example "Users are in us-east-1, which is up and has the
+     * lease". */
+    char users[CONCERN_TEXT_SIZE];
+    /* Says what will happen next, for example "The move goes on when ...". */
+    char next[CONCERN_TEXT_SIZE];
+    /* The words that are shown before `command`, such as "To approve". */
+    const char *purpose;
+    /* The noctuactl command that is suggested to a person. */
+    char command[CONCERN_TEXT_SIZE];
+};
+
+/* Describes the service's open move in *ret. Returns false if no failover or switchover is open. It
+ * also returns false if the users have already moved, and all that is left is to scale up the
+ * destination. */
+bool course_judge(const struct facts *facts, uint32_t service, struct course *ret);
+
+/* Returns whether a person should look at the move at once. That is so if the move waits because
+ * its destination is unhealthy, and the move has got past merely preparing that destination. */
+static inline bool course_is_held(const struct course *course) {
+    return course->wait >= COURSE_SICK && !course->only_prepares;
+}
+
+/* Appends the three texts course->why, course->users and course->next to `text`, with full stops
+ * between them. */
+void course_say(const struct course *course, char text[CONCERN_TEXT_SIZE]);
+/* Appends a sentence that says in which region the service's users are, and which region has the
+ * lease. This also works if the service has no open move. */
+void course_say_users(const struct state *state, uint32_t service, char text[CONCERN_TEXT_SIZE]);
+
+/* Returns the region to which Noctua last sent the service's users. move_users_region answers the
+ * same question, but only this function is also right for a move that began while the group's
+ * feature level was below 4. */
+uint32_t course_users_region(const struct service *service);
+
+/* Returns whether Noctua may be about to replace the open move: by undoing it, by redirecting it to
+ * a third region, or by starting the next failover. A veto would prevent all three. */
+bool course_may_be_replaced(const struct state *state, uint32_t service);
+
+/* Returns a number that changes whenever the open move makes progress, so that a caller can detect
+ * a stalled move by comparing results. Returns 0 if no move is open, or if the move is only
+ * preparing its destination and doesn't affect users yet. */
+uint64_t course_progress(const struct state *state, uint32_t service);
+
+/* Returns the word for `turn` in JSON output, such as "undo", or "" for TURN_NONE. An automatic
+ * move can replace an earlier move, and `turn` records in which way it did so. */
+const char *course_turn_word(enum execution_turn turn);
+
+/* Describes the service's open move as JSON: why it waits, where the users are, and what happens
+ * next. Returns NULL if course_judge finds no move to describe. */
+json_t *course_document(const struct facts *facts, uint32_t service);
+
+#endif

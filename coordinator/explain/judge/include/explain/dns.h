@@ -1,0 +1,58 @@
+/* Tells whether users who find the service by DNS would follow a move, and whether name servers now
+ * answer with the active region. Previews of moves, `noctuactl ready`, `noctuactl status` and the
+ * concerns use this. The facts are the leader's last readings of the zones, the latch and Route
+ * 53's health checks. */
+#ifndef EXPLAIN_DNS_H
+#define EXPLAIN_DNS_H
+
+#include <jansson.h>
+
+#include "explain/facts.h"
+#include "explain/preview.h"
+
+/* Returns whether the latch is armed, which means that it decides where the DNS records send users.
+ * The answer normally comes from the leader's last reading of the records. That reading may not
+ * show the pairs of failover records that a latch needs, for example because the zone couldn't be
+ * read. The answer then comes from the committed state. */
+static inline bool dns_latch_is_armed(const struct service *service,
+                                      const struct latch_facts *latch) {
+    return latch->is_armed || (service->armed && !latch->are_pairs);
+}
+
+/* Returns the leader's DNS facts about the service. They are empty on other nodes. */
+struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service);
+
+/* Returns a failing Route 53 health check of the region's record sets, or NULL if none is known.
+ * Always returns NULL for a cold standby (a region scaled to zero), whose health check is expected
+ * to fail until a move has scaled the region up. */
+const struct set_check *dns_find_failing_check(const struct facts *facts, uint32_t service,
+                                               uint32_t region);
+
+/* Says whether the zones' name servers answer with the service's active region, in a sentence
+ * without a full stop. Returns NULL if this node doesn't verify their answers. */
+json_t *dns_describe_answers(const struct facts *facts, uint32_t service);
+/* Like dns_describe_answers, but returns the JSON object {result, text, age_ms}. Returns NULL if
+ * this node doesn't verify the name servers' answers. */
+json_t *dns_document_answers(const struct facts *facts, uint32_t service);
+
+/* Returns whether DNS would send the users to region `to` after a move. Returns false only if the
+ * leader knows of an obstacle. */
+bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to);
+
+/* Returns whether an own zone's primary server is in region `lost`, or in its `risk_group`. */
+bool dns_server_dies_with(const struct spec *spec, const struct spec_zone *zone, uint32_t lost);
+
+/* A format for name_findings.left_out. */
+#define DNS_MORE_FINDINGS "%u more findings about the records appear once these are mended"
+
+/* Fills *ret with the warnings about the service's DNS names, from the spec and from the leader's
+ * readings. Returns false if the leader hasn't read all of the service's zones yet. */
+bool dns_find_name_findings(const struct facts *facts, uint32_t service, struct name_findings *ret);
+
+/* Appends to `warnings` a sentence for each reason why DNS would not send the users to the
+ * destination of the previewed move. For an adoption, appends the warnings about the service's
+ * names. */
+void dns_append_warnings(const struct facts *facts, const struct move_preview *preview,
+                         json_t *warnings);
+
+#endif

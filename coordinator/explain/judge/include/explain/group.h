@@ -1,0 +1,67 @@
+/* Questions about the group: which nodes and reports this node sees, whether there is a quorum,
+ * and whether the nodes' clocks agree. */
+#ifndef EXPLAIN_GROUP_H
+#define EXPLAIN_GROUP_H
+
+#include "explain/facts.h"
+
+/* Returns the input that the functions of core/policy.h need to evaluate gates. On the leader, this
+ * is facts->policy, which has the reports of all nodes. A follower has only its own report. There
+ * the function builds an input from that report in the caller's buffer `own_input`, and returns
+ * `own_input`. */
+const struct policy_input *facts_policy_input(const struct facts *facts,
+                                              struct policy_input *own_input);
+
+/* Returns whether this node hears from `node`. On the leader, that means that it has a recent
+ * report from `node`. On other nodes, it means that the link to `node` is up. */
+bool facts_node_is_seen(const struct facts *facts, uint32_t node);
+/* Returns whether people should be told that `node` is there. That also needs its link, because the
+ * report of a node that has ended stays recent for some seconds. */
+bool facts_node_is_present(const struct facts *facts, uint32_t node);
+#define NODE_LEAST 3 /* a group with fewer voters can't survive the loss of one */
+/* How many voting nodes there are, how many of them this node hears from, and how many a quorum
+ * needs. */
+struct quorum {
+    uint32_t total, seen, need;
+};
+/* Counts the group's voting nodes. If `without` is the index of a node, the function counts as if
+ * that node had been removed from the group. Pass NONE_INDEX to leave no node out. */
+struct quorum facts_quorum(const struct facts *facts, uint32_t without);
+/* Returns whether, as far as this node knows, the group has no quorum and so can't decide anything.
+ * The state that this node shows is then out of date, or soon will be. */
+bool facts_lacks_quorum(const struct facts *facts);
+/* Like facts_lacks_quorum, but false during an ordinary election, which a command outlasts. */
+bool facts_is_cut_off(const struct facts *facts);
+/* Returns the last report of `node`, or NULL if this node has none or it has expired. */
+const struct report *facts_node_report(const struct facts *facts, uint32_t node);
+/* Returns the last report of `node`, like facts_node_report. But it returns NULL if the node
+ * made that report under a different version of the spec. The indexes of services and regions in
+ * such a report may not match the current spec. */
+const struct report *facts_current_report(const struct facts *facts, uint32_t node);
+
+/* Returns the leader's last reading of one of the service's targets. `zone` selects the target: a
+ * zone's ID, LATCH_NAME for the latch, or NULL for the replica set. On a follower, the returned
+ * reading has the result TARGET_NOT_READ. */
+struct target_facts facts_read_target(const struct facts *facts, uint32_t service,
+                                      const char *zone);
+
+/* Returns whether `status` should show the service as "moving". That is normally so whenever the
+ * service has an open operation. The exception is when the active region is suspected of being
+ * down, and an automatic failover would be allowed to replace that operation. */
+bool service_is_shown_moving(const struct service *service);
+
+/* Returns how long the service's confirm window has been open, or UINT64_MAX if that is unknown.
+ * The leader returns the time that a majority of the nodes has measured. Another node returns the
+ * time that it has measured itself. */
+uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service);
+
+enum clock_trouble {
+    CLOCKS_FINE,
+    CLOCKS_WRONG, /* a majority of the clocks agrees, but some clocks differ from it */
+    CLOCKS_DIFFER /* no majority agrees, so nothing moves automatically */
+};
+/* Writes what a person must know about the nodes' clocks, such as "n2's clock is 1h ahead of the
+ * others': fix its NTP". Writes "" if the clocks are fine or this node doesn't lead. */
+enum clock_trouble document_clock_line(const struct facts *facts, char *text, size_t size);
+
+#endif

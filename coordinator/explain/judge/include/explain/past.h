@@ -1,0 +1,18 @@
+/* Questions about the newest moves and events, which the state keeps. */
+#ifndef EXPLAIN_PAST_H
+#define EXPLAIN_PAST_H
+
+#include "explain/facts.h"
+
+/* Returns the event with this number, or NULL if the state doesn't keep it. */
+const struct event *past_find_event(const struct state *state, uint64_t number);
+
+/* Returns the service's move with this epoch from the history, or NULL if it isn't kept. */
+const struct move *past_find_move(const struct state *state, const char *service, uint64_t epoch);
+
+/* Writes the names of the group's nodes whose states were found damaged in the last `within_ms`.
+ * Returns the newest such event, or NULL if there is none. */
+const struct event *facts_damaged_nodes(const struct facts *facts, uint64_t within_ms, char *names,
+                                        size_t size);
+
+#endif

@@ -1,0 +1,17 @@
+/* Tells whether a service's users are served, by the leader's last request of its `public_url`. */
+#ifndef EXPLAIN_SERVED_H
+#define EXPLAIN_SERVED_H
+
+#include <jansson.h>
+
+#include "explain/concern.h"
+#include "explain/facts.h"
+
+/* Returns the JSON object {result, text, age_ms}. Returns NULL if the service has no `public_url`,
+ * and on a node that doesn't lead. */
+json_t *served_document(const struct facts *facts, uint32_t service);
+
+/* The row NOT SERVED of the table of concerns. */
+bool concern_not_served(const struct facts *facts, uint32_t service, struct concern *concern);
+
+#endif

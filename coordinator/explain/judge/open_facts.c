@@ -1,0 +1,255 @@
+/* Makes the facts for the HTTP port (explain/open_facts.h). Each function here builds its result
+ * member by member. Never copy a whole struct that has text, or the next text that is added to it
+ * would reach the port. */
+#include "explain/open_facts.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "explain/check_doubt.h"
+#include "explain/own_words.h"
+
+#define TEXTS_MAX_BYTES ((size_t)8 * 1024 * 1024)
+#define DIGITS_SIZE 24
+#define WITHHELD "..."
+
+/* --- messages in the state --- */
+
+const char *own_words_of_run(const struct state *state, uint64_t number, const char *message,
+                             char ret_text[REASON_SIZE]) {
+    const struct run *run = state_find_run(state, number);
+    char digits[DIGITS_SIZE];
+    (void)snprintf(digits, sizeof digits, "%" PRIu64, number);
+    return own_words(state, run == NULL ? NONE_INDEX : state_find_service(state, run->service),
+                     message, ADVICE(runs, digits), ret_text);
+}
+
+const char *own_words_of_step(const struct state *state, const char *service, uint64_t epoch,
+                              const char *message, char ret_text[REASON_SIZE]) {
+    char digits[DIGITS_SIZE];
+    (void)snprintf(digits, sizeof digits, "%" PRIu64, epoch);
+    return own_words(state, state_find_service(state, service), message,
+                     ADVICE(history, service, digits), ret_text);
+}
+
+const char *open_facts_detail(const struct facts *facts, uint32_t service, const struct step *step,
+                              char room[REASON_SIZE]) {
+    const struct service *s = &facts->state->services[service];
+    return facts->for_http
+               ? own_words_of_step(facts->state, s->name, s->execution.epoch, step->detail, room)
+               : step->detail;
+}
+
+const char *open_facts_run_detail(const struct facts *facts, const struct run *run,
+                                  const struct run_step *step, char room[REASON_SIZE]) {
+    /* Such a step asks no other system, and its detail names the person who has answered. */
+    bool is_own = step->what.kind == RUN_APPROVE;
+    return facts->for_http && !is_own
+               ? own_words_of_run(facts->state, run->number, step->detail, room)
+               : step->detail;
+}
+
+/* --- the leader's readings --- */
+
+static struct open_facts *open_of(const void *context) {
+    return (struct open_facts *)context;
+}
+
+/* Returns a copy of the text that lasts as long as the facts. */
+static const char *keep(struct open_facts *open, const char *text) {
+    size_t size = strlen(text) + 1;
+    char *copy = arena_alloc(&open->texts, size);
+    return copy == NULL ? WITHHELD : memcpy(copy, text, size);
+}
+
+/* Reduces a message, which may be NULL. `advice` is the row of the command that shows all of it. */
+static const char *reduce(struct open_facts *open, uint32_t service, const char *advice,
+                          const char *message) {
+    const struct state *state = open->full->state;
+    char text[REASON_SIZE];
+    if (message == NULL || message[0] == '\0') {
+        return message;
+    }
+    const char *name = service < state->spec.service_count ? state->services[service].name : "";
+    return keep(open, own_words(state, service, message, ADVICE_ROW(advice, name), text));
+}
+
+static const char *find_trouble(const void *context, const char *service, uint32_t step) {
+    const struct facts *full = open_of(context)->full;
+    return reduce(open_of(context), state_find_service(full->state, service), advice_status,
+                  full->trouble(full->readings_context, service, step));
+}
+
+static const char *find_run_trouble(const void *context, uint64_t number) {
+    const struct facts *full = open_of(context)->full;
+    char text[REASON_SIZE];
+    return keep(open_of(context),
+                own_words_of_run(full->state, number,
+                                 full->run_trouble(full->readings_context, number), text));
+}
+
+static void find_target(const void *context, const char *name, const char *zone,
+                        struct target_facts *ret) {
+    struct open_facts *open = open_of(context);
+    uint32_t service = state_find_service(open->full->state, name);
+    struct target_facts found = *ret;
+    open->full->target(open->full->readings_context, name, zone, &found);
+    *ret = (struct target_facts){.result = found.result,
+                                 .read_ms = found.read_ms,
+                                 .words = reduce(open, service, advice_ready, found.words),
+                                 .is_newer = found.is_newer,
+                                 .is_fenced = found.is_fenced,
+                                 .of_old_side = found.of_old_side,
+                                 .write_concern = found.write_concern,
+                                 .kind = found.kind,
+                                 .remedy = found.remedy,
+                                 .points_to = found.points_to,
+                                 .ttl = reduce(open, service, advice_ready, found.ttl)};
+}
+
+static bool find_copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
+                        struct copies_facts *ret) {
+    struct open_facts *open = open_of(context);
+    struct copies_facts found = *ret;
+    bool is_read =
+        open->full->copies(open->full->readings_context, service, capacity, region, &found);
+    *ret = (struct copies_facts){.read_ms = found.read_ms,
+                                 .epoch = found.epoch,
+                                 .words = reduce(open, service, advice_status, found.words),
+                                 .caution = reduce(open, service, advice_status, found.caution),
+                                 .restart = found.restart,
+                                 .asked = found.asked,
+                                 .ready = found.ready,
+                                 .scales_to = found.scales_to,
+                                 .known = found.known,
+                                 .lacks_ready = found.lacks_ready};
+    return is_read;
+}
+
+static void find_latch(const void *context, uint32_t service, struct latch_facts *ret) {
+    struct open_facts *open = open_of(context);
+    struct latch_facts found = {0};
+    open->full->latch(open->full->readings_context, service, &found);
+    *ret = (struct latch_facts){
+        .are_pairs = found.are_pairs,
+        .is_armed = found.is_armed,
+        .write_ms = found.write_ms,
+        .write_error = reduce(open, service, advice_ready, found.write_error),
+        .checks_ms = found.checks_ms,
+        .checks_problem = reduce(open, service, advice_ready, found.checks_problem),
+        .checks_error = reduce(open, service, advice_ready, found.checks_error)};
+}
+
+static const struct set_checks *reduce_checks(struct open_facts *open, uint32_t service,
+                                              const struct set_checks *found) {
+    if (found == NULL || open->checks[service] != NULL) {
+        return open->checks[service];
+    }
+    struct set_checks *checks = arena_alloc(&open->texts, sizeof *checks);
+    for (uint32_t r = 0; checks != NULL && r < REGION_MAX; r++) {
+        checks->read_ms = found->read_ms;
+        checks->regions[r].result = found->regions[r].result;
+        (void)TEXT_COPY(checks->regions[r].words,
+                        reduce(open, service, advice_ready, found->regions[r].words));
+    }
+    open->checks[service] = checks;
+    return checks;
+}
+
+static void find_dns(const void *context, uint32_t service, struct dns_facts *ret) {
+    struct open_facts *open = open_of(context);
+    struct dns_facts found = {0};
+    open->full->dns(open->full->readings_context, service, &found);
+    *ret = (struct dns_facts){.checks = reduce_checks(open, service, found.checks),
+                              .answers = {.asked_ms = found.answers.asked_ms,
+                                          .result = found.answers.result,
+                                          .may_be_cached = found.answers.may_be_cached,
+                                          .is_empty = found.answers.is_empty,
+                                          .may_lag = found.answers.may_lag,
+                                          .has_weakness = found.answers.has_weakness,
+                                          .wrong_servers = found.answers.wrong_servers,
+                                          .silent_servers = found.answers.silent_servers}};
+    (void)TEXT_COPY(ret->answers.words, reduce(open, service, advice_status, found.answers.words));
+}
+
+static void find_served(const void *context, uint32_t service, struct served_facts *ret) {
+    struct open_facts *open = open_of(context);
+    struct served_facts found = {0};
+    open->full->served(open->full->readings_context, service, &found);
+    *ret = (struct served_facts){.result = found.result,
+                                 .epoch = found.epoch,
+                                 .active = found.active,
+                                 .asked_ms = found.asked_ms};
+    (void)TEXT_COPY(ret->words, reduce(open, service, advice_status, found.words));
+}
+
+static void find_backup(const void *context, uint32_t service, uint32_t backup,
+                        struct backup_facts *ret) {
+    struct open_facts *open = open_of(context);
+    struct backup_facts found = *ret;
+    open->full->backup(open->full->readings_context, service, backup, &found);
+    *ret = (struct backup_facts){.read_ms = found.read_ms,
+                                 .count = found.count,
+                                 .made_wall_ms = found.made_wall_ms,
+                                 .age_ms = found.age_ms,
+                                 .size_bytes = found.size_bytes,
+                                 .usual_size_bytes = found.usual_size_bytes,
+                                 .doubt = found.doubt,
+                                 .larger_age_ms = found.larger_age_ms,
+                                 .larger_size_bytes = found.larger_size_bytes,
+                                 .key = found.key[0] == '\0' ? "" : WITHHELD,
+                                 .trouble = reduce(open, service, advice_status, found.trouble)};
+}
+
+static struct check_doubt find_check_doubt(const void *context, uint32_t service, uint32_t region,
+                                           uint32_t check) {
+    const struct facts *full = open_of(context)->full;
+    return full->check_doubt(full->readings_context, service, region, check);
+}
+
+/* --- the copy --- */
+
+/* `names`, `alarm_doubts` and `troubles` are left out. They only lead to warnings of `noctuactl
+ * ready`, which the port doesn't show. */
+static void copy_readings(struct open_facts *open) {
+    const struct facts *full = open->full;
+    struct facts *facts = &open->facts;
+    facts->readings_context = open;
+    facts->trouble = full->trouble == NULL ? NULL : find_trouble;
+    facts->run_trouble = full->run_trouble == NULL ? NULL : find_run_trouble;
+    facts->target = full->target == NULL ? NULL : find_target;
+    facts->copies = full->copies == NULL ? NULL : find_copies;
+    facts->latch = full->latch == NULL ? NULL : find_latch;
+    facts->dns = full->dns == NULL ? NULL : find_dns;
+    facts->served = full->served == NULL ? NULL : find_served;
+    facts->backup = full->backup == NULL ? NULL : find_backup;
+    facts->check_doubt = full->check_doubt == NULL ? NULL : find_check_doubt;
+}
+
+const struct facts *open_facts_init(struct open_facts *open, const struct facts *full) {
+    *open = (struct open_facts){.full = full, .facts.for_http = true};
+    arena_init(&open->texts, TEXTS_MAX_BYTES);
+    copy_readings(open);
+    /* clang-format off */
+    /* NOLINTBEGIN(bugprone-sizeof-expression): some members are pointers */
+#define COPY(member) memcpy((void *)&open->facts.member, (const void *)&full->member, sizeof full->member)
+    COPY(state); COPY(policy); COPY(own_report); COPY(node); COPY(version); COPY(control);
+    COPY(control_count); COPY(now_ms); COPY(wall_ms); COPY(leads); COPY(leader_id); COPY(term);
+    COPY(caught_up); COPY(was_caught_up); COPY(quorum_contact_ms); COPY(is_from_disk);
+    COPY(disk_age_ms); COPY(repeats_routes); COPY(links); COPY(strangers); COPY(stranger_count);
+    COPY(last_log_index); COPY(dropped_line_count); COPY(group_alarms); COPY(service_alarms);
+    COPY(alarms_told); COPY(page_after); COPY(is_paged); COPY(paged_context); COPY(leases);
+    COPY(primaries); COPY(waiting); COPY(probes); COPY(probe_count);
+    COPY(missing_peers); COPY(refused_links); COPY(is_damaged);
+#undef COPY
+    /* NOLINTEND(bugprone-sizeof-expression) */
+    /* clang-format on */
+    return &open->facts;
+}
+
+void open_facts_finish(struct open_facts *open) {
+    arena_finish(&open->texts);
+}

@@ -1,0 +1,50 @@
+/* Shows the result of the leader's last request of `public_url`: in the document of a service (see
+ * served.h), and as a concern. */
+#include "explain/served.h"
+
+#include "explain/concern.h"
+#include "explain/words.h"
+
+static struct served_facts find_facts(const struct facts *facts, uint32_t service) {
+    struct served_facts served = {.result = SERVED_OFF};
+    if (facts->served != NULL) {
+        facts->served(facts->readings_context, service, &served);
+    }
+    return served;
+}
+
+json_t *served_document(const struct facts *facts, uint32_t service) {
+    static const struct {
+        const char *word, *opening;
+    } results[] = {
+        [SERVED_NOT_YET] = {"pending", "The public URL hasn't been requested yet"},
+        [SERVED_YES] = {"served", "Users are served: "},
+        [SERVED_NO] = {"not-served", "Users are not served: "},
+        [SERVED_UNKNOWN] = {"not-verified", "Whether users are served isn't verified: "},
+    };
+    const struct served_facts served = find_facts(facts, service);
+    if (served.result == SERVED_OFF) {
+        return NULL;
+    }
+    json_t *object = json_object();
+    document_set(object, "result", document_text(results[served.result].word));
+    document_set(object, "text",
+                 document_format("%s%s.", results[served.result].opening, served.words));
+    document_set(object, "age_ms",
+                 served.asked_ms == 0 ? NULL : document_number(facts->now_ms - served.asked_ms));
+    return object;
+}
+
+/* Holds if the request fails although the checks pass, and nothing moves. A region that is down and
+ * a move have concerns of their own. */
+bool concern_not_served(const struct facts *facts, uint32_t service, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct served_facts served = find_facts(facts, service);
+    if (served.result != SERVED_NO || execution_is_moving(&s->execution) ||
+        !votes_say_alive(facts->state, service, s->active)) {
+        return false;
+    }
+    concern_say(concern->text, "%s", served.words);
+    concern_advise(concern, ADVICE(ready, s->name));
+    return true;
+}

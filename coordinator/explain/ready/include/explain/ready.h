@@ -1,0 +1,31 @@
+/* `noctuactl ready`: whether a failover could be carried out if the active region died now.
+ * explain/documents.h lists the keys of its output. */
+#ifndef EXPLAIN_READY_H
+#define EXPLAIN_READY_H
+
+#include <jansson.h>
+
+#include "explain/facts.h"
+#include "explain/preview.h"
+
+/* Previews the failover that `noctuactl ready` examines, which is a failover to region `to`. If
+ * `to` is NONE_INDEX, the function picks the destination that the surviving nodes would choose if
+ * the active region died. If they would find no usable destination, it picks the service's first
+ * standby. Returns the same errors as preview_move. */
+enum core_error document_ready_move(const struct facts *facts, uint32_t service, uint32_t to,
+                                    struct move_preview *ret);
+/* Builds the output of `noctuactl ready`: whether the failover in `preview` could be carried out if
+ * the active region died now. Sets *ret_ready to true if no row of the output has the result
+ * FAIL. */
+json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
+                       bool *ret_ready);
+/* Returns whether the service is expected to be ready for a failover now. That is so if Noctua
+ * manages it in a mode other than observe. But it isn't expected during a suspicion, a move or a
+ * pause, or while a person's veto is in force. */
+bool document_should_be_ready(const struct facts *facts, uint32_t service);
+/* Returns whether `noctuactl ready` would pass for the service. A veto is ignored here. Writes to
+ * `why` the names of the tests of `noctuactl ready` that fail. Only the leader knows enough to
+ * answer this. */
+bool document_is_ready(const struct facts *facts, uint32_t service, char why[REASON_SIZE]);
+
+#endif

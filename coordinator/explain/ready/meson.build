@@ -1,0 +1,12 @@
+explain_ready_sources = files(
+  'capacity.c',
+  'check_alarms.c',
+  'check_answers.c',
+  'checks.c',
+  'gates.c',
+  'public_url.c',
+  'reach.c',
+  'ready.c',
+  'set.c',
+  'targets.c',
+)

@@ -1,0 +1,38 @@
+/* Writes a concern's texts. See explain/concern.h. */
+#include "explain/concern.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+
+void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...) {
+    size_t used = strlen(text);
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text + used, CONCERN_TEXT_SIZE - used, format, arguments);
+    va_end(arguments);
+    (void)text_clean(text_make_line(text));
+}
+
+void concern_advise(struct concern *concern, const char *command) {
+    (void)TEXT_COPY(concern->command, command);
+}
+
+void concern_offer(struct concern *concern, const char *purpose, const char *command) {
+    concern->statement_length = strlen(concern->sentence);
+    concern->purpose = purpose;
+    concern_say(concern->sentence, "%s%s: ", purpose[0] == '\0' ? "" : ". ", purpose);
+    concern->command_offset = strlen(concern->sentence);
+    concern_say(concern->sentence, "%s", command);
+}
+
+void concern_end_sentence(struct concern *concern, const char *words, const char *purpose) {
+    /* If the sentence would be too long, shorten `words` so that the whole command still fits. A
+     * truncated command would be useless. */
+    size_t taken = strlen(concern->sentence) + strlen(purpose) + strlen(concern->command) + 5;
+    concern_say(concern->sentence, "%.*s",
+                taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words);
+    concern_offer(concern, purpose, concern->command);
+}

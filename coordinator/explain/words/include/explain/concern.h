@@ -1,0 +1,85 @@
+/* A concern is one thing that a person should know, such as an outage or a veto. This header has
+ * its structure, and the functions that write its texts. explain/concerns.h finds the concerns. */
+#ifndef EXPLAIN_CONCERN_H
+#define EXPLAIN_CONCERN_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/advice.h"
+#include "base/alarm.h"
+
+#define CONCERN_TEXT_SIZE 512
+_Static_assert(ADVICE_SIZE <= CONCERN_TEXT_SIZE, "a concern has room for every command");
+
+enum concern_level {
+    CONCERN_KNOW, /* nobody has to act */
+    /* A person must act if the problem lasts. The level becomes CONCERN_NOW once the concern's
+     * alarm has been sent. */
+    CONCERN_SOON,
+    CONCERN_NOW /* a person must look: `status --check` fails */
+};
+
+struct concern {
+    /* `kind` is the number of the concern's row in the table in concerns/concerns.c. It is below
+     * CONCERN_KIND_MAX, and may differ between versions of Noctua. */
+    uint32_t kind;
+    const char *word; /* "BLOCKED", "vetoed" */
+    enum concern_level level;
+    /* The service's index in the spec; NONE_INDEX if the concern is about the group or about all
+     * services. */
+    uint32_t service;
+    /* The region that the concern is about: the one that is down, or the one that a move leaves. It
+     * is NONE_INDEX if there is no such region. */
+    uint32_t region;
+    uint64_t since_wall_ms; /* 0 if unknown */
+
+    /* The alarm that this node raises for the concern, or ALARM_NONE if it raises none. */
+    enum alarm alarm;
+    /* The alarm is only sent once the concern has lasted this long without a break. */
+    uint32_t page_after_ms;
+    /* A number that rises when something new happens while the alarm is open, such as the epoch of
+     * the latest repair. Normally an alarm pages people only once. It pages them again if this
+     * number is greater than it was when the alarm last paged. */
+    uint64_t news;
+    /* True if a person has rejected or vetoed the failover for this outage. That person knows about
+     * the outage already. So this concern's alarm is only sent if no other alarm has been sent for
+     * the same outage. */
+    bool told_once;
+    /* True if the concern is left out of what people are shown. A hidden concern still raises its
+     * alarm and keeps it open. */
+    bool hidden;
+
+    /* A complete sentence about the concern that can be understood without any context, for example
+     * "shop is between two regions." */
+    char sentence[CONCERN_TEXT_SIZE];
+    /* The next three fields locate the parts of the string `sentence`, if it ends with a command.
+     * Take "shop is moving. To stop it: noctuactl cancel shop" as an example. `statement_length` is
+     * the length of "shop is moving", `purpose` is "To stop it", and `command_offset` is the
+     * position of "noctuactl". If the sentence has no command, `purpose` is NULL. */
+    size_t statement_length, command_offset;
+    const char *purpose;
+    /* The details of the concern, which are shown after the service's name. This text doesn't end
+     * with a full stop. */
+    char text[CONCERN_TEXT_SIZE];
+    /* A command line that would help a person in the present situation; "" if there is none. */
+    char command[CONCERN_TEXT_SIZE];
+};
+
+/* Appends to one of a concern's texts, and keeps that text on one line. Whatever doesn't fit is cut
+ * off. */
+void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Sets the concern's command. Make `command` with the macro ADVICE (base/advice.h). */
+void concern_advise(struct concern *concern, const char *command);
+/* Appends a suggested command to concern->sentence, in the form ". PURPOSE: COMMAND", as in ". To
+ * stop it: noctuactl cancel shop". If `purpose` is "", the form is ": COMMAND". The function also
+ * stores the positions of these parts in the concern, so that other code needn't parse the
+ * sentence. `purpose` must be a string constant. */
+void concern_offer(struct concern *concern, const char *purpose, const char *command);
+/* Appends `words` to concern->sentence. Then it appends ". PURPOSE: COMMAND" as concern_offer does,
+ * where COMMAND is concern->command, which the caller must have set before. */
+void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
+
+#endif

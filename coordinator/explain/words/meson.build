@@ -1,0 +1,8 @@
+explain_words_sources = files(
+  'concern.c',
+  'gates.c',
+  'json.c',
+  'memory.c',
+  'own_words.c',
+  'text.c',
+)

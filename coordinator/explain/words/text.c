@@ -1,0 +1,71 @@
+/* Writes names, times and durations for people. See explain/words.h. */
+#include "explain/words.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+
+const char *document_region_name(const struct state *state, uint32_t region) {
+    return region < state->spec.region_count ? state->spec.regions[region].name : "";
+}
+
+void document_list_nodes(const struct state *state, uint32_t nodes, struct buffer *line) {
+    const char *between = "";
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if ((nodes >> n & 1) != 0) {
+            buffer_append_format(line, "%s%s", between, state->nodes[n].name);
+            between = ", ";
+        }
+    }
+}
+
+char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]) {
+    char whole[CLOCK_TEXT_SIZE];
+    /* Skip the date, "2026-01-31T", and keep "HH:MM:SS". */
+    (void)snprintf(text, CLOCK_TEXT_SIZE, "%.8sZ", clock_format_utc(wall_ms, whole) + 11);
+    return text;
+}
+
+char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
+                             char text[CLOCK_TEXT_SIZE]) {
+    bool soon = wall_ms < facts->wall_ms + UINT64_C(86400000);
+    return soon ? document_clock(wall_ms, text) : clock_format_utc(wall_ms, text);
+}
+
+static char *two_units(uint64_t major, const char *major_unit, uint64_t minor,
+                       const char *minor_unit, char text[DURATION_TEXT_SIZE]) {
+    if (minor == 0) {
+        (void)snprintf(text, DURATION_TEXT_SIZE, "%" PRIu64 "%s", major, major_unit);
+    } else {
+        (void)snprintf(text, DURATION_TEXT_SIZE, "%" PRIu64 "%s%" PRIu64 "%s", major, major_unit,
+                       minor, minor_unit);
+    }
+    return text;
+}
+
+char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]) {
+    uint64_t seconds = ms / 1000;
+    if (ms < 1000) {
+        return two_units(ms, ms == 0 ? "s" : "ms", 0, "", text);
+    }
+    if (ms < 10000) {
+        (void)snprintf(text, DURATION_TEXT_SIZE, "%" PRIu64 ".%" PRIu64 "s", seconds,
+                       ms % 1000 / 100);
+        return text;
+    }
+    if (seconds < 120) {
+        return two_units(seconds, "s", 0, "", text);
+    }
+    if (seconds < 7200) {
+        return two_units(seconds / 60, "m", seconds % 60, "s", text);
+    }
+    if (seconds < 172800) {
+        return two_units(seconds / 3600, "h", seconds % 3600 / 60, "m", text);
+    }
+    return two_units(seconds / 86400, "d", 0, "", text);
+}
+
+char *document_whole_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]) {
+    return ms < 10000 ? two_units(ms / 1000, "s", 0, "", text) : document_duration(ms, text);
+}
