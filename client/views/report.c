@@ -283,28 +283,6 @@ static const char *purpose_of_step(const char *name) {
     return NULL;
 }
 
-/* Returns why a gate forbids a move, as the end of a sentence. */
-static const char *reason_of_gate(enum gate gate) {
-    switch (gate) {
-    case GATE_AUTOMATION:
-        return "automation was stopped";
-    case GATE_PAUSED:
-    case GATE_VETOED:
-        return "moves were forbidden for the time being";
-    case GATE_IN_PROGRESS:
-        return "an earlier operation wasn't finished";
-    case GATE_COOLDOWN:
-    case GATE_FLAPPING:
-        return "the service had moved too recently or too often";
-    case GATE_TARGET_HEALTHY:
-    case GATE_TARGET_MAINTENANCE:
-    case GATE_TARGET_READY:
-        return "no other region was ready for the users";
-    default:
-        return gate_is_of_set(gate) ? "the database couldn't be moved safely" : NULL;
-    }
-}
-
 static void heading(const struct page *page, const char *title) {
     (void)fprintf(page->out, "\n## %s\n", title);
 }
@@ -425,7 +403,7 @@ static bool describe_event(const json_t *event, char words[LINE_SIZE]) {
     } else if (text_equal(kind, "blocked")) {
         const char *why = NULL;
         for (enum gate gate = 0; gate < GATE_COUNT && why == NULL; gate++) {
-            why = (field_u64(event, "value") & GATE_BIT(gate)) != 0 ? reason_of_gate(gate) : NULL;
+            why = (field_u64(event, "value") & GATE_BIT(gate)) != 0 ? gate_lay_text(gate) : NULL;
         }
         (void)text_append(words, LINE_SIZE, "Noctua didn't move the service, because %s.",
                           why == NULL ? "one of its safety rules forbade that" : why);

@@ -1,6 +1,8 @@
 /* Converts core's enums to the words that logs, the API and `noctuactl` show, and answers simple
  * questions about gates. The words come from the tables in the headers, or from arrays here that
  * must keep the order of their enum. A value that is out of range becomes "?". */
+#include <assert.h>
+
 #include "core/command.h"
 #include "core/execution.h"
 #include "core/gate.h"
@@ -73,9 +75,9 @@ static const struct {
     const char *word;
     bool manual;
     enum gate_unit unit;
-    const char *doc;
+    const char *doc, *failure, *obstacle, *lay;
 } gate_table[] = {
-#define X(name, word, manual, unit, doc) {word, manual, GATE_UNIT_##unit, doc},
+#define X(name, word, manual, unit, ...) {word, manual, GATE_UNIT_##unit, __VA_ARGS__},
     GATE_TABLE(X)
 #undef X
 };
@@ -89,6 +91,21 @@ const char *gate_word(enum gate gate) {
 
 const char *gate_doc(enum gate gate) {
     return (unsigned)gate < GATE_COUNT ? gate_table[gate].doc : "?";
+}
+
+const char *gate_failure_text(enum gate gate) {
+    assert(gate < GATE_COUNT);
+    return gate_table[gate].failure;
+}
+
+const char *gate_obstacle_text(enum gate gate) {
+    assert(gate < GATE_COUNT);
+    return gate_table[gate].obstacle != NULL ? gate_table[gate].obstacle : gate_table[gate].failure;
+}
+
+const char *gate_lay_text(enum gate gate) {
+    assert(gate < GATE_COUNT);
+    return gate_table[gate].lay;
 }
 
 bool gate_is_manual(enum gate gate) {

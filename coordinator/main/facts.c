@@ -1,7 +1,5 @@
 /* Gathers from the node's modules the facts (struct facts, explain/facts.h) from which status,
- * alarms and everything else that people see are derived. The module `explain` doesn't know the
- * executor's types, so this file also converts the results of the pollers (periodic readings) into
- * its types. */
+ * alarms and everything else that people see are derived. */
 #include "main/node.h"
 
 #include <stdlib.h>
@@ -24,98 +22,31 @@ static const char *find_step_trouble(const void *context, const char *service, u
     return executor_trouble(node->executor, service, step);
 }
 
-static void convert_inspection(const struct inspection *found, struct target_facts *ret) {
-    *ret = (struct target_facts){
-        .result = found->result == INSPECTION_RIGHT        ? TARGET_RIGHT
-                  : found->result == INSPECTION_UNREADABLE ? TARGET_UNREADABLE
-                  : found->result == INSPECTION_IMMOVABLE  ? TARGET_IMMOVABLE
-                                                           : TARGET_FOREIGN,
-        .read_ms = found->read_ms,
-        .words = found->words,
-        .is_newer = found->is_newer,
-        .is_fenced = found->result == INSPECTION_ELSEWHERE,
-        .of_old_side = found->of_old_side,
-        .write_concern = found->write_concern,
-        .kind = found->kind,
-        .remedy = found->result == INSPECTION_UNREADABLE ? TARGET_REMEDY_NONE : found->remedy,
-        .points_to = found->points_to,
-        .ttl = found->ttl,
-    };
-}
-
-/* Fills *ret with the result of the leader's last reading of a DNS zone. If `zone` is NULL, it uses
- * the last reading of the service's replica set. */
 static void find_target(const void *context, const char *service, const char *zone,
                         struct target_facts *ret) {
     const struct noctuad *node = context;
-    const struct inspection *found =
-        inspector_find(node->inspector, service, zone == NULL ? INSPECTION_SET : zone);
-    const struct state *state = node->state;
-    uint32_t service_index = state_find_service(state, service);
-    *ret = (struct target_facts){.result = TARGET_NOT_READ, .words = "not read yet"};
-    if (found != NULL && service_index != NONE_INDEX &&
-        inspection_is_current(found, &state->services[service_index])) {
-        convert_inspection(found, ret);
-    }
+    inspector_find_facts(node->inspector, service, zone, ret);
 }
 
 static bool find_copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
                         struct copies_facts *ret) {
     const struct noctuad *node = context;
-    const struct capacity_reading *found =
-        capacity_watch_find(node->capacity_watch, service, capacity, region);
-    *ret = (struct copies_facts){.words = "not read yet"};
-    if (found != NULL) {
-        const struct driver_copies *read = &found->copies;
-        bool is_scaled = read->floor != NONE_INDEX && read->asked >= read->floor;
+    capacity_watch_find_facts(node->capacity_watch, service, capacity, region, ret);
+    if (ret->read_ms != 0) {
         const char *trouble = early_raiser_trouble(node->early_raiser, service, capacity, region);
-        *ret = (struct copies_facts){.known = !found->failed,
-                                     .lacks_ready = read->lacks_ready,
-                                     .restart = read->restart,
-                                     .asked = read->asked,
-                                     .ready = read->ready,
-                                     .scales_to = is_scaled ? read->ceiling : 0,
-                                     .read_ms = found->read_ms,
-                                     .epoch = found->epoch,
-                                     .words = trouble[0] != '\0' ? trouble : found->words,
-                                     .caution = found->caution,
-                                     .manager = read->manager[0] == '\0' ? NULL : read->manager};
-        if (found->quota != NULL && found->quota->vcpus != VCPU_UNKNOWN) {
-            ret->vcpu_quota_name = found->quota->name;
-            ret->vcpu_quota = found->quota->vcpus;
-        }
+        ret->words = trouble[0] != '\0' ? trouble : ret->words;
     }
     return ret->known;
+}
+
+static void find_latch(const void *context, uint32_t service, struct latch_facts *ret) {
+    const struct noctuad *node = context;
+    latch_watch_find_facts(node->latch_watch, node->inspector, service, ret);
 }
 
 static const char *find_run_trouble(const void *context, uint64_t number) {
     const struct noctuad *node = context;
     return runs_trouble(node->runs, number);
-}
-
-static void find_latch(const void *context, uint32_t service, struct latch_facts *ret) {
-    const struct noctuad *node = context;
-    const struct spec_service *spec = &node->state->spec.services[service];
-    const struct latch_reading *reading = latch_watch_find(node->latch_watch, spec->name);
-    *ret = (struct latch_facts){
-        .are_pairs = true, .is_armed = true, .checks_problem = "", .checks_error = ""};
-    for (uint32_t z = 0; z < spec->zone_count; z++) {
-        const struct inspection *found =
-            inspector_find(node->inspector, spec->name, spec->zones[z].id);
-        ret->are_pairs = ret->are_pairs && found != NULL && found->are_pairs;
-        /* Writing the latch moves traffic by changing the result of one Route 53 health check,
-         * whose ID is reading->move_id. If the zone's records use a different health check, writing
-         * the latch has no effect on them. */
-        bool follows = found != NULL && (reading == NULL || reading->checks_ms == 0 ||
-                                         text_equal(found->check_id, reading->move_id));
-        ret->is_armed = ret->is_armed && follows && found->is_armed;
-    }
-    ret->write_error = latch_watch_write_error(node->latch_watch, service, &ret->write_ms);
-    if (reading != NULL) {
-        ret->checks_ms = reading->checks_ms;
-        ret->checks_problem = reading->checks_problem;
-        ret->checks_error = reading->checks_error;
-    }
 }
 
 static void find_dns(const void *context, uint32_t service, struct dns_facts *ret) {
@@ -220,11 +151,10 @@ static void read_copies(const struct noctuad *node, uint32_t service, uint32_t r
     bool has_all = true;
     bool has_failed = false;
     for (uint32_t c = 0; c < node->state->spec.services[service].capacity_count; c++) {
-        const struct capacity_reading *found =
-            capacity_watch_find(node->capacity_watch, service, c, region);
-        has_all = has_all && found != NULL && !found->failed &&
-                  found->copies.ready >= capacity_wanted(node->state, service, c);
-        has_failed = has_failed || (found != NULL && found->failed);
+        struct copies_facts found;
+        capacity_watch_find_facts(node->capacity_watch, service, c, region, &found);
+        has_all = has_all && found.known && found.ready >= capacity_wanted(node->state, service, c);
+        has_failed = has_failed || (found.read_ms != 0 && !found.known);
     }
     readings->ready_regions |= (uint32_t)has_all << region;
     readings->unread_regions |= (uint32_t)has_failed << region;

@@ -32,6 +32,27 @@ struct busiest {
     uint64_t since_ms;
 };
 
+/* The last reading of one capacity (a scalable object, such as a Deployment) in one region. */
+struct capacity_reading {
+    uint64_t read_ms; /* CLOCK_BOOTTIME; 0 if nothing was read yet */
+    /* The service's epoch at the time when the read of `copies` began. It is 0 if a move was still
+     * scaling this capacity up at that time. */
+    uint64_t epoch;
+    struct driver_copies copies;
+    /* True if the last reading failed. `copies` and `epoch` then still have their values from the
+     * last successful reading. */
+    bool failed;
+
+    /* The warnings from the dry run of scaling up (capacity_seen.caution), or NULL. They name what
+     * a person should check, although scaling up may still work. The watch owns the text. */
+    char *caution;
+
+    const struct vcpu_reading *quota; /* the AWS quota that limits the copies, or NULL */
+
+    /* Why the reading failed, or what would prevent scaling up; "" if there is no problem. */
+    char words[REASON_SIZE];
+};
+
 struct capacity_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
@@ -257,13 +278,31 @@ static void hurry_if_changed(struct poller *poller) {
     }
 }
 
-const struct capacity_reading *capacity_watch_find(const struct capacity_watch *watch,
-                                                   uint32_t service, uint32_t capacity,
-                                                   uint32_t region) {
+void capacity_watch_find_facts(const struct capacity_watch *watch, uint32_t service,
+                               uint32_t capacity, uint32_t region, struct copies_facts *ret) {
     assert(service < SERVICE_MAX && capacity < CAPACITY_MAX && region < REGION_MAX);
     const struct capacity_reading *found = &watch->found[service][capacity][region];
-    bool current = watch->poller.leads && poller_has_current_spec(&watch->poller);
-    return current && found->read_ms != 0 ? found : NULL;
+    if (!watch->poller.leads || !poller_has_current_spec(&watch->poller) || found->read_ms == 0) {
+        *ret = (struct copies_facts){.words = "not read yet"};
+        return;
+    }
+    const struct driver_copies *read = &found->copies;
+    bool is_scaled = read->floor != NONE_INDEX && read->asked >= read->floor;
+    *ret = (struct copies_facts){.known = !found->failed,
+                                 .lacks_ready = read->lacks_ready,
+                                 .restart = read->restart,
+                                 .asked = read->asked,
+                                 .ready = read->ready,
+                                 .scales_to = is_scaled ? read->ceiling : 0,
+                                 .read_ms = found->read_ms,
+                                 .epoch = found->epoch,
+                                 .words = found->words,
+                                 .caution = found->caution,
+                                 .manager = read->manager[0] == '\0' ? NULL : read->manager};
+    if (found->quota != NULL && found->quota->vcpus != VCPU_UNKNOWN) {
+        ret->vcpu_quota_name = found->quota->name;
+        ret->vcpu_quota = found->quota->vcpus;
+    }
 }
 
 void capacity_watch_share_pools(struct capacity_watch *watch, struct vcpu_watch *quotas) {

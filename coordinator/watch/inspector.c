@@ -111,14 +111,16 @@ static struct inspection *finding_slot_for(struct inspector *inspector,
 }
 
 static void log_changed_finding(const struct inspection *before, const struct inspection *finding) {
-    bool same = before->result == finding->result && text_equal(before->words, finding->words);
-    if (same || (before->result == INSPECTION_NONE && finding->result == INSPECTION_RIGHT)) {
+    bool same =
+        before->facts.result == finding->facts.result && text_equal(before->words, finding->words);
+    if (same ||
+        (before->facts.result == TARGET_NOT_READ && finding->facts.result == TARGET_RIGHT)) {
         return;
     }
-    enum log_event event = finding->result == INSPECTION_RIGHT        ? LOG_TARGET_RIGHT
-                           : finding->result == INSPECTION_UNREADABLE ? LOG_TARGET_UNREADABLE
-                           : finding->result == INSPECTION_IMMOVABLE  ? LOG_TARGET_IMMOVABLE
-                                                                      : LOG_TARGET_FOREIGN;
+    enum log_event event = finding->facts.result == TARGET_RIGHT        ? LOG_TARGET_RIGHT
+                           : finding->facts.result == TARGET_UNREADABLE ? LOG_TARGET_UNREADABLE
+                           : finding->facts.result == TARGET_IMMOVABLE  ? LOG_TARGET_IMMOVABLE
+                                                                        : LOG_TARGET_FOREIGN;
     const struct log_field fields[] = {
         LOG_TEXT("service", finding->service),
         LOG_TEXT("zone", finding->zone),
@@ -195,7 +197,7 @@ static void on_target_read(void *context, const struct error *error,
                                  finding);
         }
         (void)text_clean(finding->words);
-        finding->read_ms = poller_now_ms(&inspector->poller);
+        finding->facts.read_ms = poller_now_ms(&inspector->poller);
         struct inspection *slot = finding_slot_for(inspector, finding);
         log_changed_finding(slot, finding);
         *slot = *finding;
@@ -233,7 +235,7 @@ static void read_target(struct inspector *inspector, const struct state *state) 
     memset(pending, 0, sizeof *pending);
     memcpy(pending->service, service->name, sizeof pending->service);
     (void)TEXT_COPY(pending->zone, target_name_at(spec, inspector->target_index));
-    pending->kind = kind;
+    pending->facts.kind = kind;
     pending->epoch = service->epoch;
     pending->is_early = inspection_is_early(service);
     if (kind == KIND_MONGO) {
@@ -393,6 +395,22 @@ const struct inspection *inspector_find(const struct inspector *inspector, const
         }
     }
     return NULL;
+}
+
+void inspector_find_facts(const struct inspector *inspector, const char *service, const char *zone,
+                          struct target_facts *ret) {
+    const struct state *state = poller_state(&inspector->poller);
+    const struct inspection *found =
+        inspector_find(inspector, service, zone == NULL ? INSPECTION_SET : zone);
+    uint32_t s = state_find_service(state, service);
+    if (found == NULL || s == NONE_INDEX || !inspection_is_current(found, &state->services[s])) {
+        *ret = (struct target_facts){.result = TARGET_NOT_READ, .words = "not read yet"};
+        return;
+    }
+    *ret = found->facts;
+    ret->words = found->words;
+    ret->points_to = found->points_to;
+    ret->ttl = found->ttl;
 }
 
 void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]) {

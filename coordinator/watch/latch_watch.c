@@ -20,6 +20,26 @@
  * need them more than these tests do. */
 #define GAP_MS 2000
 
+/* The last findings about one service's latch. */
+struct latch_reading {
+    /* The CLOCK_BOOTTIME at which this node last finished testing whether it may write the latch's
+     * S3 object; 0 if it never has. */
+    uint64_t write_ms;
+    /* Why this node can't write the latch's S3 object; "" if it can. */
+    char write_error[REASON_SIZE];
+    /* The CLOCK_BOOTTIME at which the latch's Route 53 health checks were last read; 0 if they
+     * never were. */
+    uint64_t checks_ms;
+    /* What is wrong with the latch's Route 53 health checks; "" if nothing is. */
+    char checks_problem[REASON_SIZE];
+    /* The ID of the latch's Route 53 health check named `move`; "" if that check doesn't exist.
+     * When the check finds the keyword in the S3 object, Route 53 sends the users to the
+     * standby. */
+    char move_id[LATCH_CHECK_ID_SIZE];
+    /* Why the last read of the latch's Route 53 health checks failed; "" if it succeeded. */
+    char checks_error[REASON_SIZE];
+};
+
 struct latch_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
@@ -296,7 +316,22 @@ struct latch_watch *latch_watch_create(const struct poller_options *options,
     return watch;
 }
 
-const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t service,
+/* Returns what this poller has found out about the service's latch, or NULL if it has no findings
+ * yet. For some latches, another poller (reach_watch.h) tests the right to write, and the result
+ * lacks that test. find_write_error covers both pollers. */
+static const struct latch_reading *find_reading(const struct latch_watch *watch,
+                                                const char *service) {
+    for (uint32_t i = 0; i < SERVICE_MAX; i++) {
+        if (text_equal(watch->found[i].service, service)) {
+            return &watch->found[i].reading;
+        }
+    }
+    return NULL;
+}
+
+/* Returns why this node can't write the service's latch, or "" if it can or hasn't tried yet. Sets
+ * *ret_tested_ms to the CLOCK_BOOTTIME of the last test, or to 0 if there was none. */
+static const char *find_write_error(const struct latch_watch *watch, uint32_t service,
                                     uint64_t *ret_tested_ms) {
     const struct reach_record *tested = reach_watch_find_latch_test(watch->reach, service);
     if (tested != NULL) {
@@ -304,7 +339,7 @@ const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t se
         return tested->failures > 0 ? tested->cause : "";
     }
     const struct latch_reading *own =
-        latch_watch_find(watch, poller_state(&watch->poller)->services[service].name);
+        find_reading(watch, poller_state(&watch->poller)->services[service].name);
     *ret_tested_ms = own == NULL ? 0 : own->write_ms;
     return own == NULL ? "" : own->write_error;
 }
@@ -315,17 +350,32 @@ uint64_t latch_watch_unwritable(const struct latch_watch *watch) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         uint64_t tested_ms;
         bool is_denied = spec_has_latch(&state->spec.services[s]) &&
-                         latch_watch_write_error(watch, s, &tested_ms)[0] != '\0';
+                         find_write_error(watch, s, &tested_ms)[0] != '\0';
         bits |= is_denied ? UINT64_C(1) << s : 0;
     }
     return bits;
 }
 
-const struct latch_reading *latch_watch_find(const struct latch_watch *watch, const char *service) {
-    for (uint32_t i = 0; i < SERVICE_MAX; i++) {
-        if (text_equal(watch->found[i].service, service)) {
-            return &watch->found[i].reading;
-        }
+void latch_watch_find_facts(const struct latch_watch *watch, const struct inspector *inspector,
+                            uint32_t service, struct latch_facts *ret) {
+    const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[service];
+    const struct latch_reading *reading = find_reading(watch, spec->name);
+    *ret = (struct latch_facts){
+        .are_pairs = true, .is_armed = true, .checks_problem = "", .checks_error = ""};
+    for (uint32_t z = 0; z < spec->zone_count; z++) {
+        const struct inspection *found = inspector_find(inspector, spec->name, spec->zones[z].id);
+        ret->are_pairs = ret->are_pairs && found != NULL && found->are_pairs;
+        /* Writing the latch moves traffic by changing the result of one Route 53 health check,
+         * whose ID is reading->move_id. If the zone's records use a different health check, writing
+         * the latch has no effect on them. */
+        bool follows = found != NULL && (reading == NULL || reading->checks_ms == 0 ||
+                                         text_equal(found->check_id, reading->move_id));
+        ret->is_armed = ret->is_armed && follows && found->is_armed;
     }
-    return NULL;
+    ret->write_error = find_write_error(watch, service, &ret->write_ms);
+    if (reading != NULL) {
+        ret->checks_ms = reading->checks_ms;
+        ret->checks_problem = reading->checks_problem;
+        ret->checks_error = reading->checks_error;
+    }
 }

@@ -26,8 +26,8 @@ static bool fence_is_right(const struct state *state, const struct service *serv
     bool ours = reading->fence_present && fence_parse(reading->fence, state->cluster, &fence) &&
                 text_equal(fence.service, service->name);
     if (ours && fence.incarnation == state->incarnation && fence.epoch > service->epoch) {
-        finding->is_newer = true;
-        finding->remedy = TARGET_REMEDY_ADOPT;
+        finding->facts.is_newer = true;
+        finding->facts.remedy = TARGET_REMEDY_ADOPT;
         (void)snprintf(finding->words, sizeof finding->words,
                        "the fence is newer than the group (epoch %" PRIu64 ", here %" PRIu64
                        "): the nodes' disks were restored from older copies",
@@ -38,7 +38,7 @@ static bool fence_is_right(const struct state *state, const struct service *serv
         (void)snprintf(finding->words, sizeof finding->words,
                        "the fence is %.150s, not this service's",
                        reading->fence_present ? reading->fence : "gone");
-        finding->remedy = TARGET_REMEDY_ADOPT;
+        finding->facts.remedy = TARGET_REMEDY_ADOPT;
         return false;
     }
     if (of_set && fence_is_of_old_side(&fence, service->forced_epoch)) {
@@ -49,8 +49,8 @@ static bool fence_is_right(const struct state *state, const struct service *serv
          * advise `noctuactl adopt`, which would make Noctua accept these members as the valid
          * replica set. All writes that the other members have acknowledged since the forced config
          * would then be lost. */
-        finding->remedy = TARGET_REMEDY_INVESTIGATE;
-        finding->of_old_side = true;
+        finding->facts.remedy = TARGET_REMEDY_INVESTIGATE;
+        finding->facts.of_old_side = true;
         return false;
     }
     if (state->recovery.index != 0 && fence.incarnation < state->incarnation &&
@@ -58,7 +58,7 @@ static bool fence_is_right(const struct state *state, const struct service *serv
         /* The adoption has ended without this fence, for example because it was cancelled. */
         (void)TEXT_COPY(finding->words,
                         "the fence is still the lost group's, so that group could make changes");
-        finding->remedy = TARGET_REMEDY_ADOPT;
+        finding->facts.remedy = TARGET_REMEDY_ADOPT;
         return false;
     }
     return true;
@@ -96,15 +96,15 @@ static void judge_records(const struct zone_view *view, uint32_t active,
     char diff[REASON_SIZE - 32] = "";
     enum error_code code = zone_compare(view, active, diff, sizeof diff, &error);
     if (code != ERROR_OK || diff[0] != '\0') {
-        finding->result = INSPECTION_FOREIGN;
-        finding->remedy = code == ERROR_OK ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_EDIT;
+        finding->facts.result = TARGET_FOREIGN;
+        finding->facts.remedy = code == ERROR_OK ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_EDIT;
         (void)snprintf(finding->words, sizeof finding->words, "%s%.220s",
                        code == ERROR_OK ? "is and should be: " : "",
                        code == ERROR_OK ? diff : error.message);
         return;
     }
     if (!zone_can_move(view, &error)) {
-        finding->result = INSPECTION_IMMOVABLE;
+        finding->facts.result = TARGET_IMMOVABLE;
         (void)TEXT_COPY(finding->words, error.message);
     }
 }
@@ -125,14 +125,14 @@ static enum mongo_concern relevant_write_concern(const struct service *service,
 }
 
 /* Fills in the finding from a successful read of a latch. If the latch's S3 object is missing, or
- * isn't Noctua's yet, the latch simply hasn't been set up. So the result is INSPECTION_UNREADABLE,
- * and not INSPECTION_FOREIGN (a change by somebody else). */
+ * isn't Noctua's yet, the latch simply hasn't been set up. So the result is TARGET_UNREADABLE,
+ * and not TARGET_FOREIGN (a change by somebody else). */
 static void judge_latch(const struct state *state, uint32_t s, const struct driver_target *target,
                         const struct driver_reading *reading, struct inspection *finding) {
     struct driver_blob desired;
     char diff[REASON_SIZE - 64];
     if (!reading->fence_present) {
-        finding->result = INSPECTION_UNREADABLE;
+        finding->facts.result = TARGET_UNREADABLE;
         (void)snprintf(finding->words, sizeof finding->words, "%s",
                        reading->state.size_bytes == 0 ? "there is no object yet"
                                                       : "its object isn't Noctua's");
@@ -140,14 +140,14 @@ static void judge_latch(const struct state *state, uint32_t s, const struct driv
     }
     latch_desired(&target->latch, &reading->state, &desired, diff, sizeof diff);
     if (diff[0] != '\0') {
-        finding->result = INSPECTION_FOREIGN;
-        finding->remedy = TARGET_REMEDY_REPAIR;
+        finding->facts.result = TARGET_FOREIGN;
+        finding->facts.remedy = TARGET_REMEDY_REPAIR;
         (void)snprintf(finding->words, sizeof finding->words, "is and should be: %s", diff);
         return;
     }
-    finding->result = fence_is_right(state, &state->services[s], false, reading, finding)
-                          ? INSPECTION_RIGHT
-                          : INSPECTION_FOREIGN;
+    finding->facts.result = fence_is_right(state, &state->services[s], false, reading, finding)
+                                ? TARGET_RIGHT
+                                : TARGET_FOREIGN;
 }
 
 /* Checks whether another service or another tool keeps removing this service's fence from the
@@ -157,11 +157,11 @@ static void blame_neighbour(const struct state *state, uint32_t s,
                             const struct driver_reading *reading, struct inspection *finding) {
     uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
     if (keeper != NONE_INDEX) {
-        finding->remedy = TARGET_REMEDY_SPEC;
+        finding->facts.remedy = TARGET_REMEDY_SPEC;
         (void)snprintf(finding->words, sizeof finding->words, SET_IS_SHARED,
                        state->services[keeper].name, state->services[s].name);
     } else if (!reading->fence_present && state->services[s].set_fence_restored) {
-        finding->remedy = TARGET_REMEDY_SPEC;
+        finding->facts.remedy = TARGET_REMEDY_SPEC;
         (void)TEXT_COPY(
             finding->words,
             "the fence is gone again. If a person removed it, adopt the service again. If an "
@@ -174,21 +174,21 @@ void target_judge_reading(const struct state *state, uint32_t s, uint32_t target
                           struct inspection *finding) {
     const struct service *service = &state->services[s];
     uint32_t records = 0;
-    bool of_set = finding->kind == KIND_MONGO;
-    if (finding->kind == KIND_LATCH) {
+    bool of_set = finding->facts.kind == KIND_MONGO;
+    if (finding->facts.kind == KIND_LATCH) {
         judge_latch(state, s, target, reading, finding);
         return;
     }
     bool fenced = fence_is_right(state, service, of_set, reading, finding);
-    finding->result = fenced ? INSPECTION_RIGHT : INSPECTION_FOREIGN;
+    finding->facts.result = fenced ? TARGET_RIGHT : TARGET_FOREIGN;
     if (of_set) {
-        finding->write_concern = relevant_write_concern(service, reading);
+        finding->facts.write_concern = relevant_write_concern(service, reading);
         blame_neighbour(state, s, reading, finding);
         return;
     }
     if (reading->obstacle[0] != '\0') {
-        finding->result = INSPECTION_FOREIGN;
-        finding->remedy = TARGET_REMEDY_EDIT;
+        finding->facts.result = TARGET_FOREIGN;
+        finding->facts.remedy = TARGET_REMEDY_EDIT;
         (void)TEXT_COPY(finding->words, reading->obstacle);
         return;
     }
@@ -202,14 +202,14 @@ void target_judge_reading(const struct state *state, uint32_t s, uint32_t target
     uint32_t elsewhere = zone_points_to(&view, &records);
     if (elsewhere != NONE_INDEX) {
         (void)TEXT_COPY(finding->points_to, state->spec.regions[elsewhere].name);
-        if (finding->is_newer) {
+        if (finding->facts.is_newer) {
             /* Don't advise a repair: the fence is newer than the group's state, so the records are
              * right and the state is out of date. */
             return;
         }
         describe_elsewhere(&target->zone, records, finding);
-        finding->result = fenced ? INSPECTION_ELSEWHERE : INSPECTION_FOREIGN;
-        finding->remedy = fenced ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_ADOPT;
+        finding->facts.result = fenced ? TARGET_ELSEWHERE : TARGET_FOREIGN;
+        finding->facts.remedy = fenced ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_ADOPT;
         uint32_t only = zone_points_only_to(&view);
         finding->stray_to = fenced && only != NONE_INDEX ? (uint16_t)(1u << only) : 0;
         return;
@@ -247,10 +247,12 @@ void target_judge_failure(const struct state *state, uint32_t s, uint32_t target
         return;
     }
     (void)snprintf(finding->words, sizeof finding->words, "%.250s", error->message);
-    /* A missing zone means that somebody else has deleted it, so the result is INSPECTION_FOREIGN.
+    /* A missing zone means that somebody else has deleted it, so the result is TARGET_FOREIGN.
      * Other errors only mean that this node can't read the target. */
-    finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_UNREADABLE;
-    finding->remedy = of_set ? TARGET_REMEDY_INVESTIGATE : TARGET_REMEDY_EDIT;
+    finding->facts.result = is_missing ? TARGET_FOREIGN : TARGET_UNREADABLE;
+    if (is_missing) {
+        finding->facts.remedy = of_set ? TARGET_REMEDY_INVESTIGATE : TARGET_REMEDY_EDIT;
+    }
     if (!of_set && target_index < state->spec.services[s].zone_count &&
         dns_step_is_unproved(state, s, target_index)) {
         bool is_known = execution->from != execution->to && execution->from != NONE_INDEX;
@@ -259,7 +261,7 @@ void target_judge_failure(const struct state *state, uint32_t s, uint32_t target
         (void)snprintf(finding->words, sizeof finding->words,
                        "records may still point to %s (%.150s)", finding->points_to,
                        error->message);
-        finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_ELSEWHERE;
-        finding->remedy = is_missing ? TARGET_REMEDY_EDIT : TARGET_REMEDY_REPAIR;
+        finding->facts.result = is_missing ? TARGET_FOREIGN : TARGET_ELSEWHERE;
+        finding->facts.remedy = is_missing ? TARGET_REMEDY_EDIT : TARGET_REMEDY_REPAIR;
     }
 }

@@ -30,7 +30,8 @@ static uint32_t read_targets(const struct sim *sim, const struct facts *facts, u
         const char *zone = i < spec->zone_count ? spec->zones[i].id : NULL; /* or of the set */
         facts->target(facts->readings_context, spec->name, zone, &target);
         bool old = target.result == TARGET_NOT_READ || facts->now_ms - target.read_ms > healed_ms;
-        found = target.result == TARGET_FOREIGN ? MEDDLED_WITH : old ? NOT_READ : found;
+        bool is_wrong = target.result == TARGET_FOREIGN || target.result == TARGET_ELSEWHERE;
+        found = is_wrong ? MEDDLED_WITH : old ? NOT_READ : found;
     }
     return found;
 }

@@ -9,32 +9,19 @@ import { ago, checkWords, count, duration, HOUR, isMove, joined, listed, wholeDu
 const COLUMN_PX = 150;
 const BESIDE_COLUMNS_PX = 400;
 
-/** Why a service would stay, by the code in `next.obstacle`. @type {Record<string, string>} */
+/**
+ * Why a service would stay, by the code in `next.obstacle`. For a gate, the node sends the words.
+ * @type {Record<string, string>}
+ */
 const OBSTACLES = {
-    "automation": "automation is halted",
-    "clock": "the nodes' clocks differ",
-    "cooldown": "it has moved too recently",
-    "flapping": "it has moved too often",
-    "in_progress": "another operation is open",
     "maintenance": "in maintenance",
-    "mongo_data": "too few database members answer",
-    "mongo_majority": "the database would have no majority",
-    "mongo_member": "no database member can take over",
     "no_check": "no check would notice",
     "no_quorum": "no quorum",
     "no_target": "no region can take over",
     "not_adopted": "not adopted",
     "observe": "mode observe only watches",
-    "observers": "too few regions vote",
-    "paused": "it is paused",
     "quorum": "the group would have no quorum",
     "reach": "the next leader can't reach its targets",
-    "replication_lag": "the database is too far behind",
-    "target_healthy": "the next region is not healthy",
-    "target_maintenance": "the next region is in maintenance",
-    "target_ready": "the next region is not ready",
-    "verdict": "too few regions vote",
-    "vetoed": "it is vetoed",
 };
 
 /** @param {Service} service @param {Place} place */
@@ -141,7 +128,7 @@ function nextWords(service, now) {
         return isDown ? `users served ${served}; ${begins}` : `would serve users ${served}`;
     }
     return obstacle === null ? service.if_active_died ?? ""
-        : `${isDown ? "stays" : "would stay"}: ${OBSTACLES[obstacle] ?? obstacle}`;
+        : `${isDown ? "stays" : "would stay"}: ${service.failing_gate ?? OBSTACLES[obstacle] ?? obstacle}`;
 }
 
 /** When the service moved, if that was in the last 12 hours. @param {Service} service @param {number} now */

@@ -190,7 +190,7 @@ bool concern_foreign_change(const struct facts *facts, uint32_t service, struct 
     for (uint32_t index = 0; index < count + has_latch; index++) {
         struct target_facts target;
         const char *zone = read_target_at(facts, service, index, &target);
-        if (target.result == TARGET_FOREIGN && !target.is_fenced) {
+        if (target.result == TARGET_FOREIGN) {
             /* Don't show this concern if the zone's records point to another region, or if its
              * fence names a later epoch than the group knows. In both cases, another concern
              * (RECORDS ELSEWHERE) already shows the same text. */

@@ -16,35 +16,6 @@
 
 #define DAMAGE_SHOWN_MAX 10
 
-/* What it means that a gate fails. An event keeps no values, so these words must fit every cause.
- */
-static const char *const gate_failures[GATE_COUNT] = {
-    [GATE_MODE] = "nobody has approved the move",
-    [GATE_AUTOMATION] = "automation is halted",
-    [GATE_PAUSED] = "moves are paused",
-    [GATE_VETOED] = "the move is vetoed or rejected",
-    [GATE_VERDICT] = "too few regions vote the active region down",
-    [GATE_CONFIRMED] = "the outage isn't confirmed",
-    [GATE_OBSERVERS] = "too few regions can vote",
-    [GATE_IN_PROGRESS] = "an earlier operation isn't finished",
-    [GATE_COOLDOWN] = "the service has moved too recently",
-    [GATE_FLAPPING] = "the service has moved too often",
-    [GATE_TARGET_HEALTHY] = "the destination isn't healthy",
-    [GATE_TARGET_MAINTENANCE] = "the destination is in maintenance",
-    [GATE_TARGET_READY] = "the destination isn't ready",
-    [GATE_REPLICATION_LAG] = "the database may be too far behind",
-    [GATE_MONGO_MEMBER] = "no database member can be promoted",
-    [GATE_MONGO_MAJORITY] = "the replica set has no majority",
-    [GATE_MONGO_DATA] = "too few database members could acknowledge a write",
-    [GATE_MONGO_ELECTION] = "the replica set may still elect a primary",
-    [GATE_MONGO_ROLLBACK] = "a database member is rolling back",
-    [GATE_MONGO_CONFIG] = "the replica set's config isn't settled",
-    [GATE_MONGO_OPLOG] = "a database member can't catch up",
-    [GATE_MONGO_VERSIONS] = "the database members' versions don't go together",
-    [GATE_DEBTS] = "too many released steps may still take effect",
-    [GATE_CLOCK] = "the nodes' clocks differ",
-};
-
 /* The gate `mode` is left out beside others: it only means that a person would be asked next. */
 static json_t *blocked_sentence(const struct event *event) {
     char words[GATE_COUNT * 80] = "";
@@ -53,7 +24,7 @@ static json_t *blocked_sentence(const struct event *event) {
     for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
         if ((failing & GATE_BIT(gate)) != 0) {
             (void)TEXT_APPEND(words, "%s%s (gate %s)", words[0] == '\0' ? "" : "; ",
-                              gate_failures[gate], gate_word(gate));
+                              gate_failure_text(gate), gate_word(gate));
         }
     }
     return document_format("to %s: %s", event->to[0] == '\0' ? "any region" : event->to, words);

@@ -258,6 +258,13 @@ static json_t *timeline_of(const struct state *state, const char *service) {
 
 /* --- the documents --- */
 
+/* Returns the words for the gate that would keep the service of this row from moving, or NULL. */
+static json_t *failing_gate_of(const json_t *row) {
+    const char *code = json_string_value(json_object_get(json_object_get(row, "next"), "obstacle"));
+    enum gate gate = code == NULL ? GATE_COUNT : gate_from_word(code);
+    return gate == GATE_COUNT ? NULL : document_text(gate_obstacle_text(gate));
+}
+
 static json_t *web_page_of_group(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *status = document_status(facts);
@@ -271,6 +278,7 @@ static json_t *web_page_of_group(const struct facts *facts) {
         const struct execution *execution = &state->services[s].execution;
         bool has_ended = execution->phase == EXECUTION_ENDED;
         json_t *row = json_array_get(services, s);
+        document_set(row, "failing_gate", failing_gate_of(row));
         document_set(row, "places", service_region_rows(facts, s));
         document_set(row, "ended_at", has_ended ? document_time(execution->end_wall_ms) : NULL);
         document_set(row, "operation", has_ended ? NULL : operation_of(facts, s));

@@ -112,7 +112,8 @@ void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
     bool of_fence = cause == STEP_CAUSE_NO_FENCE || cause == STEP_CAUSE_WRONG_FENCE;
     bool adopts = step->phase == STEP_UNKNOWN || (was_hopeless && of_fence);
     bool by_hand = was_hopeless && !adopts && step->zone != TARGET_NUMBER_OF_LATCH;
-    if (target.result == TARGET_RIGHT || target.result == TARGET_FOREIGN) {
+    if (target.result == TARGET_RIGHT || target.result == TARGET_FOREIGN ||
+        target.result == TARGET_ELSEWHERE) {
         /* The leader has read the zone since the step failed. Choose the advice from that reading,
          * which is newer than the step's error. */
         adopts = target.remedy == TARGET_REMEDY_ADOPT || step->phase == STEP_UNKNOWN;

@@ -83,6 +83,15 @@ static void publish_on(uint32_t node, const char *text) {
     keep(json_loadb(bytes, size, 0, NULL));
 }
 
+TEST(test_the_page_gets_the_words_of_a_failing_gate, SHOWN) {
+    struct facts facts;
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    keep(document_page(&facts, "", "n1"));
+    expect_text("services.0.failing_gate", "it is vetoed");
+    assert_string_equal(gate_obstacle_text(GATE_MONGO_OPLOG), "a database member can't catch up");
+}
+
 TEST(test_a_calm_document_ends_with_an_outage, SHOWN) {
     publisher = (struct publisher){.state = group.state, .ask_for_page = count_ask};
     char *calm = leaders_page();

@@ -206,26 +206,26 @@ TEST(test_a_silent_bucket_is_asked_once_in_a_round, setup_two_buckets, teardown_
     struct inspection mail = *inspector_find(looking.inspector, "mail", LATCH_NAME);
     poller_close(POLLER(looking.inspector));
     scene_end_poller(scene, POLLER(looking.inspector));
-    assert_int_equal(shop.result, INSPECTION_UNREADABLE);
+    assert_int_equal(shop.facts.result, TARGET_UNREADABLE);
     assert_string_equal(shop.words, "the bucket latch didn't answer for nocturnal");
-    assert_int_equal(blog.result, INSPECTION_RIGHT);
-    assert_int_equal(mail.result, INSPECTION_RIGHT);
+    assert_int_equal(blog.facts.result, TARGET_RIGHT);
+    assert_int_equal(mail.facts.result, TARGET_RIGHT);
 }
 
 TEST(test_what_is_right, LATCHED) {
     struct scene *scene = *state;
     struct inspection zone, latch;
     inspect(scene, &zone, &latch);
-    assert_int_equal(zone.result, INSPECTION_RIGHT);
-    assert_int_equal(latch.result, INSPECTION_RIGHT);
+    assert_int_equal(zone.facts.result, TARGET_RIGHT);
+    assert_int_equal(latch.facts.result, TARGET_RIGHT);
     assert_false(zone.are_pairs || zone.is_armed);
     records_make_state(HALVES(HOME, HOME), &zone_of(scene)->state);
     inspect(scene, &zone, &latch);
-    assert_int_equal(zone.result, INSPECTION_RIGHT);
+    assert_int_equal(zone.facts.result, TARGET_RIGHT);
     assert_true(zone.are_pairs && !zone.is_armed);
     records_make_state(HALVES(HOME, STANDBY), &zone_of(scene)->state);
     inspect(scene, &zone, &latch);
-    assert_int_equal(zone.result, INSPECTION_RIGHT);
+    assert_int_equal(zone.facts.result, TARGET_RIGHT);
     assert_true(zone.are_pairs && zone.is_armed);
 }
 
@@ -235,15 +235,15 @@ TEST(test_what_is_wrong, LATCHED) {
     records_make_state(HALVES(STANDBY, STANDBY), &zone_of(scene)->state);
     latch_state_write(true, "us-east-1", "2", &latch_of(scene)->state);
     inspect(scene, &zone, &latch);
-    assert_int_equal(zone.result, INSPECTION_ELSEWHERE);
-    assert_int_equal(latch.result, INSPECTION_FOREIGN);
-    assert_int_equal(latch.remedy, TARGET_REMEDY_REPAIR);
+    assert_int_equal(zone.facts.result, TARGET_ELSEWHERE);
+    assert_int_equal(latch.facts.result, TARGET_FOREIGN);
+    assert_int_equal(latch.facts.remedy, TARGET_REMEDY_REPAIR);
     assert_non_null(strstr(latch.words, "EVICT-us-east-1 -> KEEP-us-east-1"));
     records_make_state(HALVES(STANDBY, HOME), &zone_of(scene)->state);
     latch_of(scene)->fence_present = false;
     inspect(scene, &zone, &latch);
-    assert_int_equal(zone.result, INSPECTION_FOREIGN);
-    assert_int_equal(latch.result, INSPECTION_UNREADABLE);
+    assert_int_equal(zone.facts.result, TARGET_FOREIGN);
+    assert_int_equal(latch.facts.result, TARGET_UNREADABLE);
     assert_string_equal(latch.words, "its object isn't Noctua's");
     latch_of(scene)->state.size_bytes = 0;
     inspect(scene, &zone, &latch);

@@ -45,7 +45,7 @@ TEST(test_all_is_right, PLAYED) {
     struct looking looking;
     begin(&looking, scene);
     scene_answer(scene, scene_read(scene));
-    assert_int_equal(found(&looking)->result, INSPECTION_RIGHT);
+    assert_int_equal(found(&looking)->facts.result, TARGET_RIGHT);
     assert_int_equal(scene->sends, 0);
     end(&looking);
 }
@@ -56,8 +56,8 @@ TEST(test_what_somebody_else_changed, PLAYED) {
     scene_set_address(the_target(scene), "198.51.100.7");
     begin(&looking, scene);
     scene_answer(scene, scene_read(scene));
-    assert_int_equal(found(&looking)->result, INSPECTION_FOREIGN);
-    assert_int_equal(found(&looking)->remedy, TARGET_REMEDY_REPAIR);
+    assert_int_equal(found(&looking)->facts.result, TARGET_FOREIGN);
+    assert_int_equal(found(&looking)->facts.remedy, TARGET_REMEDY_REPAIR);
     assert_non_null(strstr(found(&looking)->words, "198.51.100.7"));
     end(&looking);
 }
@@ -91,10 +91,10 @@ TEST(test_records_of_another_region, PLAYED) {
     scene_set_address(the_target(scene), "192.0.2.2");
     begin(&looking, scene);
     scene_answer(scene, scene_read(scene));
-    assert_int_equal(found(&looking)->result, INSPECTION_ELSEWHERE);
+    assert_int_equal(found(&looking)->facts.result, TARGET_ELSEWHERE);
     assert_string_equal(found(&looking)->points_to, "us-west-2");
     assert_string_equal(found(&looking)->words, "records still point to us-west-2");
-    assert_int_equal(found(&looking)->remedy, TARGET_REMEDY_REPAIR);
+    assert_int_equal(found(&looking)->facts.remedy, TARGET_REMEDY_REPAIR);
     end(&looking);
 }
 
@@ -113,7 +113,7 @@ TEST(test_a_released_step_excuses_nothing, PLAYED) {
     release_the_dns_step(scene);
     begin(&looking, scene);
     scene_answer(scene, scene_read(scene));
-    assert_int_equal(found(&looking)->result, INSPECTION_ELSEWHERE);
+    assert_int_equal(found(&looking)->facts.result, TARGET_ELSEWHERE);
     assert_string_equal(found(&looking)->points_to, "us-east-1");
     end(&looking);
 }
@@ -125,7 +125,7 @@ TEST(test_a_released_step_of_a_zone_that_cannot_be_read, PLAYED) {
     release_the_dns_step(scene);
     begin(&looking, scene);
     scene_fail_read(scene, scene_read(scene), ERROR_UNAVAILABLE, "nobody answers");
-    assert_int_equal(found(&looking)->result, INSPECTION_ELSEWHERE);
+    assert_int_equal(found(&looking)->facts.result, TARGET_ELSEWHERE);
     assert_string_equal(found(&looking)->words,
                         "records may still point to us-east-1 (nobody answers)");
     end(&looking);
@@ -138,9 +138,9 @@ TEST(test_elsewhere_without_a_fence, PLAYED) {
     the_target(scene)->fence_present = false;
     begin(&looking, scene);
     scene_answer(scene, scene_read(scene));
-    assert_int_equal(found(&looking)->result, INSPECTION_FOREIGN);
+    assert_int_equal(found(&looking)->facts.result, TARGET_FOREIGN);
     assert_string_equal(found(&looking)->points_to, "us-west-2");
-    assert_int_equal(found(&looking)->remedy, TARGET_REMEDY_ADOPT);
+    assert_int_equal(found(&looking)->facts.remedy, TARGET_REMEDY_ADOPT);
     assert_non_null(strstr(found(&looking)->words, "us-west-2, and the fence is gone"));
     end(&looking);
 }
@@ -165,7 +165,8 @@ TEST(test_another_service_is_stuck) {
     }
     assert_string_equal(scene_read(&scene)->target->service, "reports");
     scene_answer(&scene, scene_read(&scene));
-    assert_int_equal(inspector_find(looking.inspector, "reports", "Z1")->result, INSPECTION_RIGHT);
+    assert_int_equal(inspector_find(looking.inspector, "reports", "Z1")->facts.result,
+                     TARGET_RIGHT);
     end(&looking);
     scene_close(&scene);
 }
@@ -227,8 +228,8 @@ TEST(test_a_fence_that_is_gone, PLAYED) {
     the_target(scene)->fence_present = false;
     begin(&looking, scene);
     scene_answer(scene, scene_read(scene));
-    assert_int_equal(found(&looking)->result, INSPECTION_FOREIGN);
-    assert_int_equal(found(&looking)->remedy, TARGET_REMEDY_ADOPT);
+    assert_int_equal(found(&looking)->facts.result, TARGET_FOREIGN);
+    assert_int_equal(found(&looking)->facts.remedy, TARGET_REMEDY_ADOPT);
     end(&looking);
 }
 
@@ -242,8 +243,8 @@ TEST(test_a_fence_that_is_newer_than_the_group, PLAYED) {
     inspector_fence_epochs(looking.inspector, epochs);
     assert_int_equal(epochs[0], 0);
     scene_answer(scene, scene_read(scene));
-    assert_int_equal(found(&looking)->result, INSPECTION_FOREIGN);
-    assert_true(found(&looking)->is_newer);
+    assert_int_equal(found(&looking)->facts.result, TARGET_FOREIGN);
+    assert_true(found(&looking)->facts.is_newer);
     assert_non_null(strstr(found(&looking)->words, "newer than the group (epoch 9, here 1)"));
     inspector_fence_epochs(looking.inspector, epochs);
     assert_int_equal(epochs[0], 9);
@@ -291,8 +292,8 @@ TEST(test_the_fence_of_a_replica_set, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene_answer(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE));
-    assert_int_equal(found_of_set(&looking)->result, INSPECTION_RIGHT);
-    assert_int_equal(found(&looking)->result, INSPECTION_RIGHT);
+    assert_int_equal(found_of_set(&looking)->facts.result, TARGET_RIGHT);
+    assert_int_equal(found(&looking)->facts.result, TARGET_RIGHT);
     end(&looking);
 }
 
@@ -301,8 +302,8 @@ TEST(test_a_replica_set_without_a_fence, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene_answer(scene, begin_with_a_set(&looking, scene, NULL));
-    assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
-    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_ADOPT);
+    assert_int_equal(found_of_set(&looking)->facts.result, TARGET_FOREIGN);
+    assert_int_equal(found_of_set(&looking)->facts.remedy, TARGET_REMEDY_ADOPT);
     end(&looking);
 }
 
@@ -320,12 +321,12 @@ TEST(test_a_new_config_is_read_at_once, PLAYED) {
     set->fence_present = false;
     inspector_see_config(looking.inspector, 0, 4);
     scene_fail_read(scene, scene_read(scene), ERROR_UNAVAILABLE, "config 4 can still be lost");
-    assert_int_equal(found_of_set(&looking)->result, INSPECTION_RIGHT);
+    assert_int_equal(found_of_set(&looking)->facts.result, TARGET_RIGHT);
     inspector_see_config(looking.inspector, 0, 4);
     assert_ptr_equal(scene_read(scene)->target, set);
     scene_answer(scene, scene_read(scene));
-    assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
-    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_ADOPT);
+    assert_int_equal(found_of_set(&looking)->facts.result, TARGET_FOREIGN);
+    assert_int_equal(found_of_set(&looking)->facts.remedy, TARGET_REMEDY_ADOPT);
     end(&looking);
 }
 
@@ -334,7 +335,7 @@ TEST(test_a_fence_that_vanishes_again, PLAYED) {
     struct looking looking;
     scene->group.state->services[0].set_fence_restored = true;
     scene_answer(scene, begin_with_a_set(&looking, scene, NULL));
-    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_SPEC);
+    assert_int_equal(found_of_set(&looking)->facts.remedy, TARGET_REMEDY_SPEC);
     assert_non_null(strstr(found_of_set(&looking)->words, "`steer: primary`"));
     end(&looking);
 }
@@ -347,7 +348,7 @@ TEST(test_a_set_with_the_fence_of_another_service, PLAYED) {
     (void)TEXT_COPY(s->services[spec_add_service(&s->spec, "admin")].name, "admin");
     fence_format(read->target->fence, s->cluster, "admin/1.1/1");
     scene_answer(scene, read);
-    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_SPEC);
+    assert_int_equal(found_of_set(&looking)->facts.remedy, TARGET_REMEDY_SPEC);
     assert_string_equal(found_of_set(&looking)->words,
                         "the set has the fence of admin, and only one service can steer a set: "
                         "write `steer: none` in `mongo` of nocturnal");
@@ -360,8 +361,8 @@ TEST(test_a_replica_set_with_two_fences, PLAYED) {
     struct looking looking;
     scene_fail_read(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE), ERROR_CONFLICT,
                     "members carry different fences");
-    assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
-    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_INVESTIGATE);
+    assert_int_equal(found_of_set(&looking)->facts.result, TARGET_FOREIGN);
+    assert_int_equal(found_of_set(&looking)->facts.remedy, TARGET_REMEDY_INVESTIGATE);
     end(&looking);
 }
 
@@ -373,10 +374,10 @@ TEST(test_the_old_side_of_a_forced_config, PLAYED) {
     scene->group.state->services[0].forced_epoch = 2;
     scene->group.state->services[0].epoch = 2;
     scene_answer(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE));
-    assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
-    assert_int_equal(found_of_set(&looking)->remedy, TARGET_REMEDY_INVESTIGATE);
+    assert_int_equal(found_of_set(&looking)->facts.result, TARGET_FOREIGN);
+    assert_int_equal(found_of_set(&looking)->facts.remedy, TARGET_REMEDY_INVESTIGATE);
     assert_non_null(strstr(found_of_set(&looking)->words, "older than the forced one"));
-    assert_int_equal(found(&looking)->result, INSPECTION_RIGHT);
+    assert_int_equal(found(&looking)->facts.result, TARGET_RIGHT);
     end(&looking);
 }
 
@@ -385,7 +386,7 @@ TEST(test_a_replica_set_that_hangs, PLAYED) {
     struct looking looking;
     scene_fail_read(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE), ERROR_UNAVAILABLE,
                     "no member tells the set's config");
-    assert_int_equal(found_of_set(&looking)->result, INSPECTION_UNREADABLE);
+    assert_int_equal(found_of_set(&looking)->facts.result, TARGET_UNREADABLE);
     end(&looking);
 }
 
@@ -394,7 +395,7 @@ TEST(test_a_zone_that_cannot_be_read, PLAYED) {
     struct looking looking;
     begin(&looking, scene);
     scene_fail_read(scene, scene_read(scene), ERROR_DENIED, "AccessDenied");
-    assert_int_equal(found(&looking)->result, INSPECTION_UNREADABLE);
+    assert_int_equal(found(&looking)->facts.result, TARGET_UNREADABLE);
     end(&looking);
 }
 

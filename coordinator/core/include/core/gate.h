@@ -11,60 +11,120 @@
 
 /* Log entries and snapshots store a gate as its position in this table. So add rows only at the
  * end, both here and in enum Gate of proto/noctua.proto. */
-/* The columns are: NAME for the constant GATE_NAME, the gate's name for people, whether the gate
- * also applies to an operator's move, the unit of its value (GATE_UNIT_...), and a text that
- * says when the gate passes. That text is shown by `noctuactl explain` and in
- * docs/reference/cli.md. */
+/* The columns:
+ *
+ *   NAME        GATE_NAME is the gate's constant
+ *   word        its name for people
+ *   operators   whether it also applies to an operator's move
+ *   unit        GATE_UNIT_..., the unit of its value
+ *   doc         when it passes; `noctuactl explain` and docs/reference/cli.md show this text
+ *   failure     what it means that the gate fails, in the history. An event keeps no values, so the
+ *               words must fit every cause
+ *   obstacle    the same on the web page, after "would stay:"; NULL if `failure` serves there too
+ *   lay         the same in a post-mortem, for readers who don't know Noctua; NULL if the gate is
+ *               left out there */
+#define GATE_FORBIDDEN "moves were forbidden for the time being"
+#define GATE_TOO_SOON "the service had moved too recently or too often"
+#define GATE_NO_REGION "no other region was ready for the users"
+#define GATE_UNSAFE_DATABASE "the database couldn't be moved safely"
 /* clang-format off */
 #define GATE_TABLE(X) \
     X(MODE, "mode", false, NONE, \
-      "the service's mode is `auto`, or a person approved this move") \
+      "the service's mode is `auto`, or a person approved this move", \
+      "nobody has approved the move", \
+      NULL, NULL) \
     X(AUTOMATION, "automation", false, NONE, \
-      "automation is on; it stops when nodes hold different states") \
+      "automation is on; it stops when nodes hold different states", \
+      "automation is halted", \
+      "automation is halted", "automation was stopped") \
     X(PAUSED, "paused", true, NONE, \
-      "no pause covers the service") \
+      "no pause covers the service", \
+      "moves are paused", \
+      "it is paused", GATE_FORBIDDEN) \
     X(VETOED, "vetoed", true, NONE, \
-      "no veto covers the service, and nobody rejected this move") \
+      "no veto covers the service, and nobody rejected this move", \
+      "the move is vetoed or rejected", \
+      "it is vetoed", GATE_FORBIDDEN) \
     X(VERDICT, "verdict", false, VOTES, \
-      "enough regions vote, from fresh probes, that the active region is down or exceeds a check's `errors`") \
+      "enough regions vote, from fresh probes, that the active region is down or exceeds a check's `errors`", \
+      "too few regions vote the active region down", \
+      "too few regions vote", NULL) \
     X(CONFIRMED, "confirmed", false, MS, \
-      "a majority of nodes has seen the region down for `confirm`; after 5 false alarms in 30 minutes, for four times as long") \
+      "a majority of nodes has seen the region down for `confirm`; after 5 false alarms in 30 minutes, for four times as long", \
+      "the outage isn't confirmed", \
+      NULL, NULL) \
     X(OBSERVERS, "observers", false, VOTES, \
-      "there are nodes in three regions or more, and enough regions can vote") \
+      "there are nodes in three regions or more, and enough regions can vote", \
+      "too few regions can vote", \
+      "too few regions vote", NULL) \
     X(IN_PROGRESS, "in_progress", true, NONE, \
-      "no operation is open for the service; for an automatic move, it isn't half-moved either") \
+      "no operation is open for the service; for an automatic move, it isn't half-moved either", \
+      "an earlier operation isn't finished", \
+      "another operation is open", "an earlier operation wasn't finished") \
     X(COOLDOWN, "cooldown", false, MS, \
-      "Noctua last moved the users at least `cooldown` ago, or to a region that has never answered them; operators' moves don't count, but a cancelled failover does") \
+      "Noctua last moved the users at least `cooldown` ago, or to a region that has never answered them; operators' moves don't count, but a cancelled failover does", \
+      "the service has moved too recently", \
+      "it has moved too recently", GATE_TOO_SOON) \
     X(FLAPPING, "flapping", false, COUNT, \
-      "fewer automatic moves than `max_moves` allows, and fewer than two cut-overs given up within an hour") \
+      "fewer automatic moves than `max_moves` allows, and fewer than two cut-overs given up within an hour", \
+      "the service has moved too often", \
+      "it has moved too often", GATE_TOO_SOON) \
     X(TARGET_HEALTHY, "target_healthy", true, VOTES, \
-      "enough regions see the target up, or it is a cold standby, which the move scales up and probes first; for an automatic move, a target that was down has been up for `confirm`; for a move because of `errors`, the target is clearly better") \
+      "enough regions see the target up, or it is a cold standby, which the move scales up and probes first; for an automatic move, a target that was down has been up for `confirm`; for a move because of `errors`, the target is clearly better", \
+      "the destination isn't healthy", \
+      "the next region is not healthy", GATE_NO_REGION) \
     X(TARGET_MAINTENANCE, "target_maintenance", true, NONE, \
-      "the target is not in maintenance") \
+      "the target is not in maintenance", \
+      "the destination is in maintenance", \
+      "the next region is in maintenance", GATE_NO_REGION) \
     X(TARGET_READY, "target_ready", true, NONE, \
-      "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover, the active region isn't suspected of being dead, and with `switchover_needs_dns`, DNS can follow. It can't be skipped while a fence is newer") \
+      "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover, the active region isn't suspected of being dead, and with `switchover_needs_dns`, DNS can follow. It can't be skipped while a fence is newer", \
+      "the destination isn't ready", \
+      "the next region is not ready", GATE_NO_REGION) \
     X(REPLICATION_LAG, "replication_lag", true, MS, \
-      "the member to promote is at most `max_lag` behind, measured at most `max_lag_age` ago") \
+      "the member to promote is at most `max_lag` behind, measured at most `max_lag_age` ago", \
+      "the database may be too far behind", \
+      "the database is too far behind", GATE_UNSAFE_DATABASE) \
     X(MONGO_MEMBER, "mongo_member", true, COUNT, \
-      "the target region has a member that can be promoted") \
+      "the target region has a member that can be promoted", \
+      "no database member can be promoted", \
+      "no database member can take over", GATE_UNSAFE_DATABASE) \
     X(MONGO_MAJORITY, "mongo_majority", true, COUNT, \
-      "a majority of the set's voters answers; members that were declared dead don't count") \
+      "a majority of the set's voters answers; members that were declared dead don't count", \
+      "the replica set has no majority", \
+      "the database would have no majority", GATE_UNSAFE_DATABASE) \
     X(MONGO_DATA, "mongo_data", true, COUNT, \
-      "enough voters answer to acknowledge a majority write; arbiters and delayed members don't count") \
+      "enough voters answer to acknowledge a majority write; arbiters and delayed members don't count", \
+      "too few database members could acknowledge a write", \
+      "too few database members answer", GATE_UNSAFE_DATABASE) \
     X(MONGO_ELECTION, "mongo_election", true, MS, \
-      "there is a writable primary, or the set has had twice its election timeout to elect one") \
+      "there is a writable primary, or the set has had twice its election timeout to elect one", \
+      "the replica set may still elect a primary", \
+      NULL, GATE_UNSAFE_DATABASE) \
     X(MONGO_ROLLBACK, "mongo_rollback", true, COUNT, \
-      "no member is rolling back") \
+      "no member is rolling back", \
+      "a database member is rolling back", \
+      NULL, GATE_UNSAFE_DATABASE) \
     X(MONGO_CONFIG, "mongo_config", true, NONE, \
-      "a majority of the voters has the newest config, and no forced config has replaced that config. It can't be skipped if only members that a forced config left out answer") \
+      "a majority of the voters has the newest config, and no forced config has replaced that config. It can't be skipped if only members that a forced config left out answer", \
+      "the replica set's config isn't settled", \
+      NULL, GATE_UNSAFE_DATABASE) \
     X(MONGO_OPLOG, "mongo_oplog", true, MS, \
-      "every member can still catch up from the primary's oplog") \
+      "every member can still catch up from the primary's oplog", \
+      "a database member can't catch up", \
+      NULL, GATE_UNSAFE_DATABASE) \
     X(MONGO_VERSIONS, "mongo_versions", true, NONE, \
-      "all members run MongoDB 4.4 or later, or all run an earlier version: the two order configs differently") \
+      "all members run MongoDB 4.4 or later, or all run an earlier version: the two order configs differently", \
+      "the database members' versions don't go together", \
+      NULL, GATE_UNSAFE_DATABASE) \
     X(DEBTS, "debts", true, COUNT, \
-      "there is room for one more debt (a released step whose request may still take effect)") \
+      "there is room for one more debt (a released step whose request may still take effect)", \
+      "too many released steps may still take effect", \
+      NULL, NULL) \
     X(CLOCK, "clock", false, MS, \
-      "a majority's clocks agree within 5 s, and the leader's is one of them")
+      "a majority's clocks agree within 5 s, and the leader's is one of them", \
+      "the nodes' clocks differ", \
+      "the nodes' clocks differ", NULL)
 /* clang-format on */
 
 enum gate {
@@ -120,6 +180,9 @@ enum gate_unit { GATE_UNIT_NONE, GATE_UNIT_MS, GATE_UNIT_COUNT, GATE_UNIT_VOTES 
 
 const char *gate_word(enum gate gate);
 const char *gate_doc(enum gate gate);
+const char *gate_failure_text(enum gate gate);
+const char *gate_obstacle_text(enum gate gate);
+const char *gate_lay_text(enum gate gate);
 const char *gate_result_text(enum gate_result result);
 enum gate_unit gate_unit(enum gate gate);
 /* Whether the gate also applies to an operator's move, unless the operator skips it by name. */

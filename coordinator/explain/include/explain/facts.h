@@ -92,10 +92,15 @@ struct primary_facts {
  * replica set. */
 struct target_facts {
     enum {
+        /* This leader hasn't read the target yet, or not since the last move. */
         TARGET_NOT_READ,
         TARGET_RIGHT,
-        TARGET_FOREIGN,
+        TARGET_FOREIGN, /* somebody else has changed the fence or a record */
+        /* The target couldn't be read, for example because this node has no credentials or got no
+         * answer. A latch that isn't set up yet has this result too. */
         TARGET_UNREADABLE,
+        /* The fence is right, but the records point to a region other than the active one. */
+        TARGET_ELSEWHERE,
         /* The target is correct now, but the DNS provider would refuse the changes of a move. */
         TARGET_IMMOVABLE
     } result;
@@ -106,8 +111,6 @@ struct target_facts {
      * disks were restored from older copies. The group's state is then out of date, so Noctua
      * doesn't treat the target's DNS records as wrong. */
     bool is_newer;
-    /* True if the zone's fence is correct, although its DNS records point to the wrong region. */
-    bool is_fenced;
     /* True if the leader has read a config of the replica set that is older than Noctua's last
      * forced config. That means that the answers came from the old side: the members that the
      * forced config left out. */
@@ -115,6 +118,7 @@ struct target_facts {
     /* Says whether the replica set has a cluster-wide write concern. Other targets don't use it. */
     enum mongo_concern write_concern;
     enum target_kind kind;
+    /* What a person should do if the result is TARGET_FOREIGN or TARGET_ELSEWHERE. */
     enum target_remedy remedy;
     /* If the zone's records point to a region that isn't active, this is that region's name.
      * Otherwise it is NULL or "". */

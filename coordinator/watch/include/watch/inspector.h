@@ -14,24 +14,9 @@
 #include "core/dns.h"
 #include "core/state.h"
 #include "driver/driver.h"
+#include "explain/facts.h"
 #include "poller/poller.h"
 #include "watch/name_watch.h"
-
-enum inspection_result {
-    /* This leader hasn't read the target yet, or not since the last move. */
-    INSPECTION_NONE,
-
-    INSPECTION_RIGHT,
-    INSPECTION_FOREIGN, /* somebody else changed the fence or a record */
-    /* The target couldn't be read, for example because this node has no credentials or got no
-     * answer. A latch that isn't set up yet has this result too. */
-    INSPECTION_UNREADABLE,
-    /* The fence is right, but the records point to a region other than the active one. */
-    INSPECTION_ELSEWHERE,
-    /* The fence and the records are right, but Route 53 would refuse the change that a move
-     * needs. */
-    INSPECTION_IMMOVABLE,
-};
 
 /* The value of `inspection.zone` in a finding about a replica set. It can't be mistaken for a
  * zone's ID, because IDs have no spaces. */
@@ -40,7 +25,6 @@ enum inspection_result {
 /* The finding about one target of one service. */
 struct inspection {
     char service[NAME_SIZE], zone[DNS_NAME_SIZE];
-    enum target_kind kind;
     uint64_t epoch; /* the service's epoch when the target was read */
 
     /* True if the target was read during an operation that could still change it, such as an
@@ -48,33 +32,15 @@ struct inspection {
      * has ended. */
     bool is_early;
 
-    uint64_t read_ms; /* CLOCK_BOOTTIME */
-    enum inspection_result result;
-    char words[REASON_SIZE]; /* describes the problem; "" if the target is right */
-    /* What a person should do about the problem. Valid only if `result` is INSPECTION_FOREIGN or
-     * INSPECTION_ELSEWHERE. */
-    enum target_remedy remedy;
-    /* A region other than the active one to which some or all records point; "" if none is
-     * known. */
-    char points_to[NAME_SIZE];
+    /* The texts of `facts` are NULL here. They are kept in the three arrays, and
+     * inspector_find_facts points to them. */
+    struct target_facts facts;
+    char words[REASON_SIZE], points_to[NAME_SIZE], ttl[REASON_SIZE];
     /* The region to which the wrong records point, as the bit 1 << (index of the region). It is set
-     * only if `result` is INSPECTION_ELSEWHERE and all wrong records point to that one region.
+     * only if the result is TARGET_ELSEWHERE and all wrong records point to that one region.
      * Otherwise it is 0. */
     uint16_t stray_to;
 
-    /* True if the epoch in the target's fence is higher than the service's epoch in the group's
-     * state. */
-    bool is_newer;
-
-    /* True if the config that was read is older than the replica set's last forced config. This
-     * means that the read reached the "old side": the members that the forced config left out. */
-    bool of_old_side;
-
-    /* The replica set's default write concern. Not used for other targets. */
-    enum mongo_concern write_concern;
-
-    /* A warning for people about a TTL that differs from the spec, or "". */
-    char ttl[REASON_SIZE];
     /* These two are for a zone whose service has a latch. `are_pairs` is true if each record is a
      * Route 53 failover pair (a primary and a secondary record), which the latch requires.
      * `is_armed` is true if the secondary records point to the standby, so that writing the latch
@@ -119,6 +85,10 @@ void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_
  * zone's ID, INSPECTION_SET or LATCH_NAME. */
 const struct inspection *inspector_find(const struct inspector *inspector, const char *service,
                                         const char *zone);
+/* Gives that finding if it is still valid, and else the result TARGET_NOT_READ. A `zone` of NULL
+ * stands for the replica set. The texts are valid until control returns to the event loop. */
+void inspector_find_facts(const struct inspector *inspector, const char *service, const char *zone,
+                          struct target_facts *ret);
 /* Writes to `ret`, for each service, the newest epoch that was read in its fences, or 0 if no fence
  * was read. Fences of other incarnations of the group are ignored. If the result is above the
  * service's epoch in the state, the group has forgotten some operations, for example because its

@@ -17,27 +17,8 @@
 #include "base/buffer.h"
 #include "core/state.h"
 #include "driver/latch.h"
+#include "watch/inspector.h"
 #include "watch/reach_watch.h"
-
-/* The last findings about one service's latch. */
-struct latch_reading {
-    /* The CLOCK_BOOTTIME at which this node last finished testing whether it may write the latch's
-     * S3 object; 0 if it never has. */
-    uint64_t write_ms;
-    /* Why this node can't write the latch's S3 object; "" if it can. */
-    char write_error[REASON_SIZE];
-    /* The CLOCK_BOOTTIME at which the latch's Route 53 health checks were last read; 0 if they
-     * never were. */
-    uint64_t checks_ms;
-    /* What is wrong with the latch's Route 53 health checks; "" if nothing is. */
-    char checks_problem[REASON_SIZE];
-    /* The ID of the latch's Route 53 health check named `move`; "" if that check doesn't exist.
-     * When the check finds the keyword in the S3 object, Route 53 sends the users to the
-     * standby. */
-    char move_id[LATCH_CHECK_ID_SIZE];
-    /* Why the last read of the latch's Route 53 health checks failed; "" if it succeeded. */
-    char checks_error[REASON_SIZE];
-};
 
 /* The next thing to do in setting up a latch with `noctuactl dns prepare`. */
 enum latch_stage {
@@ -72,14 +53,10 @@ struct latch_watch *latch_watch_create(const struct poller_options *options,
 /* Returns a bitmask, by index in the spec, of the services whose latch object this node couldn't
  * write in its last test. */
 uint64_t latch_watch_unwritable(const struct latch_watch *watch);
-/* Returns why this node can't write the service's latch, or "" if it can or hasn't tried yet. Sets
- * *ret_tested_ms to the CLOCK_BOOTTIME of the last test, or to 0 if there was none. */
-const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t service,
-                                    uint64_t *ret_tested_ms);
-/* Returns what this poller has found out about the service's latch, or NULL if it has no findings
- * yet. For some latches, another poller (reach_watch.h) tests the right to write, and the result
- * lacks that test. latch_watch_write_error covers both pollers. */
-const struct latch_reading *latch_watch_find(const struct latch_watch *watch, const char *service);
+/* Gives what this node knows of the service's latch, including what the inspector has read of the
+ * service's failover pairs. */
+void latch_watch_find_facts(const struct latch_watch *watch, const struct inspector *inspector,
+                            uint32_t service, struct latch_facts *ret);
 
 /* Receives the result of latch_watch_survey. It is called exactly once, and only after that
  * function has returned. If something couldn't be read, `error` says what, and `look` is NULL. Both
