@@ -95,8 +95,8 @@ struct sim_night {
     uint64_t changed_us; /* the last event */
     uint64_t
         upset_us; /* when nodes or members last died or came back, or the set elected by itself */
-    uint64_t move_us;     /* when a move was last open */
-    uint64_t told_events; /* of Noctua's history */
+    bool is_electing_for_move; /* the set has had no primary since a move was open */
+    uint64_t told_events;      /* of Noctua's history */
 };
 
 /* --- night.c --- */

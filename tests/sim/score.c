@@ -191,12 +191,12 @@ void score_take_sample(struct sim *sim) {
     const struct execution *execution = &state->services[0].execution;
     struct sim_night *night = &sim->night;
     struct sample *sample = &score.samples[score.count];
-    /* Outside a move, an election is the set's own, unless a move has only just ended. A takeover
-     * may need several elections. */
-    night->move_us = execution_is_open(execution) ? sim->now_us : night->move_us;
-    bool follows_move = night->move_us != 0 && sim->now_us < night->move_us + UPSET_US;
-    if (sim->set != NULL && set_primary_region(sim->set) >= WORLD_SERVING_MAX &&
-        !execution_is_open(execution) && (!follows_move || sample[-1].is_upset)) {
+    /* An election that begins outside a move is the set's own. A takeover may need several. */
+    bool is_electing = sim->set != NULL && set_primary_region(sim->set) >= WORLD_SERVING_MAX;
+    night->is_electing_for_move =
+        is_electing &&
+        (execution_is_open(execution) || (night->is_electing_for_move && !sample[-1].is_upset));
+    if (is_electing && !night->is_electing_for_move) {
         night->upset_us = sim->now_us;
     }
     *sample = (struct sample){
